@@ -5,13 +5,11 @@
 #[path = "programs/library.rs"]
 #[allow(dead_code, reason = "shared with the other test program")]
 mod library;
-#[path = "../../tests/support/requirements.rs"]
-mod requirements;
 
 use std::process::{Command, ExitCode};
 
+use agencysh_test_support::requirements::{self, Requirement, Test, find_program, tests};
 use library::{Program, programs, scripts_of_values, succeed};
-use requirements::{Requirement, Test, find_program, tests};
 
 static CPP: Requirement = Requirement::new("c++", || find_program("c++").is_some());
 static VALGRIND: Requirement = Requirement::new("valgrind", || find_program("valgrind").is_some());

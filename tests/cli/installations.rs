@@ -9,8 +9,8 @@ use nix::unistd::Pid;
 use crate::support::{Folder, ProgramOutput, agencysh_in, assert_contains, is_running, output_of, program};
 use crate::wait::wait_until;
 
-const ARANGOD_STUB: &str = include_str!("../support/arangod_stub.sh");
-const TOOL_STUB: &str = include_str!("../support/client_tool_stub.sh");
+const ARANGOD_STUB: &str = include_str!("installations/arangod_stub.sh");
+const TOOL_STUB: &str = include_str!("installations/client_tool_stub.sh");
 const AGENCYSH: &str = env!("CARGO_BIN_EXE_agencysh");
 
 /// Version and layout of an installation; paths are relative to the test's folder.

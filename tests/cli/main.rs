@@ -30,8 +30,6 @@ mod exchanges;
 mod failed_tests;
 #[cfg(feature = "emulator")]
 mod failures;
-#[path = "../support/files.rs"]
-mod files;
 mod fmt;
 mod foreign_data;
 mod help;
@@ -51,9 +49,6 @@ mod lsp;
 mod maintenance;
 mod mistakes;
 mod options;
-#[cfg(feature = "emulator")]
-#[path = "../support/page.rs"]
-mod page;
 mod port;
 #[cfg(feature = "emulator")]
 mod port_cases;
@@ -74,15 +69,10 @@ mod replay;
 mod restrictions;
 mod run;
 #[cfg(feature = "emulator")]
-#[path = "../support/running_cluster.rs"]
-mod running_cluster;
-#[cfg(feature = "emulator")]
 mod sanitizer_reports;
 #[cfg(feature = "emulator")]
 mod script_commands;
 mod scripts_page;
-#[path = "../support/server.rs"]
-mod server;
 #[cfg(feature = "emulator")]
 mod simulation;
 mod support;
@@ -100,9 +90,6 @@ mod tour;
 mod tutorials;
 #[cfg(feature = "emulator")]
 mod ui;
-#[path = "../support/wait.rs"]
-mod wait;
-#[cfg(feature = "emulator")]
-#[path = "../support/walkthrough.rs"]
-mod walkthrough;
 mod watch;
+
+use agencysh_test_support::{files, page, running_cluster, server, wait, walkthrough};

@@ -25,13 +25,10 @@ mod threads;
 mod velocypack;
 mod waits;
 
-#[path = "../support/wait.rs"]
-mod wait;
-
 use std::sync::{Arc, Mutex};
 
 use agencysh::Host;
-use wait::{TIMEOUT, wait_until};
+use agencysh_test_support::wait::{self, TIMEOUT, wait_until};
 
 /// Lines captured by a sink of a host.
 #[derive(Clone, Default)]

@@ -30,17 +30,4 @@ mod stdlib_agents;
 mod tree;
 mod waits;
 
-#[path = "../support/agents.rs"]
-mod agents;
-#[path = "../support/engine.rs"]
-mod engine;
-#[path = "../support/files.rs"]
-mod files;
-#[path = "../support/server.rs"]
-mod server;
-#[path = "../support/stop_cause.rs"]
-mod stop_cause;
-#[path = "../support/tls.rs"]
-mod tls;
-#[path = "../support/wait.rs"]
-mod wait;
+use agencysh_test_support::{agents, engine, files, server, stop_cause, tls, wait};

@@ -21,11 +21,4 @@ mod protocol;
 #[cfg(feature = "emulator")]
 mod simulated;
 
-#[path = "../support/agents.rs"]
-mod agents;
-#[path = "../support/server.rs"]
-mod server;
-#[path = "../support/tls.rs"]
-mod tls;
-#[path = "../support/wait.rs"]
-mod wait;
+use agencysh_test_support::{agents, server, tls, wait};

@@ -9,7 +9,7 @@ use nix::unistd::mkfifo;
 use serde_json::{Value, json};
 
 use crate::machine::find_chromium;
-use crate::support::Folder;
+use crate::program::Folder;
 
 /// Time for a text to appear.
 const WAIT_MILLIS: u32 = 30_000;

@@ -3,8 +3,8 @@
 use agencysh::{Cluster, LaunchOptions};
 
 use crate::machine::JQ;
+use crate::program::Folder;
 use crate::requirements::{Test, tests};
-use crate::support::Folder;
 use crate::walkthrough::run_page;
 
 pub(crate) const TESTS: &[Test] = tests! {

@@ -5,8 +5,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use crate::machine::{CC, CORE_FILES, GDB, LLDB, PTRACE, SANITIZERS};
+use crate::program::{AGENT, Folder, assert_in_order, output_of, program};
 use crate::requirements::{Test, find_program, tests};
-use crate::support::{AGENT, Folder, assert_in_order, output_of, program};
 
 pub(crate) const TESTS: &[Test] = tests! {
     a_crash_has_the_stacks_from_gdb: [CC, GDB, CORE_FILES];

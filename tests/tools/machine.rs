@@ -5,8 +5,8 @@ use std::process::Command;
 
 use nix::sys::resource::{Resource, getrlimit};
 
+use crate::program::Folder;
 use crate::requirements::{Requirement, find_program};
-use crate::support::Folder;
 
 pub(crate) static CC: Requirement = Requirement::new("cc", || find_program("cc").is_some());
 pub(crate) static CHROMIUM: Requirement = Requirement::new("chromium", || find_chromium().is_some());

@@ -11,24 +11,11 @@ mod crashes;
 mod machine;
 mod neovim;
 mod node;
-#[path = "../support/page.rs"]
-#[allow(dead_code, reason = "shared with tests/cli")]
-mod page;
-#[path = "../support/requirements.rs"]
-mod requirements;
-#[path = "../support/running_cluster.rs"]
-#[allow(dead_code, reason = "shared with tests/cli")]
-mod running_cluster;
-#[path = "../cli/support.rs"]
-#[allow(dead_code, reason = "shared with tests/cli")]
-mod support;
 mod ui;
-#[path = "../support/wait.rs"]
-mod wait;
-#[path = "../support/walkthrough.rs"]
-mod walkthrough;
 
 use std::process::ExitCode;
+
+use agencysh_test_support::{page, program, requirements, running_cluster, wait, walkthrough};
 
 fn main() -> ExitCode {
     requirements::run(&[

@@ -6,8 +6,8 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::machine::NVIM;
+use crate::program::Folder;
 use crate::requirements::{Test, tests};
-use crate::support::Folder;
 
 pub(crate) const TESTS: &[Test] = tests! {
     neovim_uses_the_server: [NVIM];

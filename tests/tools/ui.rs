@@ -6,9 +6,9 @@ use serde_json::json;
 use crate::browser::Browser;
 use crate::machine::CHROMIUM;
 use crate::page::{MARKUP, RunningPage, dump, planned};
+use crate::program::{Folder, agencysh};
 use crate::requirements::{Test, tests};
 use crate::running_cluster::RunningCluster;
-use crate::support::{Folder, agencysh};
 
 pub(crate) const TESTS: &[Test] = tests! {
     each_view_shows_a_dump_at_any_time_and_names_are_text: [CHROMIUM];

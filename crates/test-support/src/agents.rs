@@ -1,18 +1,17 @@
 //! Mock agents, and a client for them.
 
-#![allow(dead_code, clippy::unwrap_used, reason = "each test program uses a part of it")]
-
 use std::time::Duration;
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientOptions, Endpoint, RunControl};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_control::RunControl;
 
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, redirect};
 
-pub(crate) const NO_LEADER: &str = r#"{"message":"No leader"}"#;
+pub const NO_LEADER: &str = r#"{"message":"No leader"}"#;
 
 /// Responses of a leader: `/arango/x` is 1, writes get index 7, and client ids are unknown.
-pub(crate) fn leader_response(request: &ReceivedRequest) -> MockResponse {
+pub fn leader_response(request: &ReceivedRequest) -> MockResponse {
     match request.target.as_str() {
         "/_api/agency/read" => json(200, r#"[{"arango":{"x":1}}]"#),
         "/_api/agency/write" => json(200, r#"{"results":[7]}"#),
@@ -22,12 +21,12 @@ pub(crate) fn leader_response(request: &ReceivedRequest) -> MockResponse {
 }
 
 /// Starts an agent that redirects all requests to the leader.
-pub(crate) fn follower_of(leader: &MockServer) -> MockServer {
+pub fn follower_of(leader: &MockServer) -> MockServer {
     let url = leader.url.clone();
     MockServer::start(move |request| redirect(307, &format!("{url}{}", request.target)))
 }
 
-pub(crate) fn client_with(urls: &[&str], configure: impl FnOnce(&mut ClientOptions)) -> AgencyClient {
+pub fn client_with(urls: &[&str], configure: impl FnOnce(&mut ClientOptions)) -> AgencyClient {
     let mut options = ClientOptions {
         endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
         timeout: Duration::from_secs(20),
@@ -39,6 +38,6 @@ pub(crate) fn client_with(urls: &[&str], configure: impl FnOnce(&mut ClientOptio
     AgencyClient::new(options, RunControl::default()).unwrap()
 }
 
-pub(crate) fn client(urls: &[&str]) -> AgencyClient {
+pub fn client(urls: &[&str]) -> AgencyClient {
     client_with(urls, |_| ())
 }

@@ -6,19 +6,18 @@ use agencysh_natives::{NativeContextBuilder, register};
 use rhai::{Dynamic, Engine, EvalAltResult, Map, Scope};
 
 /// Scripts have a temporary directory `dir` in scope; their output is captured.
-pub(crate) struct TestEngine {
-    pub(crate) rhai: Engine,
-    pub(crate) directory: tempfile::TempDir,
-    #[allow(dead_code, reason = "not all test programs read it")]
-    pub(crate) output: Arc<Mutex<String>>,
+pub struct TestEngine {
+    pub rhai: Engine,
+    pub directory: tempfile::TempDir,
+    pub output: Arc<Mutex<String>>,
 }
 
 impl TestEngine {
-    pub(crate) fn new() -> Self {
+    pub fn new() -> Self {
         Self::with(|builder| builder)
     }
 
-    pub(crate) fn with(configure: impl FnOnce(NativeContextBuilder) -> NativeContextBuilder) -> Self {
+    pub fn with(configure: impl FnOnce(NativeContextBuilder) -> NativeContextBuilder) -> Self {
         let output = Arc::new(Mutex::new(String::new()));
         let buffer = Arc::clone(&output);
         let sink = Arc::new(move |text: &str| buffer.lock().unwrap().push_str(text));
@@ -37,24 +36,24 @@ impl TestEngine {
         }
     }
 
-    pub(crate) fn try_eval(&self, script: &str) -> Result<Dynamic, Box<EvalAltResult>> {
+    pub fn try_eval(&self, script: &str) -> Result<Dynamic, Box<EvalAltResult>> {
         let mut scope = Scope::new();
         scope.push("dir", self.directory.path().to_string_lossy().into_owned());
         self.rhai.eval_with_scope(&mut scope, script)
     }
 
-    pub(crate) fn eval(&self, script: &str) -> Dynamic {
+    pub fn eval(&self, script: &str) -> Dynamic {
         self.try_eval(script)
             .unwrap_or_else(|error| panic!("{script}: {error}"))
     }
 
     /// Runs a script and ignores its value.
-    pub(crate) fn exec(&self, script: &str) {
+    pub fn exec(&self, script: &str) {
         drop(self.eval(script));
     }
 
     /// Returns the error that the script ends with.
-    pub(crate) fn error(&self, script: &str) -> Map {
+    pub fn error(&self, script: &str) -> Map {
         match *self.try_eval(script).expect_err(script) {
             EvalAltResult::ErrorRuntime(value, position) => {
                 assert!(!position.is_none(), "{script}: no position");
@@ -65,15 +64,15 @@ impl TestEngine {
     }
 
     /// Returns the error number that the script ends with.
-    pub(crate) fn error_num(&self, script: &str) -> i64 {
+    pub fn error_num(&self, script: &str) -> i64 {
         self.error(script)["error_num"].as_int().unwrap_or(-1)
     }
 
-    pub(crate) fn assert_true(&self, script: &str) {
+    pub fn assert_true(&self, script: &str) {
         assert!(self.eval(script).as_bool().unwrap(), "{script}");
     }
 
-    pub(crate) fn eval_string(&self, script: &str) -> String {
+    pub fn eval_string(&self, script: &str) -> String {
         self.eval(script).into_string().unwrap()
     }
 }

@@ -6,20 +6,20 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value, json};
 
-use crate::support::Folder;
+use crate::program::{Folder, binary};
 
 /// A name that would add an image to the page if it were not escaped.
-pub(crate) const MARKUP: &str = "<img src=x onerror=alert(1)>";
+pub const MARKUP: &str = "<img src=x onerror=alert(1)>";
 
 /// The page in a running program.
-pub(crate) struct RunningPage {
+pub struct RunningPage {
     program: Child,
-    pub(crate) address: String,
+    pub address: String,
 }
 
 impl RunningPage {
-    pub(crate) fn start(args: &[&str]) -> Self {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_agencysh"))
+    pub fn start(args: &[&str]) -> Self {
+        let mut program = Command::new(binary())
             .args(["ui", "--no-open"])
             .args(args)
             .stdout(Stdio::piped())
@@ -38,7 +38,7 @@ impl RunningPage {
         Self { program, address }
     }
 
-    pub(crate) fn send(&self, target: &str, host: &str) -> TcpStream {
+    pub fn send(&self, target: &str, host: &str) -> TcpStream {
         let mut stream = TcpStream::connect(&self.address).unwrap();
         write!(
             stream,
@@ -48,7 +48,7 @@ impl RunningPage {
         stream
     }
 
-    pub(crate) fn get(&self, target: &str, host: &str) -> String {
+    pub fn get(&self, target: &str, host: &str) -> String {
         let mut response = String::new();
         self.send(target, host).read_to_string(&mut response).unwrap();
         response
@@ -63,7 +63,7 @@ impl Drop for RunningPage {
 }
 
 /// A valid entry of a collection in the Plan.
-pub(crate) fn planned(id: u32, name: &str, factor: usize, shards: &Value) -> Value {
+pub fn planned(id: u32, name: &str, factor: usize, shards: &Value) -> Value {
     json!({
         "id": id.to_string(), "name": name, "type": 2, "replicationFactor": factor, "shards": shards,
         "numberOfShards": shards.as_object().unwrap().len(), "shardKeys": ["_key"], "shardingStrategy": "hash",
@@ -72,7 +72,7 @@ pub(crate) fn planned(id: u32, name: &str, factor: usize, shards: &Value) -> Val
 }
 
 /// A cluster with two shards; the second one lost its follower in the last log entry. Names contain markup.
-pub(crate) fn dump(folder: &Folder) -> String {
+pub fn dump(folder: &Folder) -> String {
     let shards = json!({ "s1": ["PRMR-1", "PRMR-2"], "s2": ["PRMR-2", "PRMR-1"] });
     let collection = planned(7, MARKUP, 2, &shards);
     let tree = json!({

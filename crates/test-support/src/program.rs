@@ -1,5 +1,6 @@
 //! Runs the program and captures its output.
 
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Child;
 use std::time::Duration;
@@ -12,15 +13,22 @@ const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Exit code and output of a run.
 #[derive(Debug)]
-pub(crate) struct ProgramOutput {
-    pub(crate) code: Option<i32>,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
+pub struct ProgramOutput {
+    pub code: Option<i32>,
+    pub stdout: String,
+    pub stderr: String,
+}
+
+/// The path of the binary that Cargo has built for the running test.
+pub(crate) fn binary() -> PathBuf {
+    // the test is TARGET/PROFILE/deps/TEST
+    let test = std::env::current_exe().unwrap();
+    test.ancestors().nth(2).unwrap().join("agencysh")
 }
 
 /// The program, without environment variables that configure it.
-pub(crate) fn program() -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_agencysh"));
+pub fn program() -> Command {
+    let mut command = Command::new(binary());
     for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("AGENCYSH_")) {
         command.env_remove(name);
     }
@@ -29,11 +37,11 @@ pub(crate) fn program() -> Command {
 }
 
 /// Runs the program with these arguments.
-pub(crate) fn agencysh(args: &[&str]) -> ProgramOutput {
+pub fn agencysh(args: &[&str]) -> ProgramOutput {
     output_of(program().args(args))
 }
 
-pub(crate) fn output_of(command: &mut Command) -> ProgramOutput {
+pub fn output_of(command: &mut Command) -> ProgramOutput {
     let output = command.output().unwrap();
     ProgramOutput {
         code: output.status.code(),
@@ -44,30 +52,30 @@ pub(crate) fn output_of(command: &mut Command) -> ProgramOutput {
 
 /// For a time limit that is meant to expire, but only after the program has reached a certain point: doubles the limit,
 /// up to 8 s or more, while the result shows that it expired before. Returns the last result.
-pub(crate) fn with_enough_time<T>(seconds: f64, mut run: impl FnMut(&str) -> T, was_enough: impl Fn(&T) -> bool) -> T {
+pub fn with_enough_time<T>(seconds: f64, mut run: impl FnMut(&str) -> T, was_enough: impl Fn(&T) -> bool) -> T {
     let attempt = |limit: Duration| run(&limit.as_secs_f64().to_string());
     crate::wait::with_doubled_timeout((seconds * 1000.0) as u64, attempt, was_enough)
 }
 
 /// A temporary folder for scripts.
-pub(crate) struct Folder(tempfile::TempDir);
+pub struct Folder(tempfile::TempDir);
 
 impl Folder {
-    pub(crate) fn new() -> Self {
+    pub fn new() -> Self {
         Self(tempfile::tempdir().unwrap())
     }
 
-    pub(crate) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         self.0.path()
     }
 
     /// The path of an entry, which need not exist, as an argument for the program.
-    pub(crate) fn path_of(&self, name: &str) -> String {
+    pub fn path_of(&self, name: &str) -> String {
         self.path().join(name).to_string_lossy().into_owned()
     }
 
     /// Writes a file and returns its path.
-    pub(crate) fn file(&self, name: &str, content: impl AsRef<[u8]>) -> String {
+    pub fn file(&self, name: &str, content: impl AsRef<[u8]>) -> String {
         let path: PathBuf = self.0.path().join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, content).unwrap();
@@ -75,44 +83,32 @@ impl Folder {
     }
 
     /// Writes a file that can be executed, and returns its path.
-    #[cfg(feature = "emulator")]
-    pub(crate) fn executable(&self, name: &str, script: &str) -> String {
-        use std::os::unix::fs::PermissionsExt;
-
+    pub fn executable(&self, name: &str, script: &str) -> String {
         let path = self.file(name, script);
         std::fs::set_permissions(&path, PermissionsExt::from_mode(0o755)).unwrap();
         path
     }
 }
 
-/// Starts servers in this process, on ports that the program can reach.
-#[cfg(feature = "emulator")]
-pub(crate) fn embedded(agents: usize, dbservers: usize, coordinators: usize) -> agencysh::Cluster {
-    use agencysh::LaunchOptions;
-
-    let options = LaunchOptions::embedded(agents, dbservers, coordinators);
-    agencysh::Cluster::launch(options).unwrap()
-}
-
 /// Clusters of script tests that only need an agency.
-pub(crate) const AGENT: &str = "fn cluster() { #{ agents: 1 } }\n";
+pub const AGENT: &str = "fn cluster() { #{ agents: 1 } }\n";
 
 /// Runs the program in a folder.
-pub(crate) fn agencysh_in(folder: &Folder, args: &[&str]) -> ProgramOutput {
+pub fn agencysh_in(folder: &Folder, args: &[&str]) -> ProgramOutput {
     output_of(program().current_dir(folder.path()).args(args))
 }
 
 /// Runs `agencysh test` in a folder.
-pub(crate) fn test(folder: &Folder, args: &[&str]) -> ProgramOutput {
+pub fn test(folder: &Folder, args: &[&str]) -> ProgramOutput {
     output_of(program().current_dir(folder.path()).arg("test").args(args))
 }
 
-pub(crate) fn pid_of(child: &Child) -> Pid {
+pub fn pid_of(child: &Child) -> Pid {
     Pid::from_raw(i32::try_from(child.id()).unwrap())
 }
 
 /// Returns false for a zombie as well, as far as `/proc` exists.
-pub(crate) fn is_running(pid: Pid) -> bool {
+pub fn is_running(pid: Pid) -> bool {
     if !Path::new("/proc/self").exists() {
         return nix::sys::signal::kill(pid, None).is_ok();
     }
@@ -126,13 +122,13 @@ pub(crate) fn is_running(pid: Pid) -> bool {
 
 /// Asserts that a text has this part, and shows the text if not.
 #[track_caller]
-pub(crate) fn assert_contains(text: &str, part: &str) {
+pub fn assert_contains(text: &str, part: &str) {
     assert!(text.contains(part), "no {part:?} in:\n{text}");
 }
 
 /// Asserts that a text has these parts, in this order.
 #[track_caller]
-pub(crate) fn assert_in_order(report: &str, parts: &[&str]) {
+pub fn assert_in_order(report: &str, parts: &[&str]) {
     let mut rest = report;
     for part in parts {
         rest = rest

@@ -9,14 +9,14 @@ use std::sync::OnceLock;
 use libtest_mimic::{Arguments, Trial};
 
 /// A program, or a property of the system.
-pub(crate) struct Requirement {
+pub struct Requirement {
     name: &'static str,
     probe: fn() -> bool,
     is_met: OnceLock<bool>,
 }
 
 impl Requirement {
-    pub(crate) const fn new(name: &'static str, probe: fn() -> bool) -> Self {
+    pub const fn new(name: &'static str, probe: fn() -> bool) -> Self {
         Self {
             name,
             probe,
@@ -30,13 +30,14 @@ impl Requirement {
 }
 
 /// A test function with its requirements; see [`tests`].
-pub(crate) struct Test {
-    pub(crate) path: &'static str,
-    pub(crate) requirements: &'static [&'static Requirement],
-    pub(crate) run: fn(),
+pub struct Test {
+    pub path: &'static str,
+    pub requirements: &'static [&'static Requirement],
+    pub run: fn(),
 }
 
-/// Builds a table of [`Test`]s. The compiler reports a function that is not listed as unused.
+/// Builds a table of `Test`s. The compiler reports a function that is not listed as unused.
+#[macro_export]
 macro_rules! tests {
     ($($function:ident: [$($requirement:ident),+];)+) => {
         &[$(Test {
@@ -46,10 +47,10 @@ macro_rules! tests {
         }),+]
     };
 }
-pub(crate) use tests;
+pub use crate::tests;
 
 /// Runs the tests that the command line selects.
-pub(crate) fn run(tables: &[&[Test]]) -> ExitCode {
+pub fn run(tables: &[&[Test]]) -> ExitCode {
     let trials = tables.iter().copied().flatten().map(trial).collect();
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }
@@ -77,7 +78,7 @@ fn trial(test: &Test) -> Trial {
 }
 
 /// Looks for a program in the `PATH`.
-pub(crate) fn find_program(name: &str) -> Option<PathBuf> {
+pub fn find_program(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     std::env::split_paths(&path)
         .map(|folder| folder.join(name))

@@ -8,24 +8,24 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
 
-use crate::support::{Folder, ProgramOutput, agencysh, pid_of};
+use crate::program::{Folder, ProgramOutput, agencysh, binary, pid_of};
 
 /// A cluster that is stopped at the end of the test.
-pub(crate) struct RunningCluster {
-    pub(crate) process: Child,
+pub struct RunningCluster {
+    pub process: Child,
     stderr: ChildStderr,
-    pub(crate) topology: PathBuf,
+    pub topology: PathBuf,
     folder: Option<Folder>,
 }
 
 impl RunningCluster {
-    pub(crate) fn start(args: &[&str]) -> Self {
+    pub fn start(args: &[&str]) -> Self {
         Self::start_in(Folder::new(), args)
     }
 
-    pub(crate) fn start_in(folder: Folder, args: &[&str]) -> Self {
+    pub fn start_in(folder: Folder, args: &[&str]) -> Self {
         let topology = folder.path().join("topology.json");
-        let mut process = Command::new(env!("CARGO_BIN_EXE_agencysh"))
+        let mut process = Command::new(binary())
             .args(["cluster", "up", "--topology"])
             .arg(&topology)
             .arg("--data")
@@ -56,32 +56,32 @@ impl RunningCluster {
         cluster
     }
 
-    pub(crate) fn file(&self) -> &str {
+    pub fn file(&self) -> &str {
         self.topology.to_str().unwrap()
     }
 
     /// The data folder.
-    pub(crate) fn data(&self) -> PathBuf {
+    pub fn data(&self) -> PathBuf {
         self.folder.as_ref().unwrap().path().join("data")
     }
 
     /// Runs `cluster` with these arguments for this cluster.
-    pub(crate) fn control(&self, args: &[&str]) -> ProgramOutput {
+    pub fn control(&self, args: &[&str]) -> ProgramOutput {
         agencysh(&[&["cluster"], args, &["--topology", self.file()]].concat())
     }
 
     /// Runs code against this cluster.
-    pub(crate) fn eval(&self, code: &str) -> String {
+    pub fn eval(&self, code: &str) -> String {
         self.eval_with(&[], code)
     }
 
-    pub(crate) fn eval_with(&self, options: &[&str], code: &str) -> String {
+    pub fn eval_with(&self, options: &[&str], code: &str) -> String {
         let result = agencysh(&[&["--topology", self.file()], options, &["eval", code]].concat());
         assert_eq!(result.code, Some(0), "{}", result.stderr);
         result.stdout
     }
 
-    pub(crate) fn agents(&self) -> Vec<Value> {
+    pub fn agents(&self) -> Vec<Value> {
         let text = std::fs::read(&self.topology).unwrap();
         serde_json::from_slice::<Value>(&text).unwrap()["agents"]
             .as_array()
@@ -89,19 +89,19 @@ impl RunningCluster {
             .clone()
     }
 
-    pub(crate) fn pid(&self, index: usize) -> Pid {
+    pub fn pid(&self, index: usize) -> Pid {
         Pid::from_raw(i32::try_from(self.agents()[index]["pid"].as_u64().unwrap()).unwrap())
     }
 
     /// Stops the cluster; returns its folder.
-    pub(crate) fn down(mut self) -> Folder {
+    pub fn down(mut self) -> Folder {
         assert_eq!(self.control(&["down"]).code, Some(0));
         assert_eq!(self.process.wait().unwrap().code(), Some(0));
         self.folder.take().unwrap()
     }
 
     /// Waits for the exit of the cluster; returns exit code and stderr.
-    pub(crate) fn ended(mut self) -> (Option<i32>, String) {
+    pub fn ended(mut self) -> (Option<i32>, String) {
         let code = self.process.wait().unwrap().code();
         let mut text = String::new();
         self.stderr.read_to_string(&mut text).unwrap();

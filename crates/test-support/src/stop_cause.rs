@@ -12,7 +12,7 @@ const MAX_ATTEMPTS: usize = 20;
 
 /// Cause for the end of a blocking call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StopCause {
+pub enum StopCause {
     RunDeadline,
     ScriptDeadline,
     Interrupt,
@@ -21,7 +21,7 @@ pub(crate) enum StopCause {
 }
 
 impl StopCause {
-    pub(crate) const ALL: [Self; 4] = [
+    pub const ALL: [Self; 4] = [
         Self::RunDeadline,
         Self::ScriptDeadline,
         Self::Interrupt,
@@ -30,7 +30,7 @@ impl StopCause {
 
     /// Checks that `call`, which blocks, returns at most 50 ms after the deadline or interrupt, and not before.
     #[track_caller]
-    pub(crate) fn assert_stops(self, name: &str, control: &RunControl, mut call: impl FnMut()) {
+    pub fn assert_stops(self, name: &str, control: &RunControl, mut call: impl FnMut()) {
         let mut shortest = Duration::MAX;
         for _ in 0..MAX_ATTEMPTS {
             shortest = shortest.min(self.delay(name, control, &mut call));

@@ -9,7 +9,7 @@ use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use crate::server::{MockResponse, ReceivedRequest, read_request};
 
 /// Starts the server and returns its URL; `handler` must return [`MockResponse::Raw`].
-pub(crate) fn start_tls(handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + 'static) -> String {
+pub fn start_tls(handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + 'static) -> String {
     let certified = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).unwrap();
     let key = rustls::pki_types::PrivateKeyDer::try_from(certified.signing_key.serialize_der()).unwrap();
     let provider = Arc::new(rustls::crypto::ring::default_provider());

@@ -1,13 +1,11 @@
 //! Waiting for conditions.
 
-#![allow(dead_code, reason = "each test program uses a part of it")]
-
 use std::io::{ErrorKind, Read};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 /// Timeout for every wait of a test; longer than anything takes on a busy machine.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -16,7 +14,7 @@ const MAX_DOUBLED_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Polls until the closure returns a value; panics with `condition` after the timeout.
 #[track_caller]
-pub(crate) fn wait_for<T>(condition: &str, mut poll: impl FnMut() -> Option<T>) -> T {
+pub fn wait_for<T>(condition: &str, mut poll: impl FnMut() -> Option<T>) -> T {
     let begin = Instant::now();
     loop {
         if let Some(value) = poll() {
@@ -29,14 +27,14 @@ pub(crate) fn wait_for<T>(condition: &str, mut poll: impl FnMut() -> Option<T>) 
 
 /// Polls until the condition is true; panics with its description after the timeout.
 #[track_caller]
-pub(crate) fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
+pub fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
     wait_for(condition, || is_met().then_some(()));
 }
 
 /// Waits until the server closes an idle connection. Unlike a refused connection, this shows the end of a server even
 /// if another test gets its port.
 #[track_caller]
-pub(crate) fn wait_closed(mut connection: TcpStream) {
+pub fn wait_closed(mut connection: TcpStream) {
     // a running server closes it after 15 s
     let timeout = connection.set_read_timeout(Some(Duration::from_secs(10)));
     let read = timeout
@@ -50,7 +48,7 @@ pub(crate) fn wait_closed(mut connection: TcpStream) {
 
 /// Runs an attempt that needs something to happen before a short timeout, which a busy machine may prevent. Repeats it
 /// with a doubled timeout until `was_in_time` holds or the timeout has reached 8 s. The caller checks the last result.
-pub(crate) fn with_doubled_timeout<T>(
+pub fn with_doubled_timeout<T>(
     millis: u64,
     mut attempt: impl FnMut(Duration) -> T,
     was_in_time: impl Fn(&T) -> bool,
@@ -67,7 +65,7 @@ pub(crate) fn with_doubled_timeout<T>(
 
 /// Checks a result of `attempt` that depends on how far it gets before its timeout.
 #[track_caller]
-pub(crate) fn assert_eq_with_doubled_timeout<T: PartialEq + std::fmt::Debug>(
+pub fn assert_eq_with_doubled_timeout<T: PartialEq + std::fmt::Debug>(
     millis: u64,
     attempt: impl FnMut(Duration) -> T,
     expected: T,

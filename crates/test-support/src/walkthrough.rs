@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use tempfile::NamedTempFile;
 
-use crate::support::{Folder, pid_of, program};
+use crate::program::{Folder, binary, pid_of};
 
 /// Enough for a command that starts a cluster and waits for a failover, on a busy machine.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(180);
@@ -19,7 +19,7 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(180);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Follows a page in a folder, with these variables in the environment.
-pub(crate) fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
+pub fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
     let mut terminal = Terminal::new(folder.path(), variables);
 
     for block in blocks(page) {
@@ -274,7 +274,7 @@ fn fits(mut output: &str, shown: &str) -> bool {
 
 /// The `PATH`, preceded by the folder of the program under test.
 fn search_path() -> OsString {
-    let program_folder = Path::new(program().get_program()).parent().unwrap().to_owned();
+    let program_folder = binary().parent().unwrap().to_owned();
     let inherited = std::env::var_os("PATH").unwrap_or_default();
     std::env::join_paths(std::iter::once(program_folder).chain(std::env::split_paths(&inherited))).unwrap()
 }

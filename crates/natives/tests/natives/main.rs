@@ -22,9 +22,4 @@ mod process_argv;
 mod process_waits;
 mod time;
 
-#[path = "../../../../tests/support/engine.rs"]
-mod engine;
-#[path = "../../../../tests/support/stop_cause.rs"]
-mod stop_cause;
-#[path = "../../../../tests/support/wait.rs"]
-mod wait;
+use agencysh_test_support::{engine, stop_cause, wait};
