@@ -1,9 +1,10 @@
 //! The complete reports of ten kinds of failed tests.
 //!
-//! `AGENCYSH_EXPECT=write` updates `failures/ten.txt`; review the changes before you commit them.
+//! `SNAPSHOTS=overwrite` updates `failures/ten.txt`; review the changes before you commit them.
 
 use std::path::Path;
 
+use crate::snapshot;
 use crate::support::{Folder, test};
 
 #[test]
@@ -21,8 +22,5 @@ fn failures_are_reported_with_the_expected_text() {
         .collect();
 
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cli/failures/ten.txt");
-    if std::env::var("AGENCYSH_EXPECT").is_ok_and(|value| value == "write") {
-        std::fs::write(&file, &reports).unwrap();
-    }
-    assert_eq!(reports, std::fs::read_to_string(file).unwrap(), "\n{reports}");
+    snapshot::assert_matches(&reports, &file);
 }

@@ -92,4 +92,4 @@ mod tutorials;
 mod ui;
 mod watch;
 
-use agencysh_test_support::{files, page, running_cluster, server, wait, walkthrough};
+use agencysh_test_support::{files, page, running_cluster, server, snapshot, wait, walkthrough};

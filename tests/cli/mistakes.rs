@@ -1,10 +1,11 @@
 //! Common mistakes in scripts, and the complete error messages.
 //!
 //! Each script in `tests/cli/mistakes` has a text file with the output of `run` and `check`.
-//! `AGENCYSH_EXPECT=write` updates them; review the changes before you commit them.
+//! `SNAPSHOTS=overwrite` updates them; review the changes before you commit them.
 
 use std::path::{Path, PathBuf};
 
+use crate::snapshot;
 use crate::support::{output_of, program};
 
 fn folder() -> PathBuf {
@@ -45,18 +46,10 @@ fn errors(script: &str) -> String {
 
 #[test]
 fn errors_for_common_mistakes_have_the_expected_text() {
-    let write = std::env::var("AGENCYSH_EXPECT").is_ok_and(|value| value == "write");
     let mut wrong = Vec::new();
     for script in scripts() {
-        let actual = errors(&script);
         let file = folder().join(format!("{script}.txt"));
-        if write {
-            std::fs::write(&file, &actual).unwrap();
-        }
-        let expected = std::fs::read_to_string(&file).unwrap_or_default();
-        if actual != expected {
-            wrong.push(format!("{script}: expected\n{expected}\nactual\n{actual}"));
-        }
+        wrong.extend(snapshot::mismatch(&errors(&script), &file));
     }
 
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::running_cluster::RunningCluster;
+use crate::snapshot;
 use crate::support::{Folder, ProgramOutput, output_of, program};
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/cases");
@@ -72,32 +73,18 @@ fn first_difference(expected: &str, actual: &str) -> Option<String> {
 
 #[test]
 fn translations_equal_their_snapshots() {
-    let is_update = std::env::var("AGENCYSH_UPDATE_SNAPSHOTS").is_ok_and(|value| value == "1");
     let (copy, mut failures) = translated_copy();
 
     let files = &files_below(copy.path()) | &files_below(Path::new(CASES));
     for script in files.iter().filter(|file| has_extension(file, "rhai")) {
-        let snapshot = Path::new(CASES).join(script);
-        let expected = fs::read_to_string(&snapshot).ok();
-        let actual = fs::read_to_string(copy.path().join(script)).ok();
-
-        let problem = match (expected, actual) {
-            (_, Some(actual)) if is_update => {
-                fs::write(snapshot, actual).unwrap();
-                None
-            }
-            (_, None) => Some("there is no translation for this snapshot".to_owned()),
-            (None, _) => Some("there is no snapshot".to_owned()),
-            (Some(expected), Some(actual)) => first_difference(&expected, &actual),
+        let problem = match fs::read_to_string(copy.path().join(script)) {
+            Ok(actual) => snapshot::mismatch(&actual, &Path::new(CASES).join(script)),
+            Err(_) => Some("there is no translation for this snapshot".to_owned()),
         };
         failures.extend(problem.map(|problem| format!("{}: {problem}", script.display())));
     }
 
-    assert!(
-        failures.is_empty(),
-        "{}\nAGENCYSH_UPDATE_SNAPSHOTS=1 rewrites the snapshots",
-        failures.join("\n")
-    );
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[test]

@@ -1,12 +1,13 @@
 //! `doc --markdown`, and its pages in `docs/reference`.
 //!
-//! `AGENCYSH_EXPECT=write` updates the pages; review the changes before you commit them.
+//! `SNAPSHOTS=overwrite` updates the pages; review the changes before you commit them.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::files::file_names;
+use crate::snapshot;
 use crate::support::{Folder, agencysh, assert_contains, output_of, program};
 
 fn docs() -> PathBuf {
@@ -48,7 +49,7 @@ fn the_book_has_the_pages_that_the_program_writes() {
     let generated = read_pages(folder.path());
 
     let reference = docs().join("reference");
-    if std::env::var("AGENCYSH_EXPECT").is_ok_and(|value| value == "write") {
+    if snapshot::is_overwriting() {
         // the page of a removed module has to go, too
         fs::remove_dir_all(&reference).unwrap();
         generate(&reference);
@@ -61,7 +62,7 @@ fn the_book_has_the_pages_that_the_program_writes() {
     stale.dedup();
     assert!(
         stale.is_empty(),
-        "out of date in docs/reference: {stale:?}\nAGENCYSH_EXPECT=write cargo test --test cli reference_pages"
+        "out of date in docs/reference: {stale:?}\nSNAPSHOTS=overwrite cargo test --test cli reference_pages"
     );
 
     let summary = fs::read_to_string(docs().join("SUMMARY.md")).unwrap();

@@ -1,10 +1,11 @@
 //! Runs the examples in `docs/repl.md` in a pseudo-terminal.
 //!
-//! `AGENCYSH_EXPECT=write` updates their output; review the changes before you commit them.
+//! `SNAPSHOTS=overwrite` updates their output; review the changes before you commit them.
 
 use std::path::Path;
 
 use crate::repl::{READY, Repl};
+use crate::snapshot;
 use crate::support::Folder;
 
 /// Sent to the terminal when the REPL has read a line: bracketed paste off.
@@ -193,7 +194,7 @@ fn examples_in_the_repl_documentation_have_the_shown_output() {
         }
     }
 
-    if std::env::var("AGENCYSH_EXPECT").is_ok_and(|value| value == "write") {
+    if snapshot::is_overwriting() {
         std::fs::write(&path, &updated).unwrap();
         return;
     }

@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use agencysh_test_support::snapshot;
+
 /// The header that cbindgen generates, with the modules in the order of `lib.rs`.
 fn generated() -> String {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -26,14 +28,5 @@ fn generated() -> String {
 #[test]
 fn the_header_matches_the_sources() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("include/agencysh.h");
-    if std::env::var_os("AGENCYSH_EXPECT").is_some_and(|value| value == "write") {
-        std::fs::write(&path, generated()).unwrap();
-    }
-
-    let header = std::fs::read_to_string(&path).unwrap();
-    assert!(
-        header == generated(),
-        "{} is out of date: AGENCYSH_EXPECT=write cargo test -p agencysh-c header",
-        path.display()
-    );
+    snapshot::assert_matches(&generated(), &path);
 }

@@ -14,6 +14,7 @@ pub mod program;
 pub mod requirements;
 pub mod running_cluster;
 pub mod server;
+pub mod snapshot;
 pub mod stop_cause;
 pub mod tls;
 pub mod wait;
