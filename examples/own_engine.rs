@@ -26,6 +26,7 @@ fn harness_engine() -> Engine {
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
+    #[expect(clippy::disallowed_methods, reason = "the user names the script")]
     let script = match arguments.next() {
         Some(file) => std::fs::read_to_string(file)?,
         None => SCRIPT.to_owned(),

@@ -44,9 +44,12 @@ impl ClusterLauncher for SharedTargetSettings {
         }
 
         restrict_launch(run, &mut options)?;
-        Ok(self.create_cluster(options, EmulatorSettings::default(), &run.control)?)
+        #[expect(clippy::disallowed_methods, reason = "`restrict_launch` comes first")]
+        let cluster = self.create_cluster(options, EmulatorSettings::default(), &run.control)?;
+        Ok(cluster)
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the topology and its files are checked")]
     fn adopt(&self, run: &NativeContext, source: &ClusterSource) -> NativeResult<Cluster> {
         let mut attachment = match source {
             ClusterSource::Map(map) if map.contains_key("arangods") => {
@@ -167,6 +170,7 @@ pub(super) fn attached_clusters(
     control: &RunControl,
 ) -> Clusters {
     // without the file the agents can still be used, but not the cluster
+    #[expect(clippy::disallowed_methods, reason = "the host names the file")]
     let attached = Attachment::from_topology(topology)
         .and_then(|mut attachment| {
             attachment.tls = tls.clone();

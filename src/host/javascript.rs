@@ -223,6 +223,7 @@ impl<'a> SourceFiles<'a> {
 impl Files for SourceFiles<'_> {
     fn read(&self, file: &Path) -> io::Result<String> {
         (self.check)(file).map_err(|error| io::Error::other(error.message().to_owned()))?;
+        #[expect(clippy::disallowed_methods, reason = "`check` comes first")]
         let bytes = read_script_bytes(file).map_err(|error| match error {
             ScriptFileError::Missing { .. } => io::ErrorKind::NotFound.into(),
             other => io::Error::other(with_causes(&other)),
@@ -239,6 +240,7 @@ impl Files for SourceFiles<'_> {
     }
 
     fn list(&self, folder: &Path) -> Vec<PathBuf> {
+        #[expect(clippy::disallowed_methods, reason = "`check` comes first")]
         let entries = (self.check)(folder).ok().and_then(|()| folder.read_dir().ok());
         let paths = entries.into_iter().flatten().flatten().map(|entry| entry.path());
         let mut files: Vec<PathBuf> = paths.filter(|path| path.is_file()).collect();

@@ -116,6 +116,7 @@ impl Host {
     }
 
     /// Returns the Rhai of a script file: its text, or the translation of its JavaScript.
+    #[expect(clippy::disallowed_methods, reason = "the host names the script")]
     pub(crate) fn script_text(&self, path: &Path) -> Result<String, HostError> {
         #[cfg(feature = "cli")]
         self.translator.clear();

@@ -136,6 +136,7 @@ impl Target {
                     on_start: settings.on_start.clone(),
                     ..EmulatorSettings::default()
                 };
+                #[expect(clippy::disallowed_methods, reason = "the options are those of the host")]
                 let cluster = settings.create_cluster(*options, emulator, &context.control)?;
                 clusters::register(context, settings, cluster)
             }

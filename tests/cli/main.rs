@@ -4,6 +4,7 @@
 //! browser or a debugger, are in `tests/tools`.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
 // tests start in alphabetical order: these wait longest, while the others compute
 #[cfg(feature = "emulator")]

@@ -3,6 +3,7 @@
 //! There is a file for each subject. The tests use the public API of `agencysh` only.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
 mod backends;
 mod caller;
@@ -16,7 +17,6 @@ mod natives;
 mod panics;
 mod process_state;
 mod raft_trace;
-mod resources;
 mod run;
 mod settings;
 mod shared;

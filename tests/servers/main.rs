@@ -4,6 +4,7 @@
 //! tests with injected faults. The files `client_…` test the agency client.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 #![allow(unreachable_pub, reason = "a test program has no public API")]
 
 mod client_hostile;

@@ -4,6 +4,7 @@
 //! is missing is reported as ignored, with the reason; with `--include-ignored` it fails.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
 mod browser;
 mod commands_page;

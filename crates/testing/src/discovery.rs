@@ -67,6 +67,7 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
 }
 
 /// Adds the test files below a folder.
+#[expect(clippy::disallowed_methods, reason = "the user names the tests")]
 fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
     let unreadable = |source| DiscoveryError {
         path: folder.to_owned(),
@@ -148,6 +149,7 @@ fn text_of(path: &Path) -> Option<String> {
     if !path.is_file() {
         return None;
     }
+    #[expect(clippy::disallowed_methods, reason = "the user names the tests")]
     let bytes = read_script_bytes(path).ok()?;
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }

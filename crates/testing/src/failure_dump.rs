@@ -62,6 +62,7 @@ pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Du
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "`permitted_host_path` comes first")]
 fn write_timeline(host: &TestHost, file: &Path, timeline: &Timeline) -> Result<(), String> {
     let permitted = host.context().permitted_host_path(file);
     let file = permitted.map_err(|error| error.message().to_owned())?;
@@ -72,6 +73,7 @@ fn write_timeline(host: &TestHost, file: &Path, timeline: &Timeline) -> Result<(
 }
 
 /// Dumps the agency, and returns the path of the archive.
+#[expect(clippy::disallowed_methods, reason = "`permitted_host_path` comes first")]
 fn dump(
     host: &TestHost,
     client: &AgencyClient,

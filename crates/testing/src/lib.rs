@@ -16,6 +16,8 @@
 //!
 //! Begin with `runner`. It calls `file_run`, which calls `test_execution`; each reads the state of its caller.
 
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
+
 mod cluster_checks;
 mod cluster_events;
 mod crash_analysis;

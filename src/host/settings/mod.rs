@@ -281,6 +281,7 @@ impl HostSettings {
         })
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the settings of the host name the file")]
     fn auth(&self, secret_file: Option<PathBuf>) -> Result<ClientAuth, SettingsError> {
         Self::at_most_one(self.credentials())?;
         if let Some(token) = &self.jwt_token {
@@ -310,6 +311,7 @@ fn missing(setting: &str, needed: &str) -> Result<(), SettingsError> {
 }
 
 /// Reads a topology file, as far as clients need it.
+#[expect(clippy::disallowed_methods, reason = "the settings of the host name the file")]
 fn read_topology(file: &Path) -> Result<Topology<TopologyEndpoint>, Box<dyn std::error::Error + Send + Sync>> {
     let topology = Topology::parse(&std::fs::read(file)?)?;
     if topology.agents.is_empty() && topology.single.is_none() {

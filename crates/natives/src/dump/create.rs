@@ -42,6 +42,7 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
     let completed = dump_agency(
         &client,
         &agents,
@@ -181,6 +182,7 @@ impl DumpSource {
     }
 
     /// Dumps all agents.
+    #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
     fn dump(
         &self,
         secrets: Vec<Vec<u8>>,

@@ -42,6 +42,7 @@ impl ScriptFileError {
 ///
 /// # Errors
 /// [`ScriptFileError`].
+#[expect(clippy::disallowed_methods, reason = "the caller has checked the path")]
 pub fn read(path: &Path) -> Result<String, ScriptFileError> {
     decode(read_bytes(path)?, path)
 }
