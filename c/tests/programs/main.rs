@@ -8,64 +8,47 @@ mod header;
 mod library;
 mod panics;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use library::{Link, Program, SYSTEM_LIBRARIES, programs, scripts_of_values, source, succeed};
 
-#[test]
-fn values_come_and_go_as_json() {
-    let program = Program::of("values");
-    succeed(program.command().args(scripts_of_values(&program)));
+/// Defines a test for each program, and lists the programs in `PROGRAMS`. A function may supply the arguments.
+macro_rules! program_tests {
+    ($($test:ident: $name:literal $(, $arguments:ident)?;)+) => {
+        const PROGRAMS: &[&str] = &[$($name),+];
+
+        $(#[test]
+        fn $test() {
+            let program = Program::of($name);
+            let mut command = program.command();
+            $(command.args($arguments(&program));)?
+            succeed(&mut command);
+        })+
+    };
 }
 
-#[test]
-fn errors_are_objects() {
-    let program = Program::of("errors");
+program_tests! {
+    values_come_and_go_as_json: "values", scripts_of_values;
+    errors_are_objects: "errors", script_that_throws;
+    scripts_call_functions_of_the_program: "natives";
+    callbacks_run_on_the_thread_of_the_caller_and_children_own_nothing: "caller";
+    output_notes_and_log_lines_go_to_functions_of_the_program: "sinks";
+    another_thread_interrupts_runs_and_may_outlive_the_host: "interrupt";
+    tests_of_scripts_give_results_as_json: "tests", directory_with_tests;
+    hosts_run_at_the_same_time_and_one_host_serves_several_threads: "threads";
+    null_and_malformed_strings_are_errors: "misuse";
+    hosts_leave_no_thread_and_no_file_behind: "leaves_nothing";
+}
+
+fn script_that_throws(program: &Program) -> [String; 1] {
     let script = "fn look() {\n    // nothing\n    throw \"no such account\";\n}\nlook();\n";
-    succeed(program.command().arg(program.file("throws.rhai", script)));
+    [program.file("throws.rhai", script)]
 }
 
-#[test]
-fn scripts_call_functions_of_the_program() {
-    succeed(&mut Program::of("natives").command());
-}
-
-#[test]
-fn callbacks_run_on_the_thread_of_the_caller_and_children_own_nothing() {
-    succeed(&mut Program::of("caller").command());
-}
-
-#[test]
-fn output_notes_and_log_lines_go_to_functions_of_the_program() {
-    succeed(&mut Program::of("sinks").command());
-}
-
-#[test]
-fn another_thread_interrupts_runs_and_may_outlive_the_host() {
-    succeed(&mut Program::of("interrupt").command());
-}
-
-#[test]
-fn tests_of_scripts_give_results_as_json() {
-    let program = Program::of("tests");
+fn directory_with_tests(program: &Program) -> [PathBuf; 1] {
     let script = "fn test_right() { print(\"hello\"); }\nfn test_wrong() { throw \"1 is not 2\"; }\n";
     let file = program.file("some_test.rhai", script);
-    succeed(program.command().arg(Path::new(&file).parent().unwrap()));
-}
-
-#[test]
-fn hosts_run_at_the_same_time_and_one_host_serves_several_threads() {
-    succeed(&mut Program::of("threads").command());
-}
-
-#[test]
-fn null_and_malformed_strings_are_errors() {
-    succeed(&mut Program::of("misuse").command());
-}
-
-#[test]
-fn hosts_leave_no_thread_and_no_file_behind() {
-    succeed(&mut Program::of("leaves_nothing").command());
+    [Path::new(&file).parent().unwrap().to_owned()]
 }
 
 #[test]
@@ -120,8 +103,8 @@ fn each_program_is_run() {
     for entry in std::fs::read_dir(programs()).unwrap() {
         let path = entry.unwrap().path();
         if path.extension().is_some_and(|extension| extension == "c") {
-            let name = format!("Program::of(\"{}\")", path.file_stem().unwrap().display());
-            assert!(include_str!("main.rs").contains(&name), "no test has {name}");
+            let name = path.file_stem().unwrap().to_str().unwrap();
+            assert!(PROGRAMS.contains(&name), "no test runs {name}.c");
         }
     }
 }
