@@ -16,7 +16,7 @@ mod ui;
 
 use std::process::ExitCode;
 
-use agencysh_test_support::{page, program, requirements, running_cluster, wait, walkthrough};
+use agencysh_test_support::{page, program, requirements, running_cluster, walkthrough};
 
 fn main() -> ExitCode {
     requirements::run(&[
