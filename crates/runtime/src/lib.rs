@@ -8,6 +8,7 @@
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
+//! | `callbacks` | faster calls of closures by `map`, `filter` and similar functions |
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
 //! | `data_handle`, `query` | values that refer to shared data; jq |
 //!
@@ -42,6 +43,7 @@ macro_rules! ensure {
 
 pub mod argument;
 mod bounded_functions;
+mod callbacks;
 mod client_error;
 mod context;
 pub mod convert;
@@ -107,6 +109,7 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         let mut module = standard_functions::module();
         standard_functions::replace_index_of(&mut module);
         bounded_functions::register(&mut module);
+        callbacks::register(&mut module);
         script_handle::register(&mut module);
         sorting::register(&mut module);
         tree::register(&mut module);

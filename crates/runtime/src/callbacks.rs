@@ -1,0 +1,188 @@
+//! Replaces `map`, `filter` and similar functions of arrays with faster ones that have the same results.
+//!
+//! A callback gets the element as `this`, as an argument, or as an argument followed by the index. Rhai tries these
+//! forms in turn for every element, and builds an error for each one that does not fit, which takes longer than most
+//! closures do. We look up the parameters of a closure once instead.
+
+use rhai::{EvalAltResult, Module, Position};
+
+use crate::prelude::*;
+
+pub(super) fn register(module: &mut Module) {
+    module.set_native_fn("map", map);
+    module.set_native_fn("filter", filter);
+    module.set_native_fn("find", find);
+    module.set_native_fn("some", |ctx: Call, array: &mut Array, test: FnPtr| {
+        Ok(position(&ctx, "some", array, &test, true)?.is_some())
+    });
+    module.set_native_fn("all", |ctx: Call, array: &mut Array, test: FnPtr| {
+        Ok(position(&ctx, "all", array, &test, false)?.is_none())
+    });
+    module.set_native_fn("reduce", reduce);
+    module.set_native_fn("reduce", |ctx: Call, array: &mut Array, reducer: FnPtr| {
+        reduce(ctx, array, reducer, Dynamic::UNIT)
+    });
+}
+
+/// A function that is called for each element. It gets `N` other arguments first, such as the accumulator of `reduce`.
+struct Callback<'a, const N: usize> {
+    ctx: &'a Call<'a>,
+    /// The function of arrays that calls it, for traces.
+    caller: &'static str,
+    pointer: &'a FnPtr,
+    /// The number of its arguments, if it is a closure of the calling file with a parameter for the element.
+    /// For any other function, Rhai tries the forms in turn.
+    arity: Option<usize>,
+}
+
+impl<'a, const N: usize> Callback<'a, N> {
+    fn new(ctx: &'a Call<'a>, caller: &'static str, pointer: &'a FnPtr) -> Self {
+        // only for closures, since the overload of a named function can depend on the type of each element
+        let own_file = ctx.iter_namespaces().next().filter(|_| pointer.is_anonymous());
+        let is_defined = |arity: &usize| {
+            let parameters = pointer.curry().len() + arity;
+            own_file.is_some_and(|file| file.get_script_fn(pointer.fn_name(), parameters).is_some())
+        };
+
+        let arity = [N + 1, N + 2].into_iter().find(is_defined);
+        Self {
+            ctx,
+            caller,
+            pointer,
+            arity,
+        }
+    }
+
+    fn call(&self, leading: [Dynamic; N], item: &mut Dynamic, index: usize) -> EngineResult<Dynamic> {
+        let Self {
+            ctx, caller, pointer, ..
+        } = *self;
+        let index = Dynamic::from_int(INT::try_from(index).unwrap_or(INT::MAX));
+
+        // Rhai reports a data race if a captured variable is locked, as in `list.map(|x| list.len())`
+        let is_locked = item.is_locked() || pointer.iter_curry().chain(&leading).any(Dynamic::is_locked);
+        let Some(arity) = self.arity.filter(|_| !is_locked) else {
+            return pointer.call_raw_with_extra_args(caller, ctx, Some(item), leading, [index], Some(N));
+        };
+
+        let arguments: Array = leading.into_iter().chain([item.clone(), index]).take(arity).collect();
+        pointer.call_raw(ctx, None, arguments).map_err(|error| {
+            let source = ctx.call_source().unwrap_or_default().to_owned();
+            EvalAltResult::ErrorInFunctionCall(caller.to_owned(), source, error, Position::NONE).into()
+        })
+    }
+}
+
+impl Callback<'_, 0> {
+    /// Calls a predicate. As in Rhai, any result other than `true` counts as `false`.
+    fn accepts(&self, item: &mut Dynamic, index: usize) -> EngineResult<bool> {
+        Ok(self.call([], item, index)?.as_bool() == Ok(true))
+    }
+}
+
+fn map(ctx: Call, array: &mut Array, convert: FnPtr) -> EngineResult<Array> {
+    let convert = Callback::new(&ctx, "map", &convert);
+    let items = array.iter_mut().enumerate();
+    items.map(|(index, item)| convert.call([], item, index)).collect()
+}
+
+fn filter(ctx: Call, array: &mut Array, test: FnPtr) -> EngineResult<Array> {
+    let test = Callback::new(&ctx, "filter", &test);
+    let mut kept = Array::new();
+    for (index, item) in array.iter_mut().enumerate() {
+        if test.accepts(item, index)? {
+            kept.push(item.clone());
+        }
+    }
+    Ok(kept)
+}
+
+fn find(ctx: Call, array: &mut Array, test: FnPtr) -> EngineResult<Dynamic> {
+    // Rhai's `find` has this name in traces
+    let found = position(&ctx, "index_of", array, &test, true)?;
+    Ok(found.map_or(Dynamic::UNIT, |index| array[index].clone()))
+}
+
+fn reduce(ctx: Call, array: &mut Array, reducer: FnPtr, initial: Dynamic) -> EngineResult<Dynamic> {
+    let reducer = Callback::new(&ctx, "reduce", &reducer);
+    let mut items = array.iter_mut().enumerate();
+    items.try_fold(initial, |result, (index, item)| reducer.call([result], item, index))
+}
+
+/// Returns the index of the first element for which `test` has the `wanted` result.
+fn position(
+    ctx: &Call,
+    caller: &'static str,
+    array: &mut Array,
+    test: &FnPtr,
+    wanted: bool,
+) -> EngineResult<Option<usize>> {
+    let test = Callback::new(ctx, caller, test);
+    for (index, item) in array.iter_mut().enumerate() {
+        if test.accepts(item, index)? == wanted {
+            return Ok(Some(index));
+        }
+    }
+    Ok(None)
+}
+
+#[cfg(test)]
+mod tests {
+    use rhai::{Dynamic, Engine};
+
+    const DEFINITIONS: &str = "
+        fn odd(x) { x % 2 == 1 }
+        fn odd(x, index) { index % 2 == 1 }
+        fn abs(x) { `hidden by the native function` }
+        let limit = 1;
+        let calls = 0;";
+
+    const CALLBACKS: [&str; 18] = [
+        "|| this > 1",
+        "|| { this += 1; true }",
+        "|x| x > 1",
+        "|x| { x += 1; x }",
+        "|x| this",
+        "|x| { calls += 1; x > limit }",
+        "|x| list.len() > 0",
+        "|x| if x == 2 { throw x } else { x < 0 }",
+        "|x| missing(x)",
+        "|x| exit(x)",
+        "|a, b| b == 1",
+        "|a, b, c| [a, b, c, limit]",
+        "|a, b, c, d| true",
+        "(|a, b| a < b).curry(1)",
+        "odd",
+        "abs",
+        "Fn(`is_even`)",
+        "Fn(`max`).curry(2)",
+    ];
+
+    #[test]
+    fn results_and_errors_are_those_of_rhai() {
+        let (mut ours, bare) = (Engine::new(), Engine::new());
+        let mut module = rhai::Module::new();
+        super::register(&mut module);
+        ours.register_global_module(module.into());
+
+        let calls = [
+            "map(f)",
+            "filter(f)",
+            "find(f)",
+            "some(f)",
+            "all(f)",
+            "reduce(f)",
+            "reduce(f, 1)",
+        ];
+        for list in ["let list = []", "let list = [1, 2, 3]", "const list = [3, 2]"] {
+            for (call, callback) in calls.iter().flat_map(|call| CALLBACKS.map(|callback| (call, callback))) {
+                let script = format!("{DEFINITIONS} {list}; let f = {callback}; [list.{call}, list, calls]");
+                let mut ast = bare.compile(&script).unwrap();
+                ast.set_source("script");
+
+                let outcome = |engine: &Engine| format!("{:?}", engine.eval_ast::<Dynamic>(&ast));
+                assert_eq!(outcome(&ours), outcome(&bare), "{script}");
+            }
+        }
+    }
+}
