@@ -446,9 +446,11 @@ pub(crate) fn register_functions(module: &mut Module) {
     });
 
     // scripts see the name of a function, not that of its gateway
-    module.set_native_fn("to_string", |pointer: FnPtr| {
-        Ok(format!("Fn({})", written_name(pointer.fn_name())))
-    });
+    for formatter in ["to_string", "to_debug", "debug"] {
+        module.set_native_fn(formatter, |pointer: FnPtr| {
+            Ok(format!("Fn({})", written_name(pointer.fn_name())))
+        });
+    }
     for getter in ["name", "get$name"] {
         module.set_native_fn(getter, |pointer: FnPtr| {
             Ok(ImmutableString::from(written_name(pointer.fn_name())))
