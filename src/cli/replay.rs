@@ -6,8 +6,9 @@ use agencysh_agency::TreeChange;
 use agencysh_dump::replay::{RecordedLog, ReplayError, ReplayResult};
 use agencysh_natives::{escape_control_characters, with_causes};
 use clap::Args;
+use serde_json::json;
 
-use super::dump::short_json;
+use super::dump::{print, short_json};
 use super::{ExitCode, GlobalOptions, output};
 
 #[derive(Debug, Args)]
@@ -24,11 +25,11 @@ pub(super) struct ReplayArgs {
 
 /// Replays a dump; returns exit code 5 if the result differs from the recorded tree.
 pub(super) fn run(options: &GlobalOptions, replay: &ReplayArgs) -> ExitCode {
-    try_run(replay)
+    try_run(options, replay)
         .unwrap_or_else(|error| options.fail(&escape_control_characters(&with_causes(&error)), ExitCode::USAGE))
 }
 
-fn try_run(replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
+fn try_run(options: &GlobalOptions, replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
     let dump = RecordedLog::read(&replay.dump, replay.agent.as_deref())?;
     let replayed = dump.replay(None)?;
     for failed in &replayed.failed {
@@ -36,8 +37,8 @@ fn try_run(replay: &ReplayArgs) -> Result<ExitCode, ReplayError> {
     }
 
     match dump.lagging_tree_index() {
-        Some(index) => verify_follower(&dump, &replayed, index),
-        None => verify(&dump, &replayed),
+        Some(index) => verify_follower(options, &dump, &replayed, index),
+        None => verify(options, &dump, &replayed),
     }
 }
 
@@ -46,35 +47,41 @@ fn summary(replayed: &ReplayResult) -> String {
 }
 
 /// As [`verify`], for a recorded tree that is that of an earlier `index`.
-fn verify_follower(dump: &RecordedLog, whole: &ReplayResult, index: u64) -> Result<ExitCode, ReplayError> {
+fn verify_follower(
+    options: &GlobalOptions,
+    dump: &RecordedLog,
+    whole: &ReplayResult,
+    index: u64,
+) -> Result<ExitCode, ReplayError> {
     if index == 0 {
-        output::write_line(&format!("nothing to compare: {}", summary(whole)));
+        let code = print(options, json!([]), || {
+            vec![format!("nothing to compare: {}", summary(whole))]
+        });
         output::note("the recorded tree is empty, as that of a follower that started without a snapshot");
-        return Ok(ExitCode::OK);
+        return Ok(code);
     }
 
     output::note(&format!(
         "the recorded tree is that of index {index}, as at a follower; later entries, up to {}, cannot be verified",
         whole.index
     ));
-    verify(dump, &dump.replay(Some(index))?)
+    verify(options, dump, &dump.replay(Some(index))?)
 }
 
 /// Prints the differences between the replayed tree and the recorded one.
-fn verify(dump: &RecordedLog, replayed: &ReplayResult) -> Result<ExitCode, ReplayError> {
+fn verify(options: &GlobalOptions, dump: &RecordedLog, replayed: &ReplayResult) -> Result<ExitCode, ReplayError> {
     let differences = replayed.differences(dump)?;
-    for difference in &differences {
-        output::write_line(&line(difference));
-    }
+    let verdict = match differences.len() {
+        0 => format!("equal: {}", summary(replayed)),
+        count => format!("{count} differences: {}", summary(replayed)),
+    };
 
-    let summary = summary(replayed);
-    if differences.is_empty() {
-        output::write(&format!("equal: {summary}\n"));
-        return Ok(ExitCode::OK);
+    let lines = || differences.iter().map(line).chain([verdict]).collect();
+    let code = print(options, json!(differences), lines);
+    if code == ExitCode::OK && !differences.is_empty() {
+        return Ok(ExitCode::FINDINGS);
     }
-
-    output::write(&format!("{} differences: {summary}\n", differences.len()));
-    Ok(ExitCode::FINDINGS)
+    Ok(code)
 }
 
 fn line(change: &TreeChange) -> String {

@@ -312,6 +312,7 @@ fn a_dump_without_a_leader_is_read_from_the_newest_log() {
         "no agent '9'",
     );
     assert_output(&agencysh(&["replay", dump]), 0, "equal", "that of index 1");
+    assert_eq!(agencysh(&["replay", dump, "--json"]).stdout, "[]\n");
 
     folder.file("agencyState_3.json", "{}");
     assert_output(&agencysh(&["get", "--dump", dump, "Note"]), 3, "1", "out of date");

@@ -133,7 +133,7 @@ fn tree(file: &Path, source: &SourceAgent) -> Result<Tree, DumpError> {
 }
 
 /// Prints `value` in the format of `--format`; `lines` for readable text.
-fn print(options: &GlobalOptions, value: Value, lines: impl FnOnce() -> Vec<String>) -> ExitCode {
+pub(super) fn print(options: &GlobalOptions, value: Value, lines: impl FnOnce() -> Vec<String>) -> ExitCode {
     if options.format != OutputFormat::Text {
         return options.print(&from_json(value));
     }
