@@ -132,6 +132,11 @@ fn describe(tree: &Tree, job: &Job, kind: EventKind, severity: Severity, verb: &
     let unknown = match (&affected, job.string("shard"), log_id(job)) {
         (None, Some(shard), _) => format!("shard {shard}"),
         (None, None, Some(log)) => format!("replicated log {log}"),
+        (None, None, None) => match job.kind() {
+            None | Some(JobKind::FailedServer | JobKind::CleanOutServer | JobKind::ResignLeadership) => String::new(),
+            Some(JobKind::ReconfigureReplicatedLog) => "an unknown replicated log".to_owned(),
+            Some(_) => "an unknown shard".to_owned(),
+        },
         _ => String::new(),
     };
     let (task, rest) = match job.kind() {

@@ -183,6 +183,16 @@ fn a_change_of_the_leader_is_an_outage_only_if_it_takes_long() {
 }
 
 #[test]
+fn a_job_that_lacks_its_shard_is_told_in_a_whole_sentence() {
+    let mut story = Story::new(|cluster| cluster);
+    story.set(10, json!({"Target/Failed/9": {"type": "addFollower", "jobId": "9"}}));
+    assert_eq!(
+        story.texts(),
+        ["job 9 failed (add a follower to an unknown shard): no reason is given"]
+    );
+}
+
+#[test]
 fn jobs_settings_maintenance_and_locks_are_told() {
     let job = json!({"type": "moveShard", "jobId": "8", "database": "d", "collection": "10",
         "shard": "s11", "fromServer": "PRMR-B", "toServer": "PRMR-C"});
