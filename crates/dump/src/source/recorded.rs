@@ -100,7 +100,7 @@ impl DumpAt {
     /// Calls `read` with a cancellation at the deadline.
     fn read<T>(&self, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T, SourceError> {
         let cancel = || {
-            if self.control.is_stopped() {
+            if self.control.check_run().is_err() {
                 ControlFlow::Break(())
             } else {
                 ControlFlow::Continue(())
@@ -176,7 +176,7 @@ pub(super) fn visit_log(
 
     let replayed = log.replay_with(end, |store, entry| {
         // a replay cannot be ended early, so the remaining entries are skipped
-        if control.is_stopped() {
+        if control.check_run().is_err() {
             return Ok(());
         }
         let applied = store.apply_legacy(&entry.operations);
@@ -208,5 +208,24 @@ pub(super) fn log_gap(error: &ReplayError) -> Gap {
         what: "the agency's log".to_owned(),
         reason: error.problem.to_string(),
         next_step: "take a dump with `agencysh dump`, which includes the log".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_replay_notices_its_deadline() {
+        let entries = json!([{"_key": "0", "request": {}}, {"_key": "1", "request": {"a": 1}}]);
+        let log = RecordedLog::from_value("log.json", &entries.into()).unwrap();
+        let expired = RunControl::after(Some(Duration::ZERO));
+
+        let result = visit_log(&log, None, &expired, &mut |_| panic!("an entry was replayed"));
+        assert!(matches!(result, Err(SourceError::Client(_))), "{result:?}");
     }
 }
