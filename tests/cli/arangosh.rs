@@ -3,7 +3,7 @@
 use crate::support::{Folder, agencysh, assert_contains, output_of, program};
 
 #[test]
-fn s2_invalid_scripts_have_different_exit_codes() {
+fn sh2_invalid_scripts_have_different_exit_codes() {
     let folder = Folder::new();
     let broken = folder.file("broken.rhai", "let x = ;\n");
     for (args, code, text) in [
@@ -21,7 +21,7 @@ fn s2_invalid_scripts_have_different_exit_codes() {
 }
 
 #[test]
-fn s3_scripts_run_in_order_until_one_fails() {
+fn sh3_scripts_run_in_order_until_one_fails() {
     let folder = Folder::new();
     let first = folder.file("first.rhai", "print(`first ${env::args()}`);");
     let failing = folder.file("failing.rhai", "print(\"failing\"); throw \"no\";");

@@ -9,7 +9,7 @@ fn stderr(code: &str) -> String {
 }
 
 #[test]
-fn e5_an_uncaught_error_shows_number_message_file_and_line_with_a_caret() {
+fn er5_an_uncaught_error_shows_number_message_file_and_line_with_a_caret() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "let x = 1;\n  fs::read(\"/no/such/file\");\n");
     let result = agencysh(&[&script]);

@@ -13,7 +13,7 @@ fn unknown_options_and_bad_values_are_usage_errors() {
         (&["--timeout", "soon", "eval", "1"], "invalid value 'soon'"),
         (&["--endpoint", "ftp://x", "eval", "1"], "ftp://x"),
         (&["--endpoint", "tcp://0.0.0.0:1", "eval", "1"], "0.0.0.0"),
-        // S7: a listen address, not an endpoint to connect to
+        // SH7: a listen address, not an endpoint to connect to
         (&["--endpoint", "http+tcp://0.0.0.0:1", "eval", "1"], "0.0.0.0"),
         (
             &["--endpoint", "tcp://a:1", "--embedded", "eval", "1"],

@@ -174,7 +174,7 @@ fn p18_programs_can_be_started_from_the_command_line() {
 }
 
 #[test]
-fn s1_process_exit_is_the_exit_code() {
+fn sh1_process_exit_is_the_exit_code() {
     for (code, exit) in [("process::exit(0)", 0), ("try { process::exit(7); } catch {}", 7)] {
         let output = program().args(["--endpoint", "none", "eval", code]).output().unwrap();
         assert_eq!(output.status.code(), Some(exit), "{code}");

@@ -77,7 +77,7 @@ impl Repl {
 }
 
 #[test]
-fn s9_values_are_printed_and_the_last_one_is_stored() {
+fn sh9_values_are_printed_and_the_last_one_is_stored() {
     let mut repl = Repl::start();
     assert!(repl.run("6 * 7").contains("42"));
     assert!(repl.run("_last + 58").contains("100"));
@@ -90,7 +90,7 @@ fn s9_values_are_printed_and_the_last_one_is_stored() {
 }
 
 #[test]
-fn s9_incomplete_input_continues_on_the_next_line() {
+fn sh9_incomplete_input_continues_on_the_next_line() {
     let mut repl = Repl::start();
     repl.enter("fn twice(x) {");
     repl.enter("x * 2");
@@ -120,7 +120,7 @@ fn the_session_keeps_definitions_after_an_error() {
 }
 
 #[test]
-fn s9_ctrl_c_stops_a_loop_and_a_sleep() {
+fn sh9_ctrl_c_stops_a_loop_and_a_sleep() {
     let mut repl = Repl::start();
     for code in ["print(`begin ${1}`); loop {}", "print(`begin ${1}`); time::sleep(600)"] {
         repl.enter(code);
@@ -134,7 +134,7 @@ fn s9_ctrl_c_stops_a_loop_and_a_sleep() {
 }
 
 #[test]
-fn s9_the_exit_status_is_that_of_the_last_command() {
+fn sh9_the_exit_status_is_that_of_the_last_command() {
     for (lines, expected) in [
         (["1 + 1", "throw 1"], 1),
         (["throw 1", "1 + 1"], 0),

@@ -99,7 +99,7 @@ fn tab_completes_the_names_that_the_cluster_has() {
 }
 
 #[test]
-fn s10_tab_starts_no_agency_and_sends_no_request_without_a_path() {
+fn sh10_tab_starts_no_agency_and_sends_no_request_without_a_path() {
     let mut repl = Repl::start();
     repl.press("agency::current().get(\"Pl\t");
     repl.press_control('u');

@@ -17,7 +17,7 @@ fn the_command_run_is_optional() {
 }
 
 #[test]
-fn s4_all_arguments_after_the_script_belong_to_it() {
+fn sh4_all_arguments_after_the_script_belong_to_it() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "print(env::args());");
     let result = agencysh(&[&script, "-x", "--y", "3", "--endpoint", "z"]);
@@ -28,7 +28,7 @@ fn s4_all_arguments_after_the_script_belong_to_it() {
 }
 
 #[test]
-fn s5_a_shebang_line_and_a_byte_order_mark_are_skipped() {
+fn sh5_a_shebang_line_and_a_byte_order_mark_are_skipped() {
     let folder = Folder::new();
     let text = "\u{feff}#!/usr/bin/env agencysh\nprint(2); throw 1;";
     let result = agencysh(&[&folder.file("a.rhai", text)]);
@@ -85,7 +85,7 @@ fn the_value_of_a_script_file_is_not_its_exit_code() {
 }
 
 #[test]
-fn s1_exit_ends_the_run_from_within_functions_and_try() {
+fn sh1_exit_ends_the_run_from_within_functions_and_try() {
     let folder = Folder::new();
     let script = "
         fn leave() { try { exit(7); } catch { print(\"caught\"); } print(\"went on\"); }
@@ -117,7 +117,7 @@ fn a_deadline_ends_a_script_that_catches_everything() {
 }
 
 #[test]
-fn s6_recursion_of_200_levels_works_and_infinite_recursion_is_an_error() {
+fn sh6_recursion_of_200_levels_works_and_infinite_recursion_is_an_error() {
     let deep = "fn down(n) { if n == 0 { 0 } else { 1 + down(n - 1) } } print(down(200));";
     assert_eq!(agencysh(&["eval", deep]).stdout, "200\n");
 
@@ -309,7 +309,7 @@ fn the_last_value_exists_in_the_repl_only() {
 }
 
 #[test]
-fn s10_the_target_gets_no_request_unless_the_script_sends_one() {
+fn sh10_the_target_gets_no_request_unless_the_script_sends_one() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     let endpoint = format!("tcp://{}", listener.local_addr().unwrap());

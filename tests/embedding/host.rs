@@ -107,7 +107,7 @@ fn an_error_has_kind_location_number_and_trace() {
 }
 
 #[test]
-fn e4_a_rethrown_error_is_unchanged() {
+fn er4_a_rethrown_error_is_unchanged() {
     let host = Host::builder().permissions(Permissions::all()).build().unwrap();
     let script = "try { fs::read(\"/no/such\"); } catch (e) { throw e; }";
     let error = script_error(host.eval(script));
@@ -209,7 +209,7 @@ fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
 }
 
 #[test]
-fn s8_hosts_in_one_process_are_isolated() {
+fn sh8_hosts_in_one_process_are_isolated() {
     let (first, first_printed) = printing(Host::builder());
     let (second, second_printed) = printing(Host::builder().deadline(Duration::from_secs(60)));
     let script = "let name = env::args()[0]; log::set_level(\"agency=debug\"); for i in 0..100 { print(name); }";
@@ -355,7 +355,7 @@ fn other_namespaces_need_the_file_permission_for_files_as_well() {
 }
 
 #[test]
-fn s1_process_exit_ends_a_run_like_exit() {
+fn sh1_process_exit_ends_a_run_like_exit() {
     let host = Host::builder().build().unwrap();
     for (script, code) in [
         ("process::exit()", 0),

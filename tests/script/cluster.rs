@@ -232,7 +232,7 @@ fn m82_a_crash_can_expire_the_scripts_deadline_with_a_reason() {
 }
 
 #[test]
-fn e8_a_stopped_server_has_no_pid_and_reports_its_exit() {
+fn me8_a_stopped_server_has_no_pid_and_reports_its_exit() {
     run(r#"
         let servers = [
             cluster::launch(#{ agents: 1, dbservers: 1, program: program, root: folder + "/root" }),
@@ -310,7 +310,7 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
 }
 
 #[test]
-fn e15_servers_use_ports_of_the_given_range() {
+fn me15_servers_use_ports_of_the_given_range() {
     run(r#"
         let c = cluster::launch(#{ agents: 1, dbservers: 1, program: program, ports: [23000, 23400] });
         for server in c.servers() {
@@ -320,7 +320,7 @@ fn e15_servers_use_ports_of_the_given_range() {
 }
 
 #[test]
-fn e15_a_server_that_cannot_listen_is_reported_with_its_port() {
+fn me15_a_server_that_cannot_listen_is_reported_with_its_port() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap();
     run(&format!(
@@ -335,7 +335,7 @@ fn e15_a_server_that_cannot_listen_is_reported_with_its_port() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn e15_a_server_keeps_its_port_while_it_is_down() {
+fn me15_a_server_keeps_its_port_while_it_is_down() {
     run(r#"
         for backend in ["embedded", "processes"] {
             let c = cluster::launch(#{

@@ -304,7 +304,7 @@ fn m38_a_write_with_a_lost_response_is_applied_once() {
 }
 
 #[test]
-fn d48_additions_with_permanent_conflicts_fail() {
+fn md48_additions_with_permanent_conflicts_fail() {
     let network = MockNetwork::new();
     let server = network.serve(|request| {
         if request.target.ends_with("/read") {

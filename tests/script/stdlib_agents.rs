@@ -32,7 +32,7 @@ fn run(network: &MockNetwork, code: &str) -> (Value, Vec<LogRecord>) {
 }
 
 #[test]
-fn d35_each_redirect_is_logged_at_debug_level() {
+fn md35_each_redirect_is_logged_at_debug_level() {
     let network = MockNetwork::new();
     let leader = network.serve(|_| json(200, r#"[{"arango":{"x":1}}]"#));
     let leader_url = leader.url.clone();
@@ -59,7 +59,7 @@ fn d35_each_redirect_is_logged_at_debug_level() {
 }
 
 #[test]
-fn d41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
+fn md41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
     let network = MockNetwork::new();
     let agent = network.serve(|_| json(200, r#"{"results":[0]}"#));
 
@@ -100,7 +100,7 @@ fn m38_agency_mgr_inquires_after_a_lost_write_and_after_a_transact() {
 }
 
 #[test]
-fn d85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
+fn md85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
     let network = MockNetwork::new();
     let agents = [403, 403, 200].map(|status| {
         network.serve(move |request| match request.method.as_str() {
@@ -150,7 +150,7 @@ fn removal(statuses: &'static [u16]) -> Value {
 }
 
 #[test]
-fn m64_d36_d91_a_removal_is_repeated_while_it_may_still_succeed() {
+fn m64_md36_md91_a_removal_is_repeated_while_it_may_still_succeed() {
     assert_eq!(removal(&[404]), "removed");
     assert_eq!(removal(&[412, 503, 200]), "removed");
     assert_eq!(removal(&[403, 200]), "agency.forbidden");

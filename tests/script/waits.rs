@@ -18,7 +18,7 @@ fn run(code: &str) -> serde_json::Value {
 }
 
 #[test]
-fn m1_d15_pauses_grow_and_only_the_timeout_ends_a_wait() {
+fn m1_md15_pauses_grow_and_only_the_timeout_ends_a_wait() {
     let value = run("let times = []; let begin = time::monotonic();
          let check = || { times.push(time::monotonic() - begin); false };
          assert::throws(|| wait::poll(check, #{ timeout: 600 }), \"wait.timeout\");

@@ -490,7 +490,7 @@ fn a_large_response_is_read_completely() {
 }
 
 #[test]
-fn p6_a_swap_of_an_empty_object_requires_an_object() {
+fn pc6_a_swap_of_an_empty_object_requires_an_object() {
     let server = MockServer::start(|_| json(200, r#"{"results":[7]}"#));
     assert!(client(&server).cas("x", Some(value!({})), value!(1)).unwrap());
     let sent = body(&server.requests()[0]);
@@ -597,7 +597,7 @@ fn changes_are_noticed_in_all_forms_of_poll_responses() {
 }
 
 #[test]
-fn l4_an_empty_poll_response_skips_no_entries() {
+fn pl4_an_empty_poll_response_skips_no_entries() {
     // an agent may return nothing although the entry exists (agency-protocol.md §8.4)
     let (succeeded, indices) = waits_for(
         TIMEOUT,

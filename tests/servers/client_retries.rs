@@ -131,7 +131,7 @@ fn an_unreachable_leader_is_reported_as_such() {
 }
 
 #[test]
-fn d30_an_unreachable_agency_is_reported_after_the_connect_timeout() {
+fn md30_an_unreachable_agency_is_reported_after_the_connect_timeout() {
     let mocks = Mocks::new();
 
     // the first attempt after 5 s is the last one
@@ -276,7 +276,7 @@ fn an_html_response_is_reported_immediately() {
 }
 
 #[test]
-fn d30_a_hanging_agency_is_reported_after_the_timeout() {
+fn md30_a_hanging_agency_is_reported_after_the_timeout() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| MockResponse::Hang);
     mocks.read_error_at_timeout(&[&server.url], "agency.timeout");
@@ -296,7 +296,7 @@ fn a_read_with_a_truncated_response_is_retried() {
 }
 
 #[test]
-fn d30_closed_connections_are_reported_after_the_timeout() {
+fn md30_closed_connections_are_reported_after_the_timeout() {
     let mocks = Mocks::new();
     let server = mocks.agent(|_| MockResponse::RawClose(Vec::new()));
     let error = mocks.read_error_at_timeout(&[&server.url], "agency.reset");
@@ -345,7 +345,7 @@ fn m39_rejections_are_not_retried() {
 }
 
 #[test]
-fn a1_requests_carry_a_token_signed_with_the_secret() {
+fn au1_requests_carry_a_token_signed_with_the_secret() {
     let server = MockServer::start(leader_response);
     let secret = JwtSecret::new(b"s3cret").unwrap();
     let signing = ClientAuth::secret(secret.clone());

@@ -85,7 +85,7 @@ fn test_m42_a_log_without_a_target_is_edited_in_the_plan() {
     log.drop();
 }
 
-fn test_m47_d92_changes_have_taken_effect_when_they_return() {
+fn test_m47_md92_changes_have_taken_effect_when_they_return() {
     let log = logs::create();
     let leaving = log.followers()[0];
     let joining = spare(log.participants());
@@ -107,7 +107,7 @@ fn test_m47_d92_changes_have_taken_effect_when_they_return() {
     log.drop();
 }
 
-fn test_m52_d76_a_log_that_cannot_work_is_not_written() {
+fn test_m52_md76_a_log_that_cannot_work_is_not_written() {
     let before = logs::all();
 
     let suspended = cluster::current().find("dbserver1");
@@ -154,7 +154,7 @@ fn test_m65_z3_a_job_reconfigures_a_log() {
     log.drop();
 }
 
-fn test_d94_a_shard_moves_and_its_leader_resigns() {
+fn test_md94_a_shard_moves_and_its_leader_resigns() {
     let orders = db::create("moving", #{ replicationFactor: 2 });
     let shard = orders.shards()[0];
     let follower = shard.followers()[0];

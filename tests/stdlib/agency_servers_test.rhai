@@ -6,7 +6,7 @@ fn cluster() { #{ agents: 1, dbservers: 2, coordinators: 1 } }
 
 private fn is_in_maintenance() { agency::current().exists("Supervision/Maintenance") }
 
-fn test_d84_a_server_is_found_by_all_its_names() {
+fn test_md84_a_server_is_found_by_all_its_names() {
     let server = cluster::current().find("dbserver1");
     for name in [server.id, server.name, server.short_name, server.url, server.endpoint] {
         assert::equal(servers::reboot_id(name), servers::reboot_id(server), name);

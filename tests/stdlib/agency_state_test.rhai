@@ -46,7 +46,7 @@ fn test_m39_blocks_of_ids_do_not_overlap_and_numbers_keep_their_bits() {
     assert::throws(|| agency.cas_add("Test/m39", 2), "agency.type_error");
 }
 
-fn test_d40_errors_name_the_request() {
+fn test_md40_errors_name_the_request() {
     let error = assert::throws(|| agencyMgr::write([[#{ "/.agency": 1 }]]), "agency.forbidden");
     assert::equal([error.code, error.context.op, error.context.key], [403, "write", "/.agency"]);
 }

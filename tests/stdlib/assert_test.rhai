@@ -28,7 +28,7 @@ fn test_m85_the_order_of_keys_does_not_matter() {
     assert::equal(ascending, descending);
 }
 
-fn test_f1_numbers_are_compared_by_value_at_any_depth() {
+fn test_mf1_numbers_are_compared_by_value_at_any_depth() {
     assert::equal(1, 1.0);
     assert::equal([1, [2.0]], [1.0, [2]]);
     assert::equal(#{ a: #{ b: 3 } }, #{ a: #{ b: 3.0 } });

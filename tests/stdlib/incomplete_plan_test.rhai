@@ -47,7 +47,7 @@ fn the_log() { logs::get(7, #{ database: "shop" }) }
 
 fn assert_missing(check, reason) { assert::equal(check.call().message, `log shop/7: ${reason}`); }
 
-fn test_m43_m46_d65_the_first_missing_thing_is_reported() {
+fn test_m43_m46_md65_the_first_missing_thing_is_reported() {
     let is_ready = agencyMgr::replicatedLogIsReady("shop", 7, 2, ["A"], "A");
     assert_missing(is_ready, "it is not in Current");
 
@@ -72,7 +72,7 @@ fn test_m43_a_timeout_says_what_was_awaited_and_seen() {
     assert::matches(error.message, "log shop/7 to be ready.*it is not in Current");
 }
 
-fn test_m44_d64_participants_only_connect_during_an_election() {
+fn test_m44_md64_participants_only_connect_during_an_election() {
     let is_ready = agencyMgr::replicatedLogIsReady("shop", 7, 2, ["A"]);
     report("localStatus/A", #{ term: 2, state: "Connecting" });
 
@@ -91,7 +91,7 @@ fn test_m45_a_check_follows_the_planned_term() {
     assert_missing(is_established, "no leader is established in term 3");
 }
 
-fn test_m48_d61_an_edit_is_repeated_after_a_concurrent_one() {
+fn test_m48_md61_an_edit_is_repeated_after_a_concurrent_one() {
     let plan = the_log().update_plan(|plan| {
         if plan.participantsConfig.generation == 1 {
             agencyMgr::replicatedLogUpdatePlanParticipantsConfigParticipants("shop", 7, #{ C: #{} });
@@ -116,7 +116,7 @@ fn test_m49_m50_m51_an_election_begins_with_a_term_without_a_leader() {
     assert::throws(|| log.leader(), "cluster.no_leader");
 }
 
-fn test_d70_d71_d75_nothing_is_written_that_servers_cannot_read() {
+fn test_md70_md71_md75_nothing_is_written_that_servers_cannot_read() {
     let log = the_log();
     let before = log.read();
 
@@ -149,13 +149,13 @@ fn test_m66_a_finished_job_is_awaited_until_the_shard_follows_its_log() {
     jobs::get(2).wait_until_finished();
 }
 
-fn test_d88_a_smart_edge_collection_has_the_logs_of_its_local_part() {
+fn test_md88_a_smart_edge_collection_has_the_logs_of_its_local_part() {
     put("Plan/Collections/shop/5", #{ name: "edges", isSmart: true, numberOfShards: 0, shards: #{} });
     plan_collection("_local_edges", ["A", "B"]);
     assert::equal(recovery::logs_of("edges", #{ database: "shop" }), [the_log()]);
 }
 
-fn test_m62_d90_a_collection_of_replication_version_1_has_no_logs() {
+fn test_m62_md90_a_collection_of_replication_version_1_has_no_logs() {
     put("Plan/Databases/shop/replicationVersion", "1");
     put("Plan/Collections/shop/20", #{ name: "orders", shards: #{ s21: [], s100: [] } });
 

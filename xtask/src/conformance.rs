@@ -2,6 +2,7 @@
 //!
 //! `docs/spec/README.md` describes how statements are written and how tests cite them.
 
+use std::collections::HashMap;
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -10,56 +11,13 @@ use anyhow::{Context, Result, bail};
 
 const CLUSTER_MODEL: &str = "cluster-model.md";
 
-/// The pages, each with the beginnings of the paths of its tests.
-///
-/// Several pages use the same letters. Of those that have a cited letter, the one with the longest matching path is
-/// meant; a letter that only one page has may be cited anywhere.
-const PAGES: &[(&str, &[&str])] = &[
-    (
-        "agency-protocol.md",
-        &[
-            "crates/agency",
-            "crates/client/src/auth",
-            "crates/client/src/client",
-            "crates/emulator/src/agent",
-            "crates/emulator/src/web",
-            "tests/servers/client_",
-            "tests/servers/protocol",
-        ],
-    ),
-    (
-        CLUSTER_MODEL,
-        &[
-            "crates/cluster",
-            "crates/emulator",
-            "crates/model",
-            "tests/cli/cluster_members",
-            "tests/embedding/backends",
-            "tests/servers/client_operations",
-            "tests/servers/cluster",
-        ],
-    ),
-    ("documents.md", &[]),
-    (
-        "agency-manager.md",
-        &[
-            "crates/cluster",
-            "crates/dump",
-            "crates/testing",
-            "scripts",
-            "tests/cli/testing",
-            "tests/script/cluster",
-            "tests/script/dump",
-            "tests/script/manager_http",
-            "tests/script/stdlib_",
-            "tests/script/waits",
-            "tests/servers/client_retries",
-            "tests/scenarios",
-            "tests/stdlib",
-        ],
-    ),
-    ("host-natives.md", &[""]),
-    ("arangosh-api.md", &[]),
+const PAGES: &[&str] = &[
+    "agency-protocol.md",
+    CLUSTER_MODEL,
+    "documents.md",
+    "agency-manager.md",
+    "host-natives.md",
+    "arangosh-api.md",
 ];
 
 /// The folders that contain tests.
@@ -67,7 +25,6 @@ const TEST_FOLDERS: &[&str] = &["crates", "scripts", "src", "tests"];
 
 struct Page {
     name: &'static str,
-    test_paths: &'static [&'static str],
     /// Numbers of the headings, such as `4.11`.
     sections: Vec<String>,
     statements: Vec<Statement>,
@@ -88,12 +45,12 @@ struct Test {
 /// Prints all statements with their tests, and fails if statements and tests do not match.
 pub(crate) fn run() -> Result<()> {
     let mut pages = Vec::new();
-    for &(name, test_paths) in PAGES {
+    for &name in PAGES {
         let markdown = read(&Path::new("docs/spec").join(name))?;
-        pages.push(Page::parse(name, test_paths, &markdown));
+        pages.push(Page::parse(name, &markdown));
     }
 
-    let mut problems = Vec::new();
+    let mut problems = repeated_numbers(&pages);
     for test in all_tests()? {
         if let Err(error) = record_citations(&mut pages, &test) {
             problems.push(format!("{}: {}: {error}", test.path, test.name));
@@ -114,7 +71,7 @@ pub(crate) fn run() -> Result<()> {
 }
 
 impl Page {
-    fn parse(name: &'static str, test_paths: &'static [&'static str], markdown: &str) -> Self {
+    fn parse(name: &'static str, markdown: &str) -> Self {
         let mut sections = Vec::new();
         let mut statements = Vec::new();
 
@@ -134,7 +91,6 @@ impl Page {
 
         Self {
             name,
-            test_paths,
             sections,
             statements,
         }
@@ -144,15 +100,6 @@ impl Page {
         self.statements
             .iter()
             .any(|statement| letters_of(&statement.number) == Some(letters))
-    }
-
-    /// The length of the longest of the page's test paths that `path` begins with.
-    fn closeness(&self, path: &str) -> Option<usize> {
-        self.test_paths
-            .iter()
-            .filter(|prefix| path.starts_with(**prefix))
-            .map(|prefix| prefix.len())
-            .max()
     }
 
     fn print(&self, out: &mut impl Write) -> Result<()> {
@@ -179,11 +126,8 @@ impl Page {
 
     fn problems(&self) -> Vec<String> {
         let mut problems = Vec::new();
-        for (index, statement) in self.statements.iter().enumerate() {
-            let earlier = &self.statements[..index];
-            let problem = if earlier.iter().any(|earlier| earlier.number == statement.number) {
-                "exists twice"
-            } else if statement.tests.is_empty() && !statement.is_open() {
+        for statement in &self.statements {
+            let problem = if statement.tests.is_empty() && !statement.is_open() {
                 "has neither a test nor a reason (`Open: …`)"
             } else if !statement.tests.is_empty() && statement.is_open() {
                 "has a test, but is marked as open"
@@ -222,6 +166,20 @@ fn letters_of(number: &str) -> Option<&str> {
     (has_digits && has_letters).then_some(letters)
 }
 
+/// Reports each number that an earlier statement has too, on the same page or on another.
+fn repeated_numbers(pages: &[Page]) -> Vec<String> {
+    let mut page_names = HashMap::new();
+    let mut problems = Vec::new();
+    for page in pages {
+        for Statement { number, .. } in &page.statements {
+            if let Some(earlier) = page_names.insert(number, page.name) {
+                problems.push(format!("{}: {number} exists already in {earlier}", page.name));
+            }
+        }
+    }
+    problems
+}
+
 /// Adds a test to the statements whose numbers its name begins with.
 fn record_citations(pages: &mut [Page], test: &Test) -> Result<()> {
     let name = test.name.trim_start_matches("test_").to_uppercase();
@@ -231,8 +189,7 @@ fn record_citations(pages: &mut [Page], test: &Test) -> Result<()> {
         let Some(letters) = letters_of(number) else { break };
         let cited = pages
             .iter_mut()
-            .filter(|page| page.uses(letters) || page.name == CLUSTER_MODEL && letters == "C")
-            .max_by_key(|page| page.closeness(&test.path));
+            .find(|page| page.uses(letters) || page.name == CLUSTER_MODEL && letters == "C");
         // no page has these letters, so this is an ordinary word, such as `utf8` or `u64`
         let Some(page) = cited else { break };
 

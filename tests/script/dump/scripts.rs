@@ -96,7 +96,7 @@ fn m73_a_disabled_dump_sends_and_writes_nothing() {
 }
 
 #[test]
-fn d102_there_is_one_dump_per_reason_and_failed_test() {
+fn md102_there_is_one_dump_per_reason_and_failed_test() {
     let server = mock_agent("{}", "{}", "{}");
     let folder = tempfile::tempdir().unwrap();
     let script = r#"

@@ -30,7 +30,7 @@ fn error_kinds(agent: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn d101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
+fn md101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
     let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let client = cluster.agency().unwrap();
     client.set("Test/dump", 17.into()).unwrap();
@@ -211,7 +211,7 @@ fn an_agent_that_loses_leadership_is_dumped_from_its_store() {
 }
 
 #[test]
-fn d105_a_suspended_agent_gets_no_request_but_is_in_the_manifest() {
+fn md105_a_suspended_agent_gets_no_request_but_is_in_the_manifest() {
     let silent = MockServer::start(|_| MockResponse::Hang);
     let mut suspended = agent("agent1", Some(7), &silent.url);
     suspended.state = AgentProcessState::Suspended;
@@ -431,7 +431,7 @@ fn a_cancelled_dump_leaves_no_files() {
 }
 
 #[test]
-fn d104_files_of_agents_with_similar_names_do_not_collide() {
+fn md104_files_of_agents_with_similar_names_do_not_collide() {
     let server = mock_agent("{}", "{}", "{}");
     let agents: Vec<DumpTarget> = ["a/b", "a b", "a_b"].map(|name| agent(name, None, &server.url)).into();
     let folder = tempfile::tempdir().unwrap();

@@ -35,7 +35,7 @@ fn get(url: &str, authorization: &str) -> Response {
 }
 
 #[test]
-fn a1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
+fn au1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
     let agency = authenticated_agency(3);
     let token = sign(&secret(ACTIVE), "test", Some(Duration::from_secs(60))).unwrap();
     for (url, _) in agency.members() {
@@ -65,7 +65,7 @@ fn a1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
 }
 
 #[test]
-fn a2_all_other_requests_get_401() {
+fn au2_all_other_requests_get_401() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     let read = format!("{url}/_api/agency/read");
@@ -125,7 +125,7 @@ fn a2_all_other_requests_get_401() {
 }
 
 #[test]
-fn a2_authentication_comes_before_all_other_checks() {
+fn au2_authentication_comes_before_all_other_checks() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     for (method, path) in [
@@ -153,7 +153,7 @@ fn a2_authentication_comes_before_all_other_checks() {
 }
 
 #[test]
-fn a3_allowed_paths_are_enforced_and_passive_secrets_accepted() {
+fn au3_allowed_paths_are_enforced_and_passive_secrets_accepted() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     let claims = json!({"iss": "arangodb", "server_id": "x", "allowed_paths": ["/_api/version"]});
@@ -164,7 +164,7 @@ fn a3_allowed_paths_are_enforced_and_passive_secrets_accepted() {
 }
 
 #[test]
-fn a4_options_and_public_paths_need_no_token() {
+fn au4_options_and_public_paths_need_no_token() {
     let agency = authenticated_agency(1);
     let (url, _) = &agency.members()[0];
     assert_eq!(

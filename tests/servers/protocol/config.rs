@@ -17,7 +17,7 @@ fn announce(url: &str, endpoints: Value) -> Response {
 }
 
 #[test]
-fn c1_only_the_leader_returns_last_acked() {
+fn cf1_only_the_leader_returns_last_acked() {
     let agency = Agency::simulated(3);
     wait_for("all agents with the same leader", || {
         let leader = agency.leader_id();
@@ -48,7 +48,7 @@ fn c1_only_the_leader_returns_last_acked() {
 }
 
 #[test]
-fn c2_all_configuration_keys_are_present() {
+fn cf2_all_configuration_keys_are_present() {
     let agency = Agency::simulated(3);
     let (url, id) = agency.members().remove(0);
     let shown = config(&url);
@@ -106,7 +106,7 @@ fn c2_all_configuration_keys_are_present() {
 }
 
 #[test]
-fn c3_put_changes_this_agent_only() {
+fn cf3_put_changes_this_agent_only() {
     let agency = Agency::simulated(3);
     let (changed, other) = (agency.leader(), agency.follower());
     let before = config(&other);
@@ -144,7 +144,7 @@ fn c3_put_changes_this_agent_only() {
 }
 
 #[test]
-fn c4_put_and_post_return_the_same_as_get() {
+fn cf4_put_and_post_return_the_same_as_get() {
     let agency = Agency::simulated(3);
     let follower = agency.follower();
     let url = format!("{follower}/_api/agency/config");
@@ -172,7 +172,7 @@ fn renamed(url: &str) -> String {
 
 /// On sockets, because a simulation has only one host name.
 #[test]
-fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
+fn cf4_an_endpoint_announced_to_the_leader_is_replicated() {
     let agency = Agency::start(3);
     let leader = agency.leader_id();
 
@@ -217,7 +217,7 @@ fn c4_an_endpoint_announced_to_the_leader_is_replicated() {
 }
 
 #[test]
-fn c4_invalid_announcements_change_nothing() {
+fn cf4_invalid_announcements_change_nothing() {
     let agency = Agency::simulated(3);
     let (leader, follower) = (agency.leader(), agency.follower());
     let (_, id) = agency.members().remove(0);
@@ -241,7 +241,7 @@ fn c4_invalid_announcements_change_nothing() {
 }
 
 #[test]
-fn c2_timeout_mult_is_1_on_all_agents() {
+fn cf2_timeout_mult_is_1_on_all_agents() {
     let agency = Agency::simulated(3);
     for (url, _) in agency.members() {
         assert_eq!(config(&url)["configuration"]["timeoutMult"], json!(1));

@@ -134,7 +134,7 @@ fn v1_unsupported_velocypack_types_are_rejected() {
 }
 
 #[test]
-fn c1_v1_times_are_doubles_even_if_they_are_integral() {
+fn cf1_v1_times_are_doubles_even_if_they_are_integral() {
     let agency = shared();
     let last_acked = wait_for("the configuration of a leader", || {
         let url = format!("{}/_api/agency/config", agency.leader());

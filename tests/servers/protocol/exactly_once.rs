@@ -97,7 +97,7 @@ impl Writer {
 }
 
 #[test]
-fn f2_every_write_is_applied_exactly_once_during_leader_changes() {
+fn rf2_every_write_is_applied_exactly_once_during_leader_changes() {
     let agency = Agency::simulated(5);
     let progress = Arc::new(Progress::default());
     let mut writers = Vec::new();

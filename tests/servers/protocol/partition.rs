@@ -14,7 +14,7 @@ fn commit_index(url: &str) -> u64 {
 
 /// With entries, or with a snapshot after a compaction of the log.
 #[test]
-fn f2_a_follower_catches_up_after_a_partition() {
+fn rf2_a_follower_catches_up_after_a_partition() {
     for rule in [CompactionRule::default(), CompactionRule { step: 10, keep: 20 }] {
         let agency = Agency::simulated_with(3, move |config| config.compaction = rule);
         let before = agency.write(json!([[{ "before": 1 }]]))[0];
@@ -64,7 +64,7 @@ fn w13_a_leader_without_followers_stops_waiting_for_a_commit() {
 
 /// A message that takes longer than openraft's timeout, a heartbeat interval, is not restarted while the log grows.
 #[test]
-fn f2_large_values_reach_a_follower_while_the_log_grows() {
+fn rf2_large_values_reach_a_follower_while_the_log_grows() {
     let agency = Agency::simulated(3);
     let slow = agency.follower();
     agency.cluster.stop(&slow).unwrap();

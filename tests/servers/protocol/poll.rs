@@ -44,7 +44,7 @@ fn entries(response: &Response, first: u64) -> Vec<u64> {
 }
 
 #[test]
-fn l1_index_zero_gives_the_snapshot() {
+fn pl1_index_zero_gives_the_snapshot() {
     let agency = Agency::simulated(1);
     let index = agency.write(json!([[{ "l1": 1 }]]))[0];
     for parameters in ["", "?index=0", "?index=nonsense", "?index=-3", "?timeout=1"] {
@@ -59,7 +59,7 @@ fn l1_index_zero_gives_the_snapshot() {
 }
 
 #[test]
-fn l2_entries_are_consecutive() {
+fn pl2_entries_are_consecutive() {
     let agency = Agency::simulated(1);
     for n in 0..10 {
         agency.write(json!([[{ "l2": n }, {}, "l2-id"]]));
@@ -78,7 +78,7 @@ fn l2_entries_are_consecutive() {
 }
 
 #[test]
-fn l3_blocks_until_a_commit() {
+fn pl3_blocks_until_a_commit() {
     let agency = Agency::simulated(3);
     let (leader, next) = (agency.leader(), agency.commit_index() + 1);
     let [low, high] = [next, next + 1].map(|index| start_poll(&leader, &format!("?index={index}")));
@@ -94,7 +94,7 @@ fn l3_blocks_until_a_commit() {
 }
 
 #[test]
-fn l4_an_empty_response_comes_after_the_timeout() {
+fn pl4_an_empty_response_comes_after_the_timeout() {
     let agency = Agency::simulated(1);
     let commit = agency.commit_index();
     for (timeout, millis) in [("0", 0), ("0.3", 300), ("-1", 0), ("45", 45_000), ("", 60_000)] {
@@ -107,7 +107,7 @@ fn l4_an_empty_response_comes_after_the_timeout() {
 }
 
 #[test]
-fn l5_compacted_index_gives_the_snapshot() {
+fn pl5_compacted_index_gives_the_snapshot() {
     let agency = Agency::simulated_with(1, |config| {
         config.compaction.step = 10;
         config.compaction.keep = 5;
@@ -127,7 +127,7 @@ fn l5_compacted_index_gives_the_snapshot() {
 }
 
 #[test]
-fn l6_polled_entries_reproduce_the_tree() {
+fn pl6_polled_entries_reproduce_the_tree() {
     let agency = Agency::simulated(3);
     let bodies = [
         json!([[{ "/l6/a": 1, "/l6/b/c": [1, { "x": null }] }]]),
@@ -154,7 +154,7 @@ fn l6_polled_entries_reproduce_the_tree() {
 }
 
 #[test]
-fn l7_a_resignation_ends_pending_polls() {
+fn pl7_a_resignation_ends_pending_polls() {
     let agency = Agency::simulated(3);
     let url = agency.leader();
     agency.stop_all_but(&url);
@@ -168,7 +168,7 @@ fn l7_a_resignation_ends_pending_polls() {
 
 /// On sockets, because this is about the order of threads.
 #[test]
-fn l8_an_async_poll_is_finished_when_the_write_returns() {
+fn pl8_an_async_poll_is_finished_when_the_write_returns() {
     let agency = Agency::start(3);
     let leader = agency.leader();
     for round in 0..100 {
@@ -183,7 +183,7 @@ fn l8_an_async_poll_is_finished_when_the_write_returns() {
 }
 
 #[test]
-fn l9_polling_changes_nothing() {
+fn pl9_polling_changes_nothing() {
     let agency = Agency::simulated(1);
     let index = agency.write(json!([[{ "l9": 1 }]]))[0];
     let first = poll(&agency, &format!("?index={index}"));
@@ -195,7 +195,7 @@ fn l9_polling_changes_nothing() {
 }
 
 #[test]
-fn l3_several_polls_each_get_their_own_entries() {
+fn pl3_several_polls_each_get_their_own_entries() {
     let agency = Agency::simulated(3);
     let leader = agency.leader();
     let next = agency.commit_index() + 1;
@@ -219,7 +219,7 @@ fn l3_several_polls_each_get_their_own_entries() {
 }
 
 #[test]
-fn l4_invalid_parameters_count_as_defaults() {
+fn pl4_invalid_parameters_count_as_defaults() {
     let agency = Agency::simulated(1);
     let leader = agency.leader();
     for index in ["", "x", "-1", "1.5", "99999999999999999999", "%20", "0x1"] {

@@ -7,7 +7,7 @@ use crate::protocol::support::{Agency, assert_leadership_timeout, committed_tree
 use crate::simulated::timed;
 
 #[test]
-fn f1_the_first_entry_of_each_term_sets_the_agency_key() {
+fn rf1_the_first_entry_of_each_term_sets_the_agency_key() {
     let agency = Agency::simulated(3);
     let leader = agency.leader_id();
     let first = agency.read("/.agency")[".agency"].clone();
@@ -36,7 +36,7 @@ fn f1_the_first_entry_of_each_term_sets_the_agency_key() {
 }
 
 #[test]
-fn f2_committed_entries_survive_the_loss_of_the_leader() {
+fn rf2_committed_entries_survive_the_loss_of_the_leader() {
     let agency = Agency::simulated(3);
     let mut written = Vec::new();
     for n in 0..50 {
@@ -58,7 +58,7 @@ fn f2_committed_entries_survive_the_loss_of_the_leader() {
 }
 
 #[test]
-fn f3_a_leader_without_a_majority_steps_down() {
+fn rf3_a_leader_without_a_majority_steps_down() {
     let agency = Agency::simulated(3);
     let url = agency.leader();
     agency.stop_all_but(&url);
@@ -81,7 +81,7 @@ fn f3_a_leader_without_a_majority_steps_down() {
 }
 
 #[test]
-fn f5_compaction_keeps_the_tree_and_recent_client_ids() {
+fn rf5_compaction_keeps_the_tree_and_recent_client_ids() {
     let agency = Agency::simulated_with(3, |config| {
         config.compaction.step = 10;
         config.compaction.keep = 5;

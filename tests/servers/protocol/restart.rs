@@ -1,4 +1,4 @@
-//! F4: agents that are stopped or killed, and restarted with their directories (agency-protocol.md).
+//! RF4: agents that are stopped or killed, and restarted with their directories (agency-protocol.md).
 
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
@@ -36,7 +36,7 @@ fn log_indexes(state: &Value) -> Vec<u64> {
 }
 
 #[test]
-fn f4_i6_a_restarted_agency_has_its_former_state() {
+fn rf4_i6_a_restarted_agency_has_its_former_state() {
     let directory = directory();
     let agency = Agency::start_in(directory.path(), stable_leader);
     let ids = agency.ids();
@@ -69,7 +69,7 @@ fn f4_i6_a_restarted_agency_has_its_former_state() {
 }
 
 #[test]
-fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
+fn rf4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     let directory = directory();
     let agency = Agency::start_in(directory.path(), |config| {
         stable_leader(config);
@@ -115,7 +115,7 @@ fn f4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
 }
 
 #[test]
-fn f4_a_restarted_follower_catches_up() {
+fn rf4_a_restarted_follower_catches_up() {
     // with entries, and with a snapshot
     for (writes, rule) in [
         (30, CompactionRule::default()),
@@ -153,7 +153,7 @@ fn f4_a_restarted_follower_catches_up() {
 }
 
 #[test]
-fn f4_agents_without_directories_restart_from_their_emulated_disks() {
+fn rf4_agents_without_directories_restart_from_their_emulated_disks() {
     let agency = Agency::simulated(3);
     let index = agency.write(json!([[{ "f4": 1 }, {}, "f4-id"]]));
 
@@ -171,7 +171,7 @@ fn f4_agents_without_directories_restart_from_their_emulated_disks() {
 }
 
 #[test]
-fn f4_another_pool_size_is_rejected() {
+fn rf4_another_pool_size_is_rejected() {
     let directory = directory();
     Agency::start_in(directory.path(), |_| {}).cluster.shutdown().unwrap();
     for agents in [1, 5] {
@@ -208,7 +208,7 @@ fn post(agent: &AgentGuard, endpoint: &str, body: &str) -> Response {
 }
 
 #[test]
-fn f4_a_single_agent_elects_itself_after_a_restart() {
+fn rf4_a_single_agent_elects_itself_after_a_restart() {
     let directory = directory();
     let runtime = Runtime::new().unwrap();
 
@@ -276,7 +276,7 @@ fn agency_to_be_killed() {
 /// Acknowledged writes are applied exactly once. Each of the others is applied once or not at all, and the agency knows
 /// which.
 #[test]
-fn f4_no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
+fn rf4_no_acknowledged_write_is_lost_or_duplicated_when_the_agents_are_killed() {
     const WRITERS: usize = 8;
     const ROUNDS: usize = 3;
     let directory = directory();
@@ -357,7 +357,7 @@ fn write_until_killed(
 
 /// The same within this process: the agents are dropped during writes.
 #[test]
-fn f4_acknowledged_writes_survive_the_drop_of_the_agents() {
+fn rf4_acknowledged_writes_survive_the_drop_of_the_agents() {
     let directory = directory();
     for round in 1..=3_u64 {
         let agency = Agency::start_in(directory.path(), compact_often);

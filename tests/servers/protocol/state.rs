@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::protocol::support::{Agency, config, send, unique, wait_for, wait_until};
 
 #[test]
-fn s1_state_has_the_tree_and_the_log_from_index_0() {
+fn st1_state_has_the_tree_and_the_log_from_index_0() {
     let agency = Agency::simulated(3);
     let index = agency.write(json!([[{ "s1": { "a": 1 } }, {}, "s1-id"]]))[0];
     let follower = agency.follower();
@@ -47,7 +47,7 @@ fn s1_state_has_the_tree_and_the_log_from_index_0() {
 }
 
 #[test]
-fn s1_a_follower_serves_the_snapshot_that_it_started_with() {
+fn st1_a_follower_serves_the_snapshot_that_it_started_with() {
     let agency = Agency::simulated_with(3, |config| config.compaction.step = 10);
     let follower = agency.follower();
     for index in 2..=15 {
@@ -63,7 +63,7 @@ fn s1_a_follower_serves_the_snapshot_that_it_started_with() {
 }
 
 #[test]
-fn s2_compaction_appears_with_the_first_snapshot() {
+fn st2_compaction_appears_with_the_first_snapshot() {
     let agency = Agency::simulated_with(1, |config| {
         config.compaction.step = 10;
         config.compaction.keep = 5;
@@ -88,7 +88,7 @@ fn s2_compaction_appears_with_the_first_snapshot() {
 }
 
 #[test]
-fn s3_stores_and_the_tree_at_an_index() {
+fn st3_stores_and_the_tree_at_an_index() {
     let agency = Agency::simulated(3);
     let key = unique("s3");
     let indexes = agency.write(json!([[{ &key: 1 }], [{ &key: 2 }]]));
@@ -121,7 +121,7 @@ fn s3_stores_and_the_tree_at_an_index() {
 }
 
 #[test]
-fn s2_state_has_the_oldest_snapshot_within_the_log() {
+fn st2_state_has_the_oldest_snapshot_within_the_log() {
     let agency = Agency::simulated_with(1, |config| {
         config.compaction.step = 10;
         config.compaction.keep = 25;

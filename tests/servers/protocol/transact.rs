@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::protocol::support::{Agency, unique};
 
 #[test]
-fn t1_mixed_items_in_order() {
+fn tx1_mixed_items_in_order() {
     let agency = Agency::simulated(3);
     let key = unique("t1");
     let response = agency.post(
@@ -32,7 +32,7 @@ fn t1_mixed_items_in_order() {
 }
 
 #[test]
-fn t2_reads_see_preceding_writes() {
+fn tx2_reads_see_preceding_writes() {
     let agency = Agency::simulated(3);
     let key = unique("t2");
     let increment = json!([{ &key: { "op": "increment" } }]);
@@ -44,7 +44,7 @@ fn t2_reads_see_preceding_writes() {
 }
 
 #[test]
-fn t3_a_failed_precondition_returns_the_current_values() {
+fn tx3_a_failed_precondition_returns_the_current_values() {
     let agency = Agency::simulated(3);
     let (key, other) = (unique("t3-a"), unique("t3-b"));
     agency.write(json!([[{ &key: 6 }]]));
@@ -69,7 +69,7 @@ fn t3_a_failed_precondition_returns_the_current_values() {
 }
 
 #[test]
-fn t4_malformed_items() {
+fn tx4_malformed_items() {
     let agency = Agency::simulated(3);
     let key = unique("t4");
     let cases = [

@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::protocol::support::{Agency, unique};
 
 #[test]
-fn n1_booleans_and_objects_always_200() {
+fn tn1_booleans_and_objects_always_200() {
     let agency = Agency::simulated(3);
     let key = unique("n1");
     let response = agency.post(
@@ -21,7 +21,7 @@ fn n1_booleans_and_objects_always_200() {
 }
 
 #[test]
-fn n2_transient_writes_are_not_logged_and_invisible_to_read() {
+fn tn2_transient_writes_are_not_logged_and_invisible_to_read() {
     let agency = Agency::simulated(1);
     let before = agency.commit_index();
     agency
@@ -36,7 +36,7 @@ fn n2_transient_writes_are_not_logged_and_invisible_to_read() {
 }
 
 #[test]
-fn n3_the_transient_store_is_empty_after_a_leader_change() {
+fn tn3_the_transient_store_is_empty_after_a_leader_change() {
     let agency = Agency::simulated(3);
     agency
         .post("transient", &json!([[{ "/n3": 1 }]]))

@@ -180,7 +180,7 @@ fn w12_wait_modes() {
 
 /// A precondition may fail because of a write that is never committed.
 #[test]
-fn p17_a_failed_precondition_waits_for_the_commit_it_depends_on() {
+fn pc17_a_failed_precondition_waits_for_the_commit_it_depends_on() {
     let agency = Agency::stalled();
     let url = agency.leader();
     let post = |endpoint: &str, mode: &str, body: &Value| {

@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn p15_hidden_children_of_nodes_do_not_count() {
+    fn pc15_hidden_children_of_nodes_do_not_count() {
         let node = Value::from(json!({"a": {".h": 1, "b": [{".k": 1}]}, ".x": 2}));
         assert!(equal_node(&node, &json!({"a": {"b": [{".k": 1}]}}).into()));
         assert!(!equal_node(&node, &json!({"a": {"b": [{}]}}).into()));

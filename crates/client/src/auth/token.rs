@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a1_a_signed_token_is_accepted_and_names_its_maker() {
+    fn au1_a_signed_token_is_accepted_and_names_its_maker() {
         let token = sign(&secret("s3cret"), "agencysh", Some(Duration::from_secs(60))).unwrap();
         let claims = verify(&token, &[secret("s3cret")]).unwrap();
         assert_eq!(claims.server_id, "agencysh");
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn a2_wrong_secret_issuer_expiry_and_user_tokens_are_rejected() {
+    fn au2_wrong_secret_issuer_expiry_and_user_tokens_are_rejected() {
         let token = sign(&secret("other"), "x", None).unwrap();
         assert_eq!(verify(&token, &[secret("s3cret")]), Err(TokenError::Invalid));
         let known = [secret("s3cret")];
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn a3_allowed_paths_restrict_and_passive_secrets_are_accepted() {
+    fn au3_allowed_paths_restrict_and_passive_secrets_are_accepted() {
         let token = signed(&json!({"iss": "arangodb", "server_id": "x", "allowed_paths": ["/_api/version"]}));
         let claims = verify(&token, &[secret("newer"), secret("s3cret")]).unwrap();
         assert!(claims.allows("/_api/version"));

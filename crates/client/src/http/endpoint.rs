@@ -237,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn s7_every_spelling_of_an_endpoint_is_brought_to_one_url() {
+    fn sh7_every_spelling_of_an_endpoint_is_brought_to_one_url() {
         for (text, url) in [
             ("tcp://127.0.0.1:8531", "http://127.0.0.1:8531"),
             ("http+tcp://127.0.0.1:8531/", "http://127.0.0.1:8531"),

@@ -526,7 +526,7 @@ mod command_line_tests {
     }
 
     #[test]
-    fn e10_new_options_replace_old_ones_of_their_names() {
+    fn me10_new_options_replace_old_ones_of_their_names() {
         let old = words("--a 1 --b=2 --log.level agency=info --log.level x=debug --c 3");
         assert_eq!(
             replace_options(&old, &words("--log.level agency=trace --b 5")),

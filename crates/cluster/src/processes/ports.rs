@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn e15_ports_of_a_range_are_reserved_until_they_are_released() {
+    fn me15_ports_of_a_range_are_reserved_until_they_are_released() {
         // below the ephemeral ports, which others use
         let range = 21_000..21_400;
         let reserved = reserve_free(Some((range.start, range.end)), 3).unwrap();

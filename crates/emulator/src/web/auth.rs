@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a4_only_some_paths_and_options_are_open() {
+    fn au4_only_some_paths_and_options_are_open() {
         for path in [
             "/",
             "/foo",
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a1_the_scheme_is_read_in_any_case() {
+    fn au1_the_scheme_is_read_in_any_case() {
         let token = auth::sign(&JwtSecret::new(b"s3cret").unwrap(), "x", None).unwrap();
         for scheme in ["bearer", "Bearer", "BEARER"] {
             let authorization = format!("{scheme} {token}");

@@ -1,9 +1,9 @@
-//! R1-R5, C1-C9 (host-natives.md).
+//! RN1-RN5, CR1-CR9 (host-natives.md).
 
 use crate::engine::TestEngine;
 
 #[test]
-fn r1_lengths_are_bounded() {
+fn rn1_lengths_are_bounded() {
     let engine = TestEngine::new();
     for name in ["digits", "alphanumeric", "salt"] {
         for length in ["0", "65537", "-1"] {
@@ -21,7 +21,7 @@ fn r1_lengths_are_bounded() {
 }
 
 #[test]
-fn r2_range_returns_exactly_its_numbers() {
+fn rn2_range_returns_exactly_its_numbers() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"let s = #{}; for i in 0..500 { s[`${random::range(1, 3)}`] = true; } s.keys() == ["1", "2", "3"]"#,
@@ -42,7 +42,7 @@ fn r2_range_returns_exactly_its_numbers() {
 }
 
 #[test]
-fn r3_uuids_have_version_4_and_differ() {
+fn rn3_uuids_have_version_4_and_differ() {
     let engine = TestEngine::new();
     let uuid = uuid::Uuid::parse_str(&engine.eval_string("random::uuid_v4()")).unwrap();
     assert_eq!(uuid.get_version_num(), 4);
@@ -50,14 +50,14 @@ fn r3_uuids_have_version_4_and_differ() {
 }
 
 #[test]
-fn r4_a_nonce_is_valid_once() {
+fn rn4_a_nonce_is_valid_once() {
     let engine = TestEngine::new();
     engine.assert_true("let n = random::nonce(); n.len == 16 && random::check_nonce(n) && !random::check_nonce(n)");
     assert_eq!(engine.error_num(r#"random::check_nonce("short")"#), 10);
 }
 
 #[test]
-fn r5_a_seed_makes_random_functions_reproducible() {
+fn rn5_a_seed_makes_random_functions_reproducible() {
     let engine = TestEngine::new();
     let script = "
             random::seed(7);
@@ -76,7 +76,7 @@ fn r5_a_seed_makes_random_functions_reproducible() {
 }
 
 #[test]
-fn c1_published_test_vectors_pass() {
+fn cr1_published_test_vectors_pass() {
     let engine = TestEngine::new();
     for (call, expected) in [
         (r#"crypto::md5("")"#, "d41d8cd98f00b204e9800998ecf8427e"),
@@ -99,19 +99,19 @@ fn c1_published_test_vectors_pass() {
 }
 
 #[test]
-fn c2_algorithm_names_ignore_case() {
+fn cr2_algorithm_names_ignore_case() {
     let engine = TestEngine::new();
     engine.assert_true(r#"crypto::hmac("k", "m") == crypto::hmac("k", "m", "sHa256")"#);
     assert_eq!(engine.error_num(r#"crypto::hmac("k", "m", "sha3")"#), 10);
 }
 
 #[test]
-fn c3_strings_and_blobs_have_the_same_hashes() {
+fn cr3_strings_and_blobs_have_the_same_hashes() {
     TestEngine::new().assert_true(r#"crypto::sha256("Å") == crypto::sha256("Å".to_blob())"#);
 }
 
 #[test]
-fn c4_encodings_round_trip_all_bytes_and_reject_invalid_text() {
+fn cr4_encodings_round_trip_all_bytes_and_reject_invalid_text() {
     let engine = TestEngine::new();
     engine.assert_true(
         "
@@ -130,7 +130,7 @@ fn c4_encodings_round_trip_all_bytes_and_reject_invalid_text() {
 }
 
 #[test]
-fn c5_the_header_has_exactly_typ_and_alg() {
+fn cr5_the_header_has_exactly_typ_and_alg() {
     TestEngine::new().assert_true(
         r#"
             let t = jwt::encode("k", #{ a: 1 });
@@ -140,7 +140,7 @@ fn c5_the_header_has_exactly_typ_and_alg() {
 }
 
 #[test]
-fn c6_own_and_foreign_tokens_are_accepted_and_modified_ones_rejected() {
+fn cr6_own_and_foreign_tokens_are_accepted_and_modified_ones_rejected() {
     let engine = TestEngine::new();
     for (algorithm, name) in [
         (jsonwebtoken::Algorithm::HS256, "HS256"),
@@ -168,7 +168,7 @@ fn c6_own_and_foreign_tokens_are_accepted_and_modified_ones_rejected() {
 }
 
 #[test]
-fn c7_alg_none_is_rejected_by_default() {
+fn cr7_alg_none_is_rejected_by_default() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.error(r#"jwt::encode("key", #{}, "none")"#)["kind"].to_string(),
@@ -182,7 +182,7 @@ fn c7_alg_none_is_rejected_by_default() {
 }
 
 #[test]
-fn c8_only_the_expected_algorithm_is_accepted() {
+fn cr8_only_the_expected_algorithm_is_accepted() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.error(r#"jwt::decode("k", jwt::encode("k", #{}, "HS512"), "HS256")"#)["kind"].to_string(),
@@ -192,7 +192,7 @@ fn c8_only_the_expected_algorithm_is_accepted() {
 }
 
 #[test]
-fn c9_empty_keys_neither_sign_nor_verify() {
+fn cr9_empty_keys_neither_sign_nor_verify() {
     let engine = TestEngine::new();
     for script in [
         r#"jwt::encode("", #{ a: 1 })"#,
@@ -206,7 +206,7 @@ fn c9_empty_keys_neither_sign_nor_verify() {
 }
 
 #[test]
-fn c9_server_tokens_trim_the_secret_and_have_two_claims() {
+fn cr9_server_tokens_trim_the_secret_and_have_two_claims() {
     let engine = TestEngine::new();
     engine.assert_true(r#"jwt::server_token("s\n") == jwt::server_token("s")"#);
     engine.assert_true(
@@ -218,7 +218,7 @@ fn c9_server_tokens_trim_the_secret_and_have_two_claims() {
 }
 
 #[test]
-fn c1_published_test_vectors_pass_for_every_algorithm() {
+fn cr1_published_test_vectors_pass_for_every_algorithm() {
     let engine = TestEngine::new();
     for (call, expected) in [
         // RFC 4231, test case 2
@@ -265,7 +265,7 @@ fn c1_published_test_vectors_pass_for_every_algorithm() {
 }
 
 #[test]
-fn c1_a_long_key_derivation_ends_with_the_run() {
+fn cr1_a_long_key_derivation_ends_with_the_run() {
     let limit = std::time::Duration::from_millis(100);
     let control = agencysh_control::RunControl::after(Some(limit));
     let engine = TestEngine::with(|builder| builder.control(control));
@@ -288,7 +288,7 @@ fn c1_a_long_key_derivation_ends_with_the_run() {
 }
 
 #[test]
-fn r1_bytes_and_salts_have_the_right_length_and_alphabet() {
+fn rn1_bytes_and_salts_have_the_right_length_and_alphabet() {
     let engine = TestEngine::new();
     engine.assert_true("random::bytes(0).len == 0 && random::bytes(65536).len == 65536");
     for length in ["-1", "65537", "9223372036854775807"] {
@@ -306,7 +306,7 @@ fn r1_bytes_and_salts_have_the_right_length_and_alphabet() {
 }
 
 #[test]
-fn r2_int32_is_never_zero_and_has_32_bits() {
+fn rn2_int32_is_never_zero_and_has_32_bits() {
     TestEngine::new().assert_true(
         "
             for i in 0..2000 {
@@ -319,7 +319,7 @@ fn r2_int32_is_never_zero_and_has_32_bits() {
 }
 
 #[test]
-fn r3_ten_thousand_uuids_differ() {
+fn rn3_ten_thousand_uuids_differ() {
     let seen =
         TestEngine::new().eval("let seen = #{}; for i in 0..10000 { seen[random::uuid_v4()] = (); } seen.keys()");
     let seen: Vec<String> = seen.into_typed_array().unwrap();
@@ -334,7 +334,7 @@ fn r3_ten_thousand_uuids_differ() {
 }
 
 #[test]
-fn r4_a_nonce_starts_with_the_time() {
+fn rn4_a_nonce_starts_with_the_time() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -350,7 +350,7 @@ fn r4_a_nonce_starts_with_the_time() {
 }
 
 #[test]
-fn r5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
+fn rn5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
     let engine = TestEngine::new();
     for secret in ["bytes(16)", "uuid_v4()", "salt(16)", "nonce()"] {
         engine.assert_true(&format!(
@@ -374,7 +374,7 @@ fn r5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
 }
 
 #[test]
-fn c5_a_token_has_the_given_claims() {
+fn cr5_a_token_has_the_given_claims() {
     let engine = TestEngine::new();
     // the token of another library with the same order of claims
     let expected = "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJhcmFuZ29kYiIsInNlcnZlcl9pZCI6Im5vbmUifQ";
@@ -391,7 +391,7 @@ fn c5_a_token_has_the_given_claims() {
 }
 
 #[test]
-fn c6_modified_and_malformed_tokens_are_rejected() {
+fn cr6_modified_and_malformed_tokens_are_rejected() {
     let engine = TestEngine::new();
     let token = engine.eval_string(r#"jwt::encode("k", #{ a: 1 })"#);
     for at in 0..token.len() {
@@ -421,7 +421,7 @@ fn c6_modified_and_malformed_tokens_are_rejected() {
 }
 
 #[test]
-fn c9_agents_accept_server_tokens() {
+fn cr9_agents_accept_server_tokens() {
     let token = TestEngine::new().eval_string(r#"jwt::server_token(" s\n")"#);
     let secret = agencysh_client::auth::JwtSecret::new(b"s").unwrap();
     let claims = agencysh_client::auth::verify(&token, &[secret]).unwrap();
@@ -429,7 +429,7 @@ fn c9_agents_accept_server_tokens() {
 }
 
 #[test]
-fn c1_rsa_signatures_are_verified_with_their_key_only() {
+fn cr1_rsa_signatures_are_verified_with_their_key_only() {
     use base64::Engine as _;
     let engine = TestEngine::new();
     let private = include_str!("../../../client/src/auth/tests/rsa.pem");
@@ -451,7 +451,7 @@ fn c1_rsa_signatures_are_verified_with_their_key_only() {
 }
 
 #[test]
-fn c1_a_totp_equals_the_hotp_of_its_time_step() {
+fn cr1_a_totp_equals_the_hotp_of_its_time_step() {
     let engine = TestEngine::new();
     // one step since 1970
     engine.assert_true(r#"crypto::totp("key", 1000000000000) == crypto::hotp("key", 0)"#);

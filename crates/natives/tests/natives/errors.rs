@@ -1,9 +1,9 @@
-//! E1-E8 (host-natives.md).
+//! ER1-ER8 (host-natives.md).
 
 use crate::engine::TestEngine;
 
 #[test]
-fn e1_a_caught_error_is_a_map_with_the_function_name() {
+fn er1_a_caught_error_is_a_map_with_the_function_name() {
     let engine = TestEngine::new();
     let error = engine.error(r#"fs::read("/no/such")"#);
     assert_eq!(error["name"].to_string(), "ArangoError");
@@ -16,7 +16,7 @@ fn e1_a_caught_error_is_a_map_with_the_function_name() {
 }
 
 #[test]
-fn e2_normalize_accepts_anything() {
+fn er2_normalize_accepts_anything() {
     let engine = TestEngine::new();
     for thrown in [r#""text""#, "5", "()", "[1][7]", r#"fs::read("/no")"#, "#{ a: 1 }"] {
         let script = format!(
@@ -31,13 +31,13 @@ fn e2_normalize_accepts_anything() {
 }
 
 #[test]
-fn e3_an_engine_error_keeps_message_and_line() {
+fn er3_an_engine_error_keeps_message_and_line() {
     let engine = TestEngine::new();
     engine.assert_true("try { [1][7] } catch (e) { return errors::normalize(e).context.engine.line == 1; }");
 }
 
 #[test]
-fn e4_rethrowing_does_not_change_an_error() {
+fn er4_rethrowing_does_not_change_an_error() {
     let engine = TestEngine::new();
     let error = engine.error(r#"try { fs::read("/no") } catch (e) { throw e; }"#);
     assert_eq!(error["kind"].to_string(), "fs.not_found");
@@ -45,7 +45,7 @@ fn e4_rethrowing_does_not_change_an_error() {
 }
 
 #[test]
-fn e6_a_string_instead_of_a_number_raises_10() {
+fn er6_a_string_instead_of_a_number_raises_10() {
     let engine = TestEngine::new();
     for script in [
         r#"time::sleep("1")"#,
@@ -61,7 +61,7 @@ fn e6_a_string_instead_of_a_number_raises_10() {
 }
 
 #[test]
-fn e7_an_unknown_option_suggests_a_similar_one() {
+fn er7_an_unknown_option_suggests_a_similar_one() {
     let engine = TestEngine::new();
     let error = engine.error("fs::list(dir, #{ mising_ok: true })");
     assert_eq!(error["error_num"].as_int(), Ok(10));
@@ -73,7 +73,7 @@ fn e7_an_unknown_option_suggests_a_similar_one() {
 }
 
 #[test]
-fn e8_error_names_and_numbers_can_be_looked_up() {
+fn er8_error_names_and_numbers_can_be_looked_up() {
     let engine = TestEngine::new();
     engine.assert_true(r#"errors::number_of("HTTP_PRECONDITION_FAILED") == 412"#);
     engine.assert_true(r#"errors::message_of(36) == "disabled" && errors::message_of(98765) == ()"#);
@@ -96,7 +96,7 @@ fn e8_error_names_and_numbers_can_be_looked_up() {
 }
 
 #[test]
-fn e1_all_errors_of_functions_have_all_members_and_a_position() {
+fn er1_all_errors_of_functions_have_all_members_and_a_position() {
     let engine = TestEngine::new();
     for (script, func) in [
         ("fs::read(5)", "fs::read"),
@@ -131,7 +131,7 @@ fn e1_all_errors_of_functions_have_all_members_and_a_position() {
 }
 
 #[test]
-fn e6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
+fn er6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
     let engine = TestEngine::new();
     for script in [
         "time::set_deadline(())",
@@ -168,7 +168,7 @@ fn e6_wrong_types_have_the_same_kind_and_integral_floats_are_integers() {
 }
 
 #[test]
-fn e2_e3_normalize_always_returns_all_keys_and_keeps_engine_errors() {
+fn er2_er3_normalize_always_returns_all_keys_and_keeps_engine_errors() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"let e = errors::normalize("oops"); e.name == "Error" && e.message == "oops" && e.error_num == ()"#,

@@ -1,4 +1,4 @@
-//! N1-N3, Z1-Z2, V1-V5, T1-T5 (host-natives.md).
+//! N1-N3, EN1-EN2, VP1-VP5, T1-T5 (host-natives.md).
 
 use std::net::TcpListener;
 use std::os::unix::net::UnixListener;
@@ -75,7 +75,7 @@ fn n3_ip_versions() {
 }
 
 #[test]
-fn z1_a_variable_is_set_for_its_run_only() {
+fn en1_a_variable_is_set_for_its_run_only() {
     let engine = TestEngine::new();
     engine.assert_true(
         r#"
@@ -100,7 +100,7 @@ fn z1_a_variable_is_set_for_its_run_only() {
 }
 
 #[test]
-fn z2_arguments_keep_their_dashes() {
+fn en2_arguments_keep_their_dashes() {
     let words = vec!["-x".to_owned(), "--y".to_owned(), "3".to_owned()];
     TestEngine::with(|builder| NativeContextBuilder {
         invocation: Invocation {
@@ -113,7 +113,7 @@ fn z2_arguments_keep_their_dashes() {
 }
 
 #[test]
-fn v1_integers_of_64_bits_are_exact() {
+fn vp1_integers_of_64_bits_are_exact() {
     let engine = TestEngine::new();
     for number in ["-9223372036854775808", "9223372036854775807", "9007199254740993"] {
         assert_eq!(
@@ -141,7 +141,7 @@ fn v1_integers_of_64_bits_are_exact() {
 }
 
 #[test]
-fn v1_every_json_value_round_trips_through_velocypack() {
+fn vp1_every_json_value_round_trips_through_velocypack() {
     let engine = TestEngine::new();
     let texts = [
         "null",
@@ -179,7 +179,7 @@ fn v1_every_json_value_round_trips_through_velocypack() {
 }
 
 #[test]
-fn v2_values_without_a_json_type_are_null_in_velocypack() {
+fn vp2_values_without_a_json_type_are_null_in_velocypack() {
     let engine = TestEngine::new();
     engine.assert_true("vpack::encode([0.0/0.0, 1.0/0.0, ()]) == vpack::encode([(), (), ()])");
     engine.assert_true("vpack::decode(vpack::encode(())) == ()");
@@ -189,7 +189,7 @@ fn v2_values_without_a_json_type_are_null_in_velocypack() {
 }
 
 #[test]
-fn v3_invalid_velocypack_raises_10_with_the_offset() {
+fn vp3_invalid_velocypack_raises_10_with_the_offset() {
     let engine = TestEngine::new();
     // all prefixes of a value, and all two-byte values that start an array or object
     engine.assert_true(
@@ -224,7 +224,7 @@ fn v3_invalid_velocypack_raises_10_with_the_offset() {
 }
 
 #[test]
-fn v2_nan_becomes_null_and_functions_raise_10() {
+fn vp2_nan_becomes_null_and_functions_raise_10() {
     let engine = TestEngine::new();
     assert_eq!(
         engine.eval_string("json::stringify([0.0 / 0.0, (), 2.0])"),
@@ -234,7 +234,7 @@ fn v2_nan_becomes_null_and_functions_raise_10() {
 }
 
 #[test]
-fn v4_any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_location() {
+fn vp4_any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_location() {
     let engine = TestEngine::new();
     engine.assert_true(r#"json::parse("3") == 3 && json::parse("null") == () && json::parse("\"x\"") == "x""#);
 
@@ -248,7 +248,7 @@ fn v4_any_top_level_value_is_parsed_and_invalid_json_raises_37_with_its_location
 }
 
 #[test]
-fn v5_reserved_words_are_valid_keys() {
+fn vp5_reserved_words_are_valid_keys() {
     let engine = TestEngine::new();
     let text = r#"{"default":3,"in":2,"new":1}"#;
     assert_eq!(
@@ -312,7 +312,7 @@ fn t5_capture_restores_the_output_after_an_error() {
 }
 
 #[test]
-fn v4_json_accepts_extreme_values_and_rejects_invalid_ones() {
+fn vp4_json_accepts_extreme_values_and_rejects_invalid_ones() {
     let engine = TestEngine::new();
     engine.assert_true(r#"json::parse(`{"a":1,"a":2}`).a == 2"#);
     engine.assert_true(r#"json::parse("-0") == 0 && json::parse(" [ ] ") == []"#);

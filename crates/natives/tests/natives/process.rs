@@ -296,7 +296,7 @@ fn p8_env_and_cwd_only_apply_to_the_child() {
 }
 
 #[test]
-fn z1_a_set_variable_is_visible_to_children() {
+fn en1_a_set_variable_is_visible_to_children() {
     TestEngine::new().assert_true(
         r#"
             env::set("AGENCYSH_Z1", 42);
@@ -826,7 +826,7 @@ fn p18_without_the_process_permission_all_but_four_functions_raise_11() {
 }
 
 #[test]
-fn s8_two_runs_have_separate_children() {
+fn sh8_two_runs_have_separate_children() {
     let owner = TestEngine::new();
     let pid = owner.eval(&format!("{RUNNING_CHILD} child.pid")).as_int().unwrap();
     let stranger = TestEngine::new();

@@ -25,7 +25,7 @@ fn table(operator: &str, rows: &[(Option<Json>, Json, bool)]) {
 }
 
 #[test]
-fn p1_plain_scalars_and_arrays_are_compared() {
+fn pc1_plain_scalars_and_arrays_are_compared() {
     for value in [
         json!(1),
         json!("s"),
@@ -41,7 +41,7 @@ fn p1_plain_scalars_and_arrays_are_compared() {
 }
 
 #[test]
-fn p2_old_compares_objects_in_any_key_order() {
+fn pc2_old_compares_objects_in_any_key_order() {
     table(
         "old",
         &[
@@ -58,7 +58,7 @@ fn p2_old_compares_objects_in_any_key_order() {
 }
 
 #[test]
-fn p3_array_order_matters_and_key_order_inside_does_not() {
+fn pc3_array_order_matters_and_key_order_inside_does_not() {
     table(
         "old",
         &[
@@ -70,7 +70,7 @@ fn p3_array_order_matters_and_key_order_inside_does_not() {
 }
 
 #[test]
-fn p4_numbers_of_different_types_equal_and_strings_do_not() {
+fn pc4_numbers_of_different_types_equal_and_strings_do_not() {
     table(
         "old",
         &[
@@ -93,7 +93,7 @@ fn p4_numbers_of_different_types_equal_and_strings_do_not() {
 }
 
 #[test]
-fn p5_a_missing_attribute_differs_from_null() {
+fn pc5_a_missing_attribute_differs_from_null() {
     table(
         "old",
         &[
@@ -104,7 +104,7 @@ fn p5_a_missing_attribute_differs_from_null() {
 }
 
 #[test]
-fn p6_a_missing_node_equals_the_empty_object() {
+fn pc6_a_missing_node_equals_the_empty_object() {
     let rows = [
         (None, json!({}), true),
         (None, json!(null), false),
@@ -118,7 +118,7 @@ fn p6_a_missing_node_equals_the_empty_object() {
 }
 
 #[test]
-fn p7_old_empty_asks_for_presence() {
+fn pc7_old_empty_asks_for_presence() {
     table("oldEmpty", &[(None, json!(true), true), (None, json!(false), false)]);
     for node in [json!(null), json!({}), json!([]), json!(1)] {
         table(
@@ -132,7 +132,7 @@ fn p7_old_empty_asks_for_presence() {
 }
 
 #[test]
-fn p8_is_array() {
+fn pc8_is_array() {
     table(
         "isArray",
         &[
@@ -147,7 +147,7 @@ fn p8_is_array() {
 }
 
 #[test]
-fn p9_in_finds_members_of_arrays() {
+fn pc9_in_finds_members_of_arrays() {
     table(
         "in",
         &[
@@ -164,7 +164,7 @@ fn p9_in_finds_members_of_arrays() {
 }
 
 #[test]
-fn p10_notin_holds_without_member_and_on_missing_nodes() {
+fn pc10_notin_holds_without_member_and_on_missing_nodes() {
     table(
         "notin",
         &[
@@ -178,7 +178,7 @@ fn p10_notin_holds_without_member_and_on_missing_nodes() {
 }
 
 #[test]
-fn p11_intersection_empty() {
+fn pc11_intersection_empty() {
     table(
         "intersectionEmpty",
         &[
@@ -195,7 +195,7 @@ fn p11_intersection_empty() {
 }
 
 #[test]
-fn p12_unknown_condition_keys_fail_and_an_empty_condition_holds() {
+fn pc12_unknown_condition_keys_fail_and_an_empty_condition_holds() {
     for node in [None, Some(json!(1)), Some(json!({"rev": 1}))] {
         assert!(holds(node.as_ref(), &json!({})));
         for key in ["rev", "Old", "oldempty", "a"] {
@@ -205,7 +205,7 @@ fn p12_unknown_condition_keys_fail_and_an_empty_condition_holds() {
 }
 
 #[test]
-fn p13_conditions_are_anded() {
+fn pc13_conditions_are_anded() {
     let node = json!([1, 2]);
     assert!(holds(
         Some(&node),
@@ -223,7 +223,7 @@ fn p13_conditions_are_anded() {
 }
 
 #[test]
-fn p14_lock_conditions() {
+fn pc14_lock_conditions() {
     table(
         "is-write-locked",
         &[
@@ -275,7 +275,7 @@ fn p14_lock_conditions() {
 }
 
 #[test]
-fn p15_hidden_children_are_ignored() {
+fn pc15_hidden_children_are_ignored() {
     let node = json!({".h": 1, "a": {"b": 1, ".i": 2}});
     table(
         "old",
@@ -288,7 +288,7 @@ fn p15_hidden_children_are_ignored() {
 }
 
 #[test]
-fn p16_a_non_boolean_argument_is_no_condition() {
+fn pc16_a_non_boolean_argument_is_no_condition() {
     for operator in ["oldEmpty", "isArray"] {
         for argument in [json!(1), json!("true"), json!(null), json!({})] {
             let preconditions = json!({"v": {operator: argument}});
@@ -304,7 +304,7 @@ fn p16_a_non_boolean_argument_is_no_condition() {
 }
 
 #[test]
-fn p17_preconditions_come_before_the_operations_of_their_transaction() {
+fn pc17_preconditions_come_before_the_operations_of_their_transaction() {
     let transaction = json!([{"a": 2}, {"a": 1}]);
     let (applied, tree) = outcome(&json!({"a": 1}), &transaction);
     assert!(matches!(applied, TransactionOutcome::Applied { .. }));
@@ -320,7 +320,7 @@ fn p17_preconditions_come_before_the_operations_of_their_transaction() {
 }
 
 #[test]
-fn p18_no_tolerance_and_case_matters() {
+fn pc18_no_tolerance_and_case_matters() {
     table(
         "old",
         &[
