@@ -14,11 +14,15 @@ fn the_deadline_limits_compilation() {
     let text: String = (0..250_000).map(|at| format!("let v{at} = {at};\n")).collect();
     let script = folder.file("long.rhai", text);
 
-    let begin = Instant::now();
-    let result = agencysh(&["--deadline", "1", &script]);
-    assert_eq!(result.code, Some(124), "{}", result.stderr);
-    assert_contains(&result.stderr, "deadline.reached");
-    assert!(begin.elapsed() < Duration::from_secs(30));
+    // Compiling all of the script takes minutes. The limit is on CPU time, which a busy machine does not stretch.
+    let line = "ulimit -t 30 && exec \"$0\" --deadline 1 \"$1\"";
+    let output = std::process::Command::new("sh")
+        .args(["-c", line, env!("CARGO_BIN_EXE_agencysh"), &script])
+        .output()
+        .unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(124), "{stderr}");
+    assert_contains(&stderr, "deadline.reached");
 }
 
 #[test]
