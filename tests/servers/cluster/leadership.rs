@@ -180,13 +180,18 @@ fn s19_changes_of_target_wait_for_a_leader() {
 fn s20_a_leader_stays_after_losing_allowed_as_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
-    let before = log.wait_established();
+    let before = Baseline::new(&log.wait_established());
     let leader = log.leader();
 
     let state = log.edit_and_wait(|target| {
         target["participants"][&leader] = json!({ "allowedAsLeader": false });
     });
-    assert_eq!((state.leader(), state.term()), (Some(&*leader), before.term()));
+    assert_eq!(state.leader(), Some(&*leader));
+    assert_eq!(
+        before.changes_to(&state),
+        (0, 1, names(&["UpdateParticipantFlags", "ConvergedToTarget"]))
+    );
     let flags = &state.plan["participantsConfig"]["participants"][&leader];
     assert_eq!(flags["allowedAsLeader"], false);
+    log.wait_established();
 }

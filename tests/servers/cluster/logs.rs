@@ -15,10 +15,8 @@ fn s4_a_target_becomes_a_plan_with_an_established_leader() {
     assert_eq!(state.plan["owner"], "target");
     assert_eq!(state.effective_write_concern(), 2);
     assert!(state.participants().contains(state.leader().unwrap()));
-
-    let trace = state.trace();
-    assert_eq!(trace[0], "AddLogToPlan");
-    assert!(!trace.contains(&"LeaderElection".to_owned()), "{trace:?}");
+    assert_eq!(state.trace(), ["AddLogToPlan", "ConvergedToTarget"]);
+    log.wait("no status report", |state| state.reports().is_empty());
 
     for id in state.participants() {
         assert_eq!(state.current["localStatus"][&id]["term"], 1);
@@ -54,6 +52,7 @@ fn s6_the_target_version_is_reported_when_it_is_reached() {
     });
     let state = unversioned.wait_established();
     assert!(state.current["supervision"].get("targetVersion").is_none(), "{state:?}");
+    assert_eq!(state.trace(), ["AddLogToPlan"]);
 }
 
 #[test]

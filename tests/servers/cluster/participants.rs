@@ -26,15 +26,16 @@ fn s32_a_participant_is_added() {
     let before = Baseline::new(&log.wait_established());
 
     let flags = json!({ "forced": false, "allowedInQuorum": true, "allowedAsLeader": false });
-    let state = log.edit_and_wait(|target| target["participants"][&servers[3]] = flags.clone());
+    let state = log.edit_and_wait(|target| target["participants"][&servers[3]] = json!({ "allowedAsLeader": false }));
     assert_eq!(
         before.changes_to(&state),
         (0, 1, names(&["AddParticipantToPlan", "ConvergedToTarget"]))
     );
+    assert_eq!(state.plan["participantsConfig"]["participants"][&servers[3]], flags);
     assert_eq!(committed_flags(&state, &servers[3]), flags);
 
     // the first report of a new participant can come after the convergence
-    log.wait("the new participant", |state| state.is_operational(&servers[3]));
+    log.wait_established();
 }
 
 #[test]
@@ -55,6 +56,7 @@ fn s33_a_follower_is_removed_with_two_generations() {
     assert_eq!(before.changes_to(&state), (0, 2, names(&expected)));
     assert_eq!(state.participants(), state.target_participants());
     assert!(state.current["localStatus"].get(&follower).is_some());
+    log.wait_established();
 }
 
 #[test]
@@ -123,7 +125,8 @@ fn s36_flags_of_the_target_are_committed() {
     let follower = log.follower();
 
     let flags = json!({ "forced": true, "allowedInQuorum": true, "allowedAsLeader": false });
-    let state = log.edit_and_wait(|target| target["participants"][&follower] = flags.clone());
+    let requested = json!({ "forced": true, "allowedAsLeader": false });
+    let state = log.edit_and_wait(|target| target["participants"][&follower] = requested.clone());
     assert_eq!(
         before.changes_to(&state),
         (0, 1, names(&["UpdateParticipantFlags", "ConvergedToTarget"]))
@@ -149,6 +152,7 @@ fn s37_flags_in_plan_are_reverted_to_target() {
     });
     assert_eq!(before.changes_to(&state), (0, 2, names(&["UpdateParticipantFlags"])));
     assert_eq!(committed_flags(&state, &follower)["allowedInQuorum"], true);
+    log.wait_established();
 }
 
 #[test]

@@ -23,9 +23,10 @@ fn s21_a_leader_with_a_new_reboot_id_loses_its_term() {
 
     let reboot_id = bump(&cluster, &leader);
     let state = log.wait("a new leader", |state| state.term() >= 3 && state.is_established());
-    let (terms, generations, trace) = before.changes_to(&state);
-    assert_eq!((terms, generations), (2, 1));
-    assert_eq!(trace[..2], names(&["WriteEmptyTerm", "LeaderElection"]));
+    assert_eq!(
+        before.changes_to(&state),
+        (2, 1, names(&["WriteEmptyTerm", "LeaderElection"]))
+    );
 
     let leading = state.leader().unwrap();
     assert_eq!(
@@ -42,7 +43,7 @@ fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = Baseline::new(&log.wait_established());
-    let follower = log.follower();
+    let (follower, plan) = (log.follower(), log.state().plan);
     let recorder = Recorder::start(&cluster.client);
 
     let reboot_id = bump(&cluster, &follower);
@@ -52,6 +53,10 @@ fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
             && state.current["localStatus"][&follower]["rebootId"] == reboot_id
     });
     assert_eq!(before.changes_to(&state), (0, 0, names(&[])));
+    assert_eq!(log.wait_established().plan, plan);
+    for server in cluster.dbservers() {
+        assert_eq!(state.current["safeRebootIds"][&server], cluster.reboot_id(&server));
+    }
 
     let path = format!("{}/localStatus/{follower}/state", log.path("Current"));
     let states = recorder.values(&path);

@@ -212,7 +212,18 @@ fn s28_with_wait_for_sync_one_of_two_participants_is_sufficient() {
     fail(&cluster, &[&leader, &follower]);
     log.wait("an empty term", |state| state.term() == 2 && state.leader().is_none());
     resume(&cluster, &follower);
-    log.wait("a new leader", |state| state.term() == 3 && state.is_established());
+    let elected = log.wait("a new leader", |state| {
+        state.term() == 3
+            && state.is_established()
+            && state
+                .participants()
+                .iter()
+                .all(|id| *id == leader || state.is_operational(id))
+    });
+    assert_eq!(
+        Baseline::new(&state).changes_to(&elected).2,
+        ["WriteEmptyTerm", "LeaderElection"]
+    );
 }
 
 #[test]
@@ -221,7 +232,7 @@ fn s29_a_new_leader_without_a_quorum_is_not_established() {
     let log = cluster.create_log(&cluster.dbservers(), |target| {
         target["config"] = json!({ "writeConcern": 3, "softWriteConcern": 3, "waitForSync": false });
     });
-    log.wait_established();
+    let before = Baseline::new(&log.wait_established());
     let leader = log.leader();
 
     fail(&cluster, &[&leader]);
@@ -239,6 +250,10 @@ fn s29_a_new_leader_without_a_quorum_is_not_established() {
         state.is_established() && state.commit_status().is_none()
     });
     assert_eq!(state.term(), 3);
+    assert_eq!(
+        before.changes_to(&log.wait_established()).2,
+        ["WriteEmptyTerm", "LeaderElection"]
+    );
 }
 
 #[test]

@@ -19,36 +19,6 @@ fn request_participants(cluster: &mut Cluster, participants: &[&str]) {
 }
 
 #[test]
-fn s32_a_participant_is_added() {
-    let mut cluster = cluster();
-    let generation = cluster.generation();
-    cluster.set("Target", "participants/d", json!({"allowedAsLeader": false}));
-    cluster.set("Target", "version", json!(2));
-    cluster.settle();
-    assert_eq!(cluster.trace(), [ADD, "ConvergedToTarget"]);
-    assert_eq!(cluster.generation(), generation + 1);
-    assert_eq!(
-        cluster.get("Plan", "participantsConfig/participants/d"),
-        json!({"forced": false, "allowedInQuorum": true, "allowedAsLeader": false})
-    );
-    assert_eq!(cluster.number("Current", "supervision/targetVersion"), 2);
-    cluster.assert_established(&["a", "b", "c", "d"]);
-}
-
-#[test]
-fn s33_a_follower_is_removed_in_two_generations() {
-    let mut cluster = cluster();
-    let (term, generation) = (cluster.term(), cluster.generation());
-    cluster.delete("Target", "participants/c");
-    cluster.settle();
-    assert_eq!(cluster.trace(), [FLAGS, REMOVE]);
-    assert_eq!((cluster.term(), cluster.generation()), (term, generation + 2));
-    assert_eq!(cluster.participants(), ["a", "b"]);
-    assert!(cluster.get("Current", "localStatus/c").is_object());
-    cluster.assert_established(&["a", "b"]);
-}
-
-#[test]
 fn s33_a_follower_that_is_needed_stays() {
     let mut cluster = cluster();
     request_participants(&mut cluster, &["a"]);
@@ -107,48 +77,6 @@ fn s35_all_participants_are_replaced_while_enough_are_there() {
     assert_eq!(trace.last().unwrap(), "ConvergedToTarget");
     assert_eq!(trace.iter().filter(|action| *action == REMOVE).count(), 3);
     cluster.assert_established(&["d", "e", "f"]);
-}
-
-#[test]
-fn s36_flags_are_planned_and_committed() {
-    let mut cluster = cluster();
-    let generation = cluster.generation();
-    cluster.set(
-        "Target",
-        "participants/b",
-        json!({"forced": true, "allowedAsLeader": false}),
-    );
-    cluster.settle();
-    assert_eq!(cluster.trace(), [FLAGS]);
-    assert_eq!(cluster.generation(), generation + 1);
-
-    let flags = json!({"forced": true, "allowedInQuorum": true, "allowedAsLeader": false});
-    assert_eq!(cluster.get("Plan", "participantsConfig/participants/b"), flags);
-    let committed = "leader/committedParticipantsConfig/participants/b";
-    assert_eq!(cluster.get("Current", committed), flags);
-}
-
-#[test]
-fn s37_flags_that_a_script_plans_are_committed_and_taken_back() {
-    let mut cluster = cluster();
-    let generation = cluster.generation();
-    cluster.set(
-        "Plan",
-        "participantsConfig/participants/b/allowedInQuorum",
-        json!(false),
-    );
-    cluster.set("Plan", "participantsConfig/generation", json!(generation + 1));
-    cluster.servers.maintain(&mut cluster.agency);
-    cluster.assert_established(&SERVERS);
-
-    cluster.settle();
-    assert_eq!(cluster.generation(), generation + 2);
-    assert_eq!(
-        cluster.get("Plan", "participantsConfig/participants/b/allowedInQuorum"),
-        json!(true)
-    );
-    assert_eq!(cluster.trace(), [FLAGS]);
-    cluster.assert_established(&SERVERS);
 }
 
 /// The effective and the assumed write concern.

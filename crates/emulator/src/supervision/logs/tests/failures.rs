@@ -131,18 +131,6 @@ fn s28_after_two_failures_at_a_time_both_servers_are_needed() {
 }
 
 #[test]
-fn s28_one_returning_server_is_enough_if_everything_is_on_disk() {
-    let mut cluster = cluster(|requested| requested["config"]["waitForSync"] = json!(true));
-    assert_eq!(cluster.get("Current", "supervision/assumedWaitForSync"), json!(true));
-
-    two_fail(&mut cluster);
-    cluster.recover("b");
-    cluster.settle();
-    assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
-    cluster.assert_established(&["b", "c"]);
-}
-
-#[test]
 fn s28_one_returning_server_is_enough_if_its_new_incarnation_was_known_to_the_leader() {
     let mut cluster = cluster(|_| {});
     // the leader commits the new reboot id while `c` is running
@@ -177,23 +165,6 @@ fn s28_of_two_followers_that_failed_one_after_the_other_the_first_is_clean() {
         cluster.settle();
         assert_eq!(cluster.leader().is_some(), elected, "{resumed}");
     }
-}
-
-#[test]
-fn s29_with_a_write_concern_of_all_a_leader_is_elected_but_not_established() {
-    let mut cluster = cluster(|requested| {
-        requested["config"] = json!({"writeConcern": 3, "waitForSync": false});
-    });
-    cluster.fail("a");
-    cluster.settle();
-    assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
-    assert_ne!(cluster.leader().unwrap(), "a");
-    assert_eq!(cluster.get("Current", "leader/leadershipEstablished"), json!(false));
-
-    cluster.recover("a");
-    cluster.settle();
-    assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
-    cluster.assert_established(&SERVERS);
 }
 
 #[test]

@@ -8,25 +8,6 @@ use super::cluster::{Cluster, DATABASE, target};
 const SERVERS: [&str; 3] = ["a", "b", "c"];
 
 #[test]
-fn s4_a_new_log_gets_its_first_leader_without_an_election() {
-    let mut cluster = Cluster::new(&SERVERS);
-    cluster.set_target(target(&SERVERS));
-    cluster.round();
-    let plan = cluster.get("Plan", "");
-    assert_eq!(plan["currentTerm"]["term"], json!(1));
-    assert_eq!(plan["participantsConfig"]["generation"], json!(1));
-    assert_eq!(plan["participantsConfig"]["config"]["effectiveWriteConcern"], json!(2));
-    assert_eq!(plan["owner"], json!("target"));
-    assert!(cluster.participants().contains(&cluster.leader().unwrap()));
-
-    cluster.settle();
-    cluster.assert_established(&SERVERS);
-    assert_eq!((cluster.term(), cluster.generation()), (1, 1));
-    assert_eq!(cluster.trace(), ["AddLogToPlan"]);
-    assert!(cluster.reports().is_empty());
-}
-
-#[test]
 fn s5_a_target_leader_starts_with_its_current_incarnation() {
     let mut cluster = Cluster::new(&SERVERS);
     cluster.reboot("b");
@@ -37,22 +18,6 @@ fn s5_a_target_leader_starts_with_its_current_incarnation() {
     let leader = json!({"serverId": "b", "rebootId": 2});
     assert_eq!(cluster.get("Plan", "currentTerm/leader"), leader);
     cluster.assert_established(&SERVERS);
-}
-
-#[test]
-fn s6_a_target_without_version_reports_none_and_one_with_it_when_reached() {
-    let mut cluster = Cluster::new(&SERVERS);
-    let mut requested = target(&SERVERS);
-    requested["version"] = json!(7);
-    cluster.set_target(requested);
-    cluster.settle();
-    assert_eq!(cluster.get("Current", "supervision/targetVersion"), json!(7));
-    assert_eq!(cluster.trace(), ["AddLogToPlan", "ConvergedToTarget"]);
-
-    let mut cluster = Cluster::new(&SERVERS);
-    cluster.set_target(target(&SERVERS));
-    cluster.settle();
-    assert_eq!(cluster.get("Current", "supervision/targetVersion"), Json::Null);
 }
 
 fn with_soft_write_concern(soft_write_concern: u64) -> Json {

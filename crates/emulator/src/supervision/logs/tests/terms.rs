@@ -167,20 +167,6 @@ fn s16_the_target_leader_takes_over_after_the_election() {
 }
 
 #[test]
-fn s17_a_term_that_a_script_writes_whole_needs_no_election() {
-    let mut cluster = cluster();
-    cluster.set(
-        "Plan",
-        "currentTerm",
-        json!({"term": 9, "leader": {"serverId": "c", "rebootId": 1}}),
-    );
-    cluster.settle();
-    assert_eq!((cluster.term(), cluster.leader().as_deref()), (9, Some("c")));
-    assert!(cluster.trace().is_empty());
-    cluster.assert_established(&SERVERS);
-}
-
-#[test]
 fn s18_excluded_and_failed_servers_are_never_elected() {
     let servers = ["a", "b", "c", "d", "e"];
     let mut requested = target(&servers);
@@ -230,50 +216,6 @@ fn s19_changes_of_the_target_wait_for_a_leader() {
     assert_eq!(cluster.participants(), ["a", "b", "c", "d"]);
     assert_eq!(cluster.trace()[0], "LeaderElection");
     cluster.assert_established(&["a", "b", "c", "d"]);
-}
-
-#[test]
-fn s20_the_current_leader_keeps_leading_when_it_is_excluded() {
-    let mut cluster = cluster();
-    let term = cluster.term();
-    cluster.set("Target", "participants/a/allowedAsLeader", json!(false));
-    cluster.settle();
-    assert_eq!((cluster.term(), cluster.leader().as_deref()), (term, Some("a")));
-    assert_eq!(
-        cluster.get("Plan", "participantsConfig/participants/a/allowedAsLeader"),
-        json!(false)
-    );
-    assert_eq!(cluster.trace(), ["UpdateParticipantFlags"]);
-    cluster.assert_established(&SERVERS);
-}
-
-#[test]
-fn s21_a_leader_with_a_new_reboot_id_is_replaced_by_an_election() {
-    let mut cluster = cluster();
-    let (term, generation) = (cluster.term(), cluster.generation());
-    cluster.reboot("a");
-    cluster.settle();
-    assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
-    assert_eq!((cluster.term(), cluster.generation()), (term + 2, generation + 1));
-
-    let leader = cluster.leader().unwrap();
-    let known = cluster.agency.get(&paths::reboot_id(&leader));
-    assert_eq!(Some(cluster.get("Plan", "currentTerm/leader/rebootId")), known);
-    assert_eq!(cluster.get("Current", "localStatus/a/rebootId"), json!(2));
-    cluster.assert_established(&SERVERS);
-}
-
-#[test]
-fn s22_a_follower_with_a_new_reboot_id_changes_no_term() {
-    let mut cluster = cluster();
-    let plan = cluster.get("Plan", "");
-    cluster.reboot("b");
-    cluster.settle();
-    assert_eq!(cluster.get("Plan", ""), plan);
-    assert_eq!(cluster.get("Current", "localStatus/b/rebootId"), json!(2));
-    assert_eq!(cluster.get("Current", "safeRebootIds"), json!({"a": 1, "b": 2, "c": 1}));
-    assert!(cluster.trace().is_empty());
-    cluster.assert_established(&SERVERS);
 }
 
 #[test]
