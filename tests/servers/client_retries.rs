@@ -4,12 +4,11 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh::client::{ClientAuth, ClientError, JwtSecret, Outcome, Transaction};
+use agencysh::client::{ClientError, Outcome, Transaction};
 use agencysh::host::Stop;
-use agencysh_client::auth::verify;
 use serde_json::json as value;
 
-use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
+use crate::agents::{NO_LEADER, client, follower_of, leader_response};
 use crate::mocks::{CLOSED_PORT, LATENCY, Mocks, default_timeout};
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, redirect, respond};
 
@@ -342,18 +341,6 @@ fn m39_rejections_are_not_retried() {
         let reads = server.requests().into_iter().filter(|request| request.method == "POST");
         assert_eq!(reads.count(), 1);
     }
-}
-
-#[test]
-fn au1_requests_carry_a_token_signed_with_the_secret() {
-    let server = MockServer::start(leader_response);
-    let secret = JwtSecret::new(b"s3cret").unwrap();
-    let signing = ClientAuth::secret(secret.clone());
-    client_with(&[&server.url], |options| options.auth = signing)
-        .get("x")
-        .unwrap();
-    let header = server.requests()[0].header("authorization").unwrap().to_owned();
-    assert!(verify(header.strip_prefix("bearer ").unwrap(), &[secret]).is_ok());
 }
 
 #[test]

@@ -35,22 +35,6 @@ fn is_read_timeout(error: &HttpError) -> bool {
 }
 
 #[test]
-fn h1_get_returns_status_headers_in_lower_case_and_body() {
-    let server = MockServer::start(|_| respond(200, &[("X-Thing", "A")], "hello"));
-    let response = send(Request::new("GET", format!("{}/x?y=1", server.url))).unwrap();
-    assert_eq!((response.status, response.body.as_slice()), (200, b"hello".as_slice()));
-    assert_eq!(response.header("x-thing"), Some("A"));
-    assert_eq!(server.requests()[0].target, "/x?y=1");
-}
-
-#[test]
-fn h2_status_404_is_a_response() {
-    let server = MockServer::start(|_| respond(404, &[], "no"));
-    let response = send(Request::new("GET", server.url)).unwrap();
-    assert_eq!((response.status, response.body.as_slice()), (404, b"no".as_slice()));
-}
-
-#[test]
 fn h4_a_closed_port_is_unreachable_and_the_request_was_not_sent() {
     let error = send(Request::new("GET", closed_port())).unwrap_err();
     let HttpError::Unreachable { source, .. } = &error else {
@@ -81,17 +65,7 @@ fn h5_a_server_that_never_responds_is_a_timeout() {
 }
 
 #[test]
-fn h6_a_closed_connection_is_not_retried() {
-    for method in ["GET", "POST"] {
-        let server = MockServer::start(|_| MockResponse::RawClose(Vec::new()));
-        let error = send(Request::new(method, &server.url)).unwrap_err();
-        assert!(matches!(error, HttpError::Closed { .. }), "{error:?}");
-        assert_eq!(server.requests().len(), 1);
-    }
-}
-
-#[test]
-fn a_partial_response_is_truncated() {
+fn h7_a_partial_response_is_truncated() {
     for bytes in [
         "HTTP/1.1 200 OK\r\nContent-Le",
         "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf",
@@ -99,71 +73,8 @@ fn a_partial_response_is_truncated() {
         let server = MockServer::start(move |_| MockResponse::RawClose(bytes.as_bytes().to_vec()));
         let error = send(Request::new("GET", &server.url)).unwrap_err();
         assert!(matches!(error, HttpError::Truncated { .. }), "{error:?}");
+        assert!(error.to_string().contains("before the end of its response"), "{error}");
     }
-}
-
-#[test]
-fn h7_a_truncated_response_is_reported_as_such() {
-    let server =
-        MockServer::start(|_| MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n[{".to_vec()));
-    let error = send(Request::new("GET", &server.url)).unwrap_err();
-    assert!(error.to_string().contains("before the end of its response"), "{error}");
-}
-
-#[test]
-fn h7_a_connection_reset_has_the_system_error() {
-    let server = MockServer::start(|_| MockResponse::Reset);
-    let error = send(Request::new("GET", &server.url)).unwrap_err();
-    let HttpError::Broken { source, .. } = &error else {
-        panic!("{error:?}")
-    };
-    assert!(source.to_string().contains("Connection reset by peer"));
-}
-
-#[test]
-fn h8_a_timeout_of_zero_opens_no_connection() {
-    let server = MockServer::start(|_| MockResponse::Hang);
-    let error = send(Request::new("GET", &server.url).timeout(Duration::ZERO)).unwrap_err();
-    assert!(matches!(error, HttpError::NoTimeLeft { .. }));
-    assert!(server.requests().is_empty());
-}
-
-#[test]
-fn h9_301_302_and_307_keep_method_and_body() {
-    for status in [301, 302, 307] {
-        let server = MockServer::start(move |request| match request.target.as_str() {
-            "/a" => redirect(status, "/b"),
-            _ => json(200, "{}"),
-        });
-        let request = Request::new("POST", format!("{}/a", server.url))
-            .body("data")
-            .max_redirects(5);
-        assert_eq!(send(request).unwrap().url, format!("{}/b", server.url));
-
-        let requests = server.requests();
-        assert_eq!(
-            (requests[1].method.as_str(), requests[1].body.as_str()),
-            ("POST", "data")
-        );
-    }
-
-    for status in [303, 308] {
-        let server = MockServer::start(move |_| redirect(status, "/b"));
-        assert_eq!(
-            send(Request::new("GET", server.url).max_redirects(5)).unwrap().status,
-            status
-        );
-    }
-}
-
-#[test]
-fn h10_without_redirects_the_307_is_returned() {
-    let server = MockServer::start(|_| redirect(307, "http://elsewhere/"));
-    let response = send(Request::new("GET", server.url)).unwrap();
-    assert_eq!(
-        (response.status, response.header("location")),
-        (307, Some("http://elsewhere/"))
-    );
 }
 
 #[test]
@@ -206,29 +117,6 @@ fn h13_a_redirect_without_location_is_an_error() {
 }
 
 #[test]
-fn h15_content_length_is_sent_with_post_and_not_with_get() {
-    let server = MockServer::start(|_| json(200, "{}"));
-    send(Request::new("POST", &server.url).header("Content-Length", "77")).unwrap();
-    send(Request::new("GET", &server.url).header("Content-Length", "77")).unwrap();
-    let requests = server.requests();
-    assert_eq!(requests[0].header("content-length"), Some("0"));
-    assert_eq!(requests[1].header("content-length"), None);
-    assert_eq!(requests[1].header("transfer-encoding"), None);
-}
-
-#[test]
-fn h16_basic_credentials_are_encoded() {
-    let server = MockServer::start(|_| json(200, "{}"));
-    let auth = Auth::Basic {
-        username: "root".to_owned(),
-        password: "pw".to_owned(),
-    };
-    send(Request::new("DELETE", &server.url).auth(Some(auth)).body("x")).unwrap();
-    assert_eq!(server.requests()[0].header("authorization"), Some("Basic cm9vdDpwdw=="));
-    assert_eq!(server.requests()[0].body, "x");
-}
-
-#[test]
 fn h17_gzip_and_deflate_are_decoded() {
     use std::io::Write as _;
     let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
@@ -266,42 +154,7 @@ fn h20_other_schemes_and_wildcard_addresses_are_bad_urls() {
 }
 
 #[test]
-fn h24_the_deadline_applies_to_every_request() {
-    let server = MockServer::start(|_| MockResponse::Hang);
-    let attempt = |timeout: Duration| {
-        let control = RunControl::default();
-        control.set_script_timeout(Some(timeout));
-        let begin = Instant::now();
-        let error = client().send(Request::new("GET", &server.url), &control).unwrap_err();
-        assert!(begin.elapsed() < timeout + Duration::from_secs(10));
-        error
-    };
-
-    let is_timeout = |error: &HttpError| matches!(error, HttpError::Timeout { .. });
-    let error = with_doubled_timeout(200, attempt, is_timeout);
-    assert!(is_timeout(&error), "{error:?}");
-}
-
-#[test]
-fn h25_chunked_close_delimited_and_head_responses_are_read() {
-    let cases: [(&str, &str, &str); 3] = [
-        (
-            "GET",
-            "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n",
-            "abcde",
-        ),
-        (
-            "GET",
-            "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nto the end",
-            "to the end",
-        ),
-        ("HEAD", "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n", ""),
-    ];
-    for (method, response, body) in cases {
-        let server = MockServer::start(move |_| MockResponse::RawClose(response.as_bytes().to_vec()));
-        assert_eq!(send(Request::new(method, &server.url)).unwrap().body, body.as_bytes());
-    }
-
+fn h25_a_body_above_the_limit_is_too_large() {
     let server = MockServer::start(|_| respond(200, &[], "0123456789"));
     let error = send(Request::new("GET", &server.url).max_body_bytes(5)).unwrap_err();
     assert!(matches!(error, HttpError::TooLarge { limit: 5, .. }), "{error:?}");

@@ -541,12 +541,17 @@ fn h9_only_301_302_and_307_are_followed_with_method_and_body() {
             "/end" => respond(200, &[], "here"),
             _ => redirect(status, "/end"),
         });
-        let response = eval_response(&server.url, "http::put(url + `/a`, `x`)");
-        let code = if followed { 200 } else { i64::from(status) };
-        assert_eq!(response["code"].as_int().unwrap(), code);
-        let last = server.requests().pop().unwrap();
-        assert_eq!((last.method.as_str(), last.body.as_str()), ("PUT", "x"));
-        assert_eq!(text(&response, "url").ends_with("/end"), followed);
+        for method in ["POST", "PUT"] {
+            let response = eval_response(
+                &server.url,
+                &format!("http::{}(url + `/a`, `x`)", method.to_lowercase()),
+            );
+            let code = if followed { 200 } else { i64::from(status) };
+            assert_eq!(response["code"].as_int().unwrap(), code);
+            let last = server.requests().pop().unwrap();
+            assert_eq!((last.method.as_str(), last.body.as_str()), (method, "x"));
+            assert_eq!(text(&response, "url").ends_with("/end"), followed);
+        }
     }
 }
 
@@ -604,11 +609,15 @@ fn h14_a_request_has_one_body_and_get_and_head_have_none() {
 #[test]
 fn h15_content_length_follows_the_method() {
     let server = MockServer::start(|_| json(200, "{}"));
-    let _ = run(&server.url, "http::post(url, ``)");
+    let _ = run(
+        &server.url,
+        "http::post(url, ``, #{ headers: #{ \"Content-Length\": 7 } })",
+    );
     let _ = run(&server.url, "http::get(url, #{ headers: #{ \"Content-Length\": 7 } })");
     let requests = server.requests();
     assert_eq!(requests[0].header("content-length"), Some("0"));
     assert_eq!(requests[1].header("content-length"), None);
+    assert_eq!(requests[1].header("transfer-encoding"), None);
 }
 
 #[test]

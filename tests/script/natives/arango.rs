@@ -114,7 +114,8 @@ fn a2_an_error_body_sets_number_and_message_without_an_exception() {
         int(response["parsed_body"].as_map_ref().as_deref().unwrap(), "errorNum"),
         1200
     );
-    engine.assert_true("let r = arango::head_raw(`/bare`); r.error && r.error_num == 503");
+    engine
+        .assert_true("let r = arango::head_raw(`/bare`); r.error && r.error_num == 503 && r.error_message == `Reason`");
 }
 
 #[test]
@@ -409,6 +410,7 @@ fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     let sent = |index: usize| (requests[index].header("content-type"), requests[index].body.as_str());
     assert_eq!(sent(0), (Some("application/json"), "{ \"a\" :1}"));
     assert_eq!(requests[0].header("accept"), Some("application/x-velocypack"));
+    assert_eq!(requests[1].header("accept"), Some("application/x-velocypack"));
     assert_eq!(sent(1).0, Some("application/x-velocypack"));
     assert_eq!(
         agencysh_agency::vpack::decode(&requests[1].bytes).unwrap(),

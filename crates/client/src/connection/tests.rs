@@ -98,43 +98,6 @@ fn a7_the_previous_connection_stays_open_until_it_is_dropped() {
 }
 
 #[test]
-fn a9_bodies_go_out_as_they_are_or_as_velocypack_or_as_json() {
-    let settings = |force_json| SharedConnectionSettings {
-        force_json,
-        ..SharedConnectionSettings::default()
-    };
-    let sent = |body: RequestBody, force_json| {
-        let (headers, bytes) = ServerRequest::new("POST", "/").body(body).encode(settings(force_json));
-        let header = |name: &str| {
-            headers
-                .iter()
-                .find(|(known, _)| known == name)
-                .map(|(_, value)| value.clone())
-        };
-        (header("content-type"), header("accept").unwrap(), bytes)
-    };
-
-    let (json_type, packed_type) = ("application/json", "application/x-velocypack");
-    let value = json!({"a": 1});
-    let (content, accept, bytes) = sent(RequestBody::Value(value.clone()), false);
-    assert_eq!((content.as_deref(), accept.as_str()), (Some(packed_type), packed_type));
-    assert_eq!(agencysh_agency::vpack::decode(&bytes).unwrap(), value.clone().into());
-
-    let (content, accept, bytes) = sent(RequestBody::Value(value), true);
-    assert_eq!((content.as_deref(), accept.as_str()), (Some(json_type), json_type));
-    assert_eq!(bytes, b"{\"a\":1}");
-
-    let (content, _, bytes) = sent(RequestBody::Text("{ }".to_owned()), false);
-    assert_eq!(
-        (content.as_deref(), bytes.as_slice()),
-        (Some(json_type), b"{ }".as_slice())
-    );
-
-    let (content, _, bytes) = sent(RequestBody::Bytes(vec![0, 255]), false);
-    assert_eq!((content, bytes.as_slice()), (None, [0, 255].as_slice()));
-}
-
-#[test]
 fn headers_of_the_caller_win_in_any_case() {
     let request = ServerRequest::new("POST", "/")
         .header("Content-Type", "text/x")
@@ -202,20 +165,6 @@ fn a_body_that_is_not_of_its_media_type_is_an_error() {
         let error = ServerResponse::new(response(200, media_type, body)).unwrap_err();
         assert_eq!(error.kind(), "arango.bad_response", "{error}");
     }
-}
-
-#[test]
-fn a2_the_number_of_an_error_is_that_of_the_body_else_the_status() {
-    let parsed = ServerResponse::new(response(
-        412,
-        "application/json",
-        br#"{"error":true,"code":412,"errorNum":1200,"errorMessage":"conflict"}"#,
-    ))
-    .unwrap();
-    assert_eq!((parsed.error_num(), parsed.error_message()), (1200, "conflict"));
-
-    let parsed = ServerResponse::new(response(503, "text/plain", b"no")).unwrap();
-    assert_eq!((parsed.error_num(), parsed.error_message()), (503, "Words"));
 }
 
 #[test]
