@@ -1,5 +1,7 @@
 //! S41 to S47: agency jobs (cluster-model.md).
 
+use std::collections::BTreeSet;
+
 use agencysh::client::Transaction;
 use serde_json::{Value, json};
 
@@ -52,7 +54,9 @@ fn s41_a_job_sets_a_leader() {
         (&state.target["version"], &state.target["leader"]),
         (&json!(2), &json!(follower))
     );
-    assert_eq!(state.leader(), Some(&*follower));
+    assert_eq!((state.leader(), state.term()), (Some(&*follower), 2));
+    assert_eq!(state.current["supervision"]["targetVersion"], 2);
+    assert!(state.is_established());
 
     let pending = recorder.values(&format!("/arango/Target/Pending/{id}/expectedVersion"));
     assert_eq!(pending, [json!(null), json!(2), json!(null)]);
@@ -77,7 +81,12 @@ fn s42_a_job_replaces_the_leader() {
 
     let state = log.state();
     assert_eq!(state.leader(), Some(&*new));
-    assert!(!state.participants().contains(&old));
+    assert!(state.is_established());
+    let others = servers[..3].iter().filter(|id| **id != old);
+    assert_eq!(
+        state.participants(),
+        others.chain([&new]).cloned().collect::<BTreeSet<_>>()
+    );
 }
 
 #[test]
@@ -192,7 +201,10 @@ fn s46_a_server_is_cleaned_out() {
     let state = log.wait("removal of the participant", |state| {
         !state.participants().contains(&leader)
     });
-    assert_eq!(state.target_participants().len(), 2);
+    let others = servers[..3].iter().filter(|id| **id != leader);
+    assert_eq!(state.participants(), others.cloned().collect::<BTreeSet<_>>());
+    assert_eq!(state.target_participants(), state.participants());
+    assert_ne!(state.leader(), Some(&*leader));
 
     let numbers = cluster.send_to_coordinator("GET", "/_admin/cluster/numberOfServers", None);
     assert_eq!(numbers.body["cleanedServers"], json!([leader]));

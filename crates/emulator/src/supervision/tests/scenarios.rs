@@ -169,36 +169,6 @@ fn s25_a_suspended_leader_is_replaced_in_the_round_that_detects_the_failure() {
 }
 
 #[test]
-fn s41_a_job_gives_a_log_another_leader() {
-    let mut cluster = Cluster::with_log(Some("PRMR-a"));
-    let term = cluster.term(7);
-
-    cluster.reconfigure("9001", &[("set-leader", "PRMR-b")]);
-    cluster.until("finished", |cluster| cluster.base.job("9001").0 == "Finished");
-
-    assert!(cluster.has_leader(7, "PRMR-b"));
-    assert_eq!(cluster.term(7), term + 1);
-    let expected = &cluster.base.job("9001").1["expectedVersion"];
-    assert_eq!(cluster.get("Current", 7)["supervision"]["targetVersion"], *expected);
-}
-
-#[test]
-fn s42_a_job_replaces_the_leader_by_a_new_server() {
-    let mut cluster = Cluster::with_log(Some("PRMR-a"));
-    cluster.reconfigure(
-        "9001",
-        &[
-            ("add-participant", "PRMR-d"),
-            ("remove-participant", "PRMR-a"),
-            ("set-leader", "PRMR-d"),
-        ],
-    );
-    cluster.until("finished", |cluster| cluster.base.job("9001").0 == "Finished");
-    assert!(cluster.has_leader(7, "PRMR-d"));
-    assert_eq!(cluster.participants("Plan", 7), ["PRMR-b", "PRMR-c", "PRMR-d"]);
-}
-
-#[test]
 fn s44_a_job_waits_until_its_log_can_commit_again() {
     let mut cluster = Cluster::with_log(Some("PRMR-a"));
     for id in ["PRMR-b", "PRMR-c", "PRMR-d"] {
@@ -238,20 +208,6 @@ fn s45_a_server_resigns_and_is_leader_again_after_a_restart() {
     cluster.until("no undo entries", |cluster| {
         cluster.base.agency.get("/arango/Target/ReturnLeadership") == Some(json!({}))
     });
-}
-
-#[test]
-fn s46_a_server_is_cleaned_out_of_all_logs() {
-    let mut cluster = Cluster::with_log(Some("PRMR-a"));
-    cluster.create_job("9001", json!({"type": "cleanOutServer", "server": "PRMR-a"}));
-    cluster.until("finished", |cluster| cluster.base.job("9001").0 == "Finished");
-    assert_eq!(cluster.participants("Target", 7), ["PRMR-b", "PRMR-c"]);
-    assert_eq!(cluster.participants("Plan", 7), ["PRMR-b", "PRMR-c"]);
-    assert_ne!(cluster.leader(7), "PRMR-a");
-    assert_eq!(
-        cluster.base.agency.get("/arango/Target/CleanedServers"),
-        Some(json!(["PRMR-a"]))
-    );
 }
 
 #[test]
