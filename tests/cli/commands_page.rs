@@ -1,11 +1,17 @@
-//! Runs the examples in the pages about dumps and incidents. Those of `commands.md` need jq: see `tests/tools`.
+//! Runs the examples of `runbooks.md`. Those of `commands.md` need jq: see `tests/tools`.
 
 use crate::support::{Folder, agencysh, embedded, output_of, program};
 use crate::wait::wait_until;
 use crate::walkthrough::run_page;
 
+/// The page in two parts: the first steps, which need a running cluster, and the incidents, which read dumps.
+fn runbooks() -> (&'static str, &'static str) {
+    let page = include_str!("../../docs/runbooks.md");
+    page.split_once("## The only copy is lost").unwrap()
+}
+
 #[test]
-fn examples_about_dumps_and_trouble_have_the_shown_output() {
+fn first_steps_of_the_runbooks_have_the_shown_output() {
     let cluster = embedded(1, 2, 1);
     let endpoint = &cluster.agent_urls().unwrap()[0];
     let folder = Folder::new();
@@ -14,14 +20,8 @@ fn examples_about_dumps_and_trouble_have_the_shown_output() {
     });
 
     agencysh(&["set", "Supervision/Shards/s417", "9001", "--endpoint", endpoint]);
-    let dump = folder.path_of("dump.zip");
-    agencysh(&["dump", "--output", &dump, "--endpoint", endpoint]);
 
-    // the rest of this page needs a longer log: see `howto_pages`
-    let page = include_str!("../../docs/have_a_dump.md");
-    run_page(page.split_once("`--at TIME").unwrap().0, &folder, &[]);
-
-    let page = include_str!("../../docs/cluster_in_trouble.md");
+    let (page, _) = runbooks();
     run_page(&page.replace("http://127.0.0.1:8531", endpoint), &folder, &[]);
 }
 
@@ -44,7 +44,7 @@ fn play(folder: &Folder, incident: &str) {
 #[test]
 fn runbooks_have_the_output_of_their_incidents_and_their_remedies_work() {
     let folder = Folder::new();
-    let page = include_str!("../../docs/runbooks.md");
+    let (_, page) = runbooks();
     let incidents = page
         .lines()
         .filter_map(|line| line.strip_prefix("$ agencysh status ")?.split_once(".zip  #"))

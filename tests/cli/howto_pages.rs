@@ -77,35 +77,28 @@ fn editors() {
 
 #[test]
 fn dumps() {
+    let dump = r#"
+echo 'let a = agency::current(); a.get("Plan"); time::sleep(40); a.set("Supervision/Shards/s417", 9001);' > lock.rhai
+echo 'fs::rename(dump::agency(cluster::current()).archive, "dump.zip");' >> lock.rhai
+agencysh run --simulated=1,2,1 --seed 1 lock.rhai
+"#;
     let change = "agencysh set Target/Note changed";
     run(
         include_str!("../../docs/dumps.md"),
         &[
             ("# Dumps", CLUSTER),
             ("If you cannot reach", "echo secret > password.txt"),
+            ("## Read a dump", dump),
             ("### Compare", change),
         ],
         &[
             ("AGENCYSH_ENDPOINT=http://127.0.0.1:8531", "AGENCYSH_TOPOLOGY=t.json"),
             ("http://127.0.0.1:8531", "$(cat agent)"),
             ("http://127.0.0.1:8529", "$(cat coordinator)"),
+            ("15:09:23", "00:00:30"),
+            ("--at 10m", "--at 10s"),
+            ("4711", "20"),
         ],
-    );
-}
-
-/// `commands_page` compares the output of the first half of this page.
-#[test]
-fn have_a_dump() {
-    let dump = r#"
-echo 'let a = agency::current(); a.get("Plan"); time::sleep(40); a.set("Supervision/Shards/s417", 9001);' > lock.rhai
-echo 'fs::rename(dump::agency(cluster::current()).archive, "dump.zip");' >> lock.rhai
-agencysh run --simulated=1,2,1 --seed 1 lock.rhai
-"#;
-    let page = include_str!("../../docs/have_a_dump.md");
-    run(
-        &page[page.find("`--at TIME").unwrap()..],
-        &[("`--at TIME", dump)],
-        &[("15:09:23", "00:00:30"), ("--at 10m", "--at 10s"), ("4711", "20")],
     );
 }
 

@@ -1,4 +1,4 @@
-//! The code in docs/porting.md works, and the functions that it and the agency manager's README name exist.
+//! The code in docs/porting.md works, and the functions that the pages about porting name exist.
 
 use std::collections::BTreeSet;
 
@@ -7,6 +7,7 @@ use agencysh::host::{Host, Permissions};
 use agencysh_natives::reference::reference;
 
 const PAGE: &str = include_str!("../../docs/porting.md");
+const LANGUAGE_PAGE: &str = include_str!("../../docs/from_javascript.md");
 const MANAGER_PAGE: &str = include_str!("../../stdlib/agency/README.md");
 
 /// Returns all Rhai examples with their first line numbers.
@@ -51,7 +52,7 @@ fn every_example_runs() {
     assert!(host.eval(database).is_ok());
 
     let examples = examples();
-    assert!(examples.len() > 8, "only {} examples", examples.len());
+    assert!(examples.len() > 5, "only {} examples", examples.len());
     for (line, text) in examples {
         let name = format!("docs/porting.md:{line}");
         if let Err(error) = host.run_str(&name, &with_its_tests(&text), &[] as &[&str]) {
@@ -64,9 +65,12 @@ fn is_snake_case(word: &str) -> bool {
     !word.is_empty() && word.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_')
 }
 
-/// Returns the parts of the page with our names: the last cell of each row, and what follows `→` in an item of a list.
+/// Returns the parts of the pages with our names: the last cell of each row, and what follows `→` in an item of a list.
 fn counterparts() -> impl Iterator<Item = &'static str> {
-    let rows = PAGE.lines().filter(|line| line.starts_with('|'));
+    let rows = PAGE
+        .lines()
+        .chain(LANGUAGE_PAGE.lines())
+        .filter(|line| line.starts_with('|'));
     let last_cells = rows.filter_map(|row| row.rsplit(" | ").next());
 
     let paragraphs = PAGE.split("\n\n").chain(MANAGER_PAGE.split("\n\n"));
