@@ -75,6 +75,11 @@ impl Checkout {
             sibling(from, relative).ok_or(Fault::LeavesRepository)?
         };
 
+        // only the book has these pages, and mdBook fails if one that the summary lists is missing
+        if from.starts_with(BOOK_FOLDER) && is_generated_with_book(&path) {
+            return Ok(path);
+        }
+
         // not the file system: it also has ignored files, and may ignore case
         if !self.files.iter().any(|file| file.starts_with(&path)) {
             return Err(Fault::NoFile);
@@ -92,6 +97,12 @@ impl Checkout {
             _ => Ok(path),
         }
     }
+}
+
+/// Returns whether `cargo xtask book` generates this page. Git ignores such pages, so a checkout may lack them.
+fn is_generated_with_book(path: &Path) -> bool {
+    path == Path::new("docs/reference/js.md")
+        || path.to_string_lossy().starts_with("docs/reference/functions/arangosh-")
 }
 
 /// Why a link is broken.
@@ -255,6 +266,16 @@ mod tests {
                 "README.md:4: ../x: not a relative path inside the repository",
                 "README.md:4: b.svg: no such file",
             ]
+        );
+    }
+
+    #[test]
+    fn only_the_book_may_link_to_pages_that_are_not_committed() {
+        let summary = "[A](reference/js.md) [B](reference/functions/arangosh-db.md)";
+
+        assert_eq!(
+            problems(&[("README.md", "[a](docs/reference/js.md)"), (SUMMARY, summary)]),
+            ["README.md:1: docs/reference/js.md: no such file"]
         );
     }
 

@@ -69,7 +69,7 @@ enum Task {
     Width,
     /// Check the relative links of all Markdown files, and that the book has every page of docs/
     Links,
-    /// Build the book from docs/ into target/book
+    /// Generate the reference pages, and build the book from docs/ into target/book
     ///
     /// Needs mdBook 0.5.
     Book,
