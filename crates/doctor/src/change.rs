@@ -2,6 +2,11 @@
 //!
 //! No repair writes its own preconditions. It reads from a recording tree and names its edits; all that it has read
 //! becomes a precondition, both of the change and of its undo.
+//!
+//! The id of the cluster and the parents of the written paths are preconditions too. A search through a section, such
+//! as for the collections that are distributed like another, is recorded as the version of that section. For a fix of
+//! `doctor`, the check runs again on a recording tree, so the reasons for the finding become the preconditions. The
+//! same records show whether a check has read a part that a dump lacks, in which case its result is dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,6 +3,8 @@
 //! [`Shard::outage`] and [`Log::outage`] give the reason why requests fail or wait. Ordinary work, such as a move, goes
 //! through some of these states for a moment; `is_in_transition` tells that from an incident. The recordings of real
 //! clusters in `tests/recordings/dumps` are the evidence for both.
+//!
+//! Events, findings and `can-restart` all use this rule, so that they cannot disagree.
 
 use std::collections::HashMap;
 use std::time::{Duration, SystemTime};

@@ -2,6 +2,9 @@
 //!
 //! Readers are strict: an unknown or missing attribute makes an entry unreadable. Unset attributes are omitted when
 //! written.
+//!
+//! The supervision needs that, because it writes the entries back. The diagnosis has to read broken entries too, and
+//! uses the lenient `Log` instead. `tests/servers/cluster/restarts.rs` checks that the two agree.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -2,6 +2,11 @@
 //!
 //! In Docker and Kubernetes they are forwarded ports: the addresses in the agency's pool, and so those in redirects,
 //! lead nowhere. Often only a coordinator is exposed.
+//!
+//! An endpoint counts as a forwarded port if the agent behind it does not respond, with the same id, at its own address
+//! in the pool. No other address of the pool is tried in that case, and the other agents are known only from the
+//! leader's `lastAcked`. A coordinator has no agency API, but it returns the agency's state, from which reads are
+//! answered.
 
 use std::time::Duration;
 

@@ -2,6 +2,9 @@
 //!
 //! There is a file for each subject. Each looks at what an entry of the log has changed (`entry`), and adds an
 //! `occurrence` for each server, job or shard to the `timeline`, which groups them into events.
+//!
+//! Successive trees share what has not changed, so the work for an entry depends only on its changes. Only a server
+//! that is lost or returns causes a pass over the Plan. An occurrence is withdrawn if its state passes within seconds.
 
 mod availability;
 mod collections;

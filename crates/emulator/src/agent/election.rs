@@ -1,4 +1,14 @@
 //! This agent's role in Raft, and the start and end of its leadership.
+//!
+//! A new leader commits an entry with its id (the `.agency` key), clears the transient store, and resets the spearhead
+//! to the committed tree. Requests wait until it has done so. A leader that has had no contact with a majority for
+//! longer than the maximum ping interval stops serving requests.
+//!
+//! Reads are linearizable because a leader responds only while it holds a lease (`Agent::holds_lease`). It holds one if
+//! a majority has responded to messages that were *sent* within the last half of the maximum ping interval, during
+//! which these agents vote for no other candidate. The time of sending counts, because a leader that was suspended
+//! finds old responses in its sockets. A restarted agent respects the last leader's lease, measured from its own start.
+//! All of this assumes that clocks run at the same speed.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,5 +1,8 @@
 //! Endpoints of the agents. The set of agents is fixed, but an agent can announce a new endpoint
 //! (agency-protocol.md §7.3).
+//!
+//! The leader logs its complete configuration under `.agency`, and all agents apply it. During recovery an agent
+//! ignores such entries in its own log, because its command line takes priority.
 
 use std::sync::Arc;
 

@@ -3,6 +3,9 @@
 //! It has forgotten its votes and the entries that it acknowledged, so its vote could elect a leader that lacks
 //! committed entries. Until it has everything that is committed, it is no candidate, and votes only for the newest log
 //! of all agents.
+//!
+//! The agent learns of its loss through gossip, in which running agents report their commit index. The file `rejoining`
+//! in its directory preserves this state across restarts.
 
 use std::sync::Mutex;
 use std::time::Duration;

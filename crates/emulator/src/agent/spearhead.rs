@@ -1,5 +1,8 @@
 //! The speculative state of a leader: the committed tree with all accepted transactions applied.
 //! Transactions are evaluated and get their log index here.
+//!
+//! The result of a transaction is returned only when everything that it depends on is committed. That includes a failed
+//! precondition, because the write that made it fail could still be lost with its leader.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, Weak};

@@ -3,6 +3,10 @@
 //! The emulator has documents so that a failover has something to lose. Both replication versions share this model: the
 //! leader evaluates an [`Operation`] on its [`Replica`], and the resulting [`Change`] is what gets replicated.
 //!
+//! The coordinator chooses the keys and an id for a write beforehand, and revisions are derived from that id, so the
+//! evaluation is a pure function. A replica remembers how to undo its latest writes. If a write is sent again, it is
+//! evaluated on the documents that it found the first time, so it has the same outcomes and no second effect.
+//!
 //! * `error`: why an operation on one document fails
 //! * `keys`: key generators that run on the leader
 //! * `operation`: reads and writes, and their evaluation

@@ -1,4 +1,7 @@
 //! The tasks of one server in this process: what a process is to the operating system.
+//!
+//! A suspended node does not poll its tasks, and a killed one drops them. That includes openraft's tasks, so no server
+//! needs code of its own for these faults.
 
 use std::any::Any;
 use std::collections::BTreeMap;

@@ -1,6 +1,14 @@
 //! A simulation: one tokio runtime on one thread, whose paused clock jumps to the next timer when all tasks are idle.
 //!
 //! The runtime runs only while a caller waits for it, so that the speed of a script has no effect on the servers.
+//!
+//! Requests reach the servers' handlers through channels, without being encoded as HTTP. To keep runs reproducible, no
+//! order may come from a hash map or from an unbiased `select!`. openraft 0.9 has one such `select!`, in its backoff,
+//! but both branches lead to the same step.
+//!
+//! We don't use turmoil. It steps a runtime for each host through every millisecond instead of jumping to the next
+//! timer, and it cannot suspend a host. With its sockets, the embedded backend would also need separate code for the
+//! same faults.
 
 use std::any::Any;
 use std::collections::BTreeMap;

@@ -1,4 +1,7 @@
 //! Local copy of the agency's tree.
+//!
+//! A server polls the agency's log and applies it to this copy, which lags by some milliseconds. After a write, the
+//! server waits until the write appears here before it makes its next decision.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -1,5 +1,9 @@
 //! Runs rounds while an agent is the leader. [`Supervisor`] has their stages in order, and the state that they keep
 //! between rounds.
+//!
+//! Each stage sees the writes of the previous ones before they are committed. That is safe, because they precede its
+//! own writes in the log, or are lost together with them. Servers and scripts write concurrently, so each transaction
+//! has preconditions on everything that its decision was based on.
 
 use std::time::Duration;
 

@@ -2,6 +2,11 @@
 //!
 //! Built-in functions check them with methods of [`NativeContext`] such as [`NativeContext::check_connect`]. The error
 //! has number 11 and says how to grant the permission.
+//!
+//! A function asks for a resource, not for a permission. For example, `permitted_path` returns the path to use, with
+//! links and `..` resolved if there are root directories, and `hosts` returns the allowed servers, which the HTTP
+//! client checks at each redirect. With read-only permissions, only reads follow redirects, since a redirect could lead
+//! to a write.
 
 mod directories;
 mod permitted_path;

@@ -1,6 +1,10 @@
 //! The timeline of a failed test: what it did, which of its requests went wrong, and what the cluster did.
 //!
 //! This file has the data. `collect` gathers it after a failure; `text` and `json` write it.
+//!
+//! Three sources are merged by the cluster's clock: the script's `Activity`, the responses that the emulator's network
+//! has dropped (which tell a lost response from a crashed server), and the events in the agency's log. Recording
+//! neither waits nor draws random numbers, so it does not change the course of a simulation.
 
 mod collect;
 mod json;

@@ -1,4 +1,7 @@
 //! openraft's state machine: applies commands to the [`CommittedState`] and handles snapshots.
+//!
+//! A command is applied only if it belongs to the current leadership and continues the agency's log without a gap.
+//! Otherwise all agents skip it.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, OnceLock};

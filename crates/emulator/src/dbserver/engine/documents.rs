@@ -1,5 +1,7 @@
 //! The shards of a replicated log (replication version 2). A write is an entry, and the documents are what the entries
 //! give. Such a log is never compacted, so a new participant gets everything from it.
+//!
+//! Reads see the entries up to the commit index, and writes see all entries.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,6 @@
 //! Reports to Current.
+//!
+//! Each report has the planned term as a precondition, so that a late one cannot recreate a deleted log.
 
 use std::time::Duration;
 

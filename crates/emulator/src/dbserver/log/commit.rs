@@ -1,4 +1,10 @@
 //! The commit rule, and reasons why entries are not committed.
+//!
+//! An entry that a follower has acknowledged in a term counts towards commits for as long as the follower is a
+//! participant and does not report missing entries, even if it is FAILED or has a new reboot id. A restart can lose
+//! committed entries that were not synced, so `safeRebootIds` decides who may vote and who may become leader. A reboot
+//! id is added there when an entry that names it is committed, which takes a write quorum that has all previous
+//! entries.
 
 use std::collections::BTreeMap;
 

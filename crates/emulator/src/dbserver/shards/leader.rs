@@ -1,4 +1,9 @@
 //! The leader of a shard: writes, dropping followers, and copying the shard to them.
+//!
+//! The leader sends a change to its followers, removes from Current those that do not confirm it, applies it to its own
+//! copy, and only then responds. To catch a follower up, it sends a snapshot, which the follower keeps aside, and then
+//! holds writes back while it sends the difference. Each catch-up starts a new *session*, and a follower rejects
+//! messages from any other.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

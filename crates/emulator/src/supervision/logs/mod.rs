@@ -3,6 +3,9 @@
 //! In each round at most one action per log is taken. It follows from Target, Plan, Current and the health of the
 //! servers.
 //!
+//! A round checks only the logs that have changed, and those of a server whose health has changed. Two versions of the
+//! tree share their unchanged children, so a round over ten thousand idle logs costs almost nothing.
+//!
 //! * `stage`: the stage of a round; finds the logs that have to be checked
 //! * `log`: reads Target, Plan and Current of a log
 //! * `checks`: the checks of a log in their order; `election`: those of leaders

@@ -1,4 +1,7 @@
 //! Small checksummed files, and folders of numbered files.
+//!
+//! A small file is a line of JSON and its CRC-32. It is written to a temporary file, synced and renamed, and then its
+//! directory is synced.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

@@ -12,6 +12,10 @@
 //!
 //! Writes are durable when openraft is notified. The next start repairs the effects of a crash; with any
 //! other damage the agent does not start.
+//!
+//! Recovery reads all segments and the newest snapshot. If that snapshot is corrupt, the agent logs an error and
+//! recovers from the previous one and the log, or from the log alone if it was never purged. This fails if the leader
+//! sent the snapshot, or if `--agency.compaction-keep-size` retains fewer entries than lie between two snapshots.
 
 mod files;
 mod record;

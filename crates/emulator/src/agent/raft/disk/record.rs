@@ -1,4 +1,7 @@
 //! The records in the segments of openraft's log.
+//!
+//! Truncations and purges are records too, so the log is append-only. The commit index is written only with the next
+//! frame, since a new leader determines it anyway.
 
 use serde::{Deserialize, Serialize};
 

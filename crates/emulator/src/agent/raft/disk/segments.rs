@@ -1,4 +1,9 @@
 //! The segment files of openraft's log: written at the end, removed at the beginning.
+//!
+//! A new segment is filled with zeros, so that a write changes neither the size of the file nor its block allocation.
+//! Measured with entries of 200 bytes, a growing file takes 1.3 times as long for single entries and 2.2 times for
+//! batches of 64, and redb takes 1.9 and 3.8 times as long. Preallocated space is as fast as zeros, but not every
+//! system offers it.
 
 use std::collections::VecDeque;
 use std::fs;

@@ -1,4 +1,8 @@
 //! The thread that writes openraft's log. Combines waiting jobs into one frame.
+//!
+//! With `wait_for_sync: false`, frames are not synced, but votes and snapshots still are. openraft purges entries while
+//! a snapshot is still being installed, so the writer holds back the purge, and the entries that build on the snapshot,
+//! until the snapshot is on disk.
 
 use std::collections::VecDeque;
 use std::path::PathBuf;

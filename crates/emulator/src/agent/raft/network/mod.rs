@@ -1,6 +1,13 @@
 //! openraft's messages between agents, as JSON over HTTP or HTTPS.
 //!
 //! This file has openraft's traits; `outbox` sends the entries of the log.
+//!
+//! Each message names its agency and its recipient in a header, so that an agent on a reused port rejects messages for
+//! its predecessor. The scheme of an endpoint decides whether TLS is used. As in `arangod`, certificates are not
+//! verified: TLS protects against eavesdropping, and the token in each message authenticates the sender.
+//!
+//! openraft waits only one heartbeat interval for a response. The request then continues in the background, so that it
+//! still succeeds on a busy machine: entries until they are stored, and heartbeats for a few intervals.
 
 mod outbox;
 
