@@ -60,23 +60,23 @@ pub(super) struct UpArgs {
     /// Number of agents, must be odd
     #[arg(long, value_name = "N", default_value_t = 3)]
     agents: usize,
-    /// Number of DB-servers. Without these and coordinators, the supervision is off, unless you add
+    /// Number of DB-servers. If there are neither DB-servers nor coordinators, the supervision is off unless you add
     /// `--server-option agency.supervision=true`
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = member_count())]
     dbservers: usize,
     /// Number of coordinators
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = member_count())]
     coordinators: usize,
-    /// Program to start instead of the emulator, such as a real arangod
+    /// Binary to start instead of the emulator, such as a real arangod
     #[arg(long, value_name = "PROGRAM")]
     arangod: Option<PathBuf>,
-    /// Start the program of --arangod as a single server instead of a cluster
+    /// Start the --arangod binary as a single server instead of a cluster
     #[arg(long, requires = "arangod", conflicts_with_all = ["agents", "dbservers", "coordinators", "from"])]
     single: bool,
-    /// Option of arangod for all servers; repeatable
+    /// arangod option for all servers; repeatable
     #[arg(long, value_name = "NAME=VALUE")]
     server_option: Vec<ServerOption>,
-    /// Folder for data and logs [default: a temporary one]
+    /// Directory for data and logs [default: a temporary one]
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
     /// First port [default: free ports]

@@ -39,13 +39,13 @@ pub(super) struct ConnectionArgs {
     /// File that lists the servers, as `cluster up` writes it [env: AGENCYSH_TOPOLOGY]
     #[arg(long, value_name = "FILE")]
     topology: Option<PathBuf>,
-    /// Start servers in this process: a number of agents, AGENTS,DBSERVERS,COORDINATORS, or by role as in dbservers=3
-    /// [default of `run`, `eval` and the REPL: 3,3,1, each started when it is used]
+    /// Start servers in this process; give the number of agents, AGENTS,DBSERVERS,COORDINATORS, or numbers by role such
+    /// as dbservers=3 [default of `run`, `eval` and the REPL: 3,3,1, each started when it is used]
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     embedded: Option<ClusterSize>,
-    /// Start servers in simulated time, in which waits take no time and runs can be repeated; value as for --embedded
-    /// [default of tests]
+    /// Start servers in simulated time, where waiting takes no time and runs are repeatable; takes the same value as
+    /// --embedded [default of tests]
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     simulated: Option<ClusterSize>,
@@ -55,11 +55,11 @@ pub(super) struct ConnectionArgs {
     /// The seed that was chosen without --seed
     #[arg(skip)]
     chosen_seed: OnceLock<u64>,
-    /// Start servers as child processes, which end with the run; value as for --embedded
+    /// Start servers as child processes, which stop when the run ends; takes the same value as --embedded
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     processes: Option<ClusterSize>,
-    /// Program to start with --processes instead of the emulator, such as a real arangod
+    /// Binary to start with --processes instead of the emulator, such as a real arangod
     #[arg(long, value_name = "PROGRAM")]
     pub(super) arangod: Option<PathBuf>,
     /// File with the JWT secret of the servers

@@ -26,7 +26,7 @@ pub(super) struct FmtArgs {
     /// Like --check, and print the changes as a unified diff
     #[arg(long)]
     diff: bool,
-    /// Scripts, and folders with scripts
+    /// Scripts, or directories of scripts
     files: Vec<PathBuf>,
 }
 

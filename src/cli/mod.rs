@@ -111,7 +111,7 @@ enum Command {
         "eval --dump dump.zip --at 15:09:23 'agency::current().get(\"Target/ToDo\")'",
     ]))]
     Eval {
-        /// Exit with the value if it is an integer: with its low byte, or 1 for a multiple of 256
+        /// Use an integer result as the exit code: its low byte, or 1 for a multiple of 256
         #[arg(long)]
         exit_code: bool,
         #[command(flatten)]
@@ -122,11 +122,11 @@ enum Command {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Run the tests in test scripts, `*_test.rhai`, and in suites of jsunity
+    /// Run the tests in `*_test.rhai` scripts and in jsunity suites
     ///
     /// The exit code is 0 if all passed, 1 if something failed, 7 if there was no test.
     #[command(after_help = examples(&[
-        "test --report junit=out/junit.xml         # all tests below this folder",
+        "test --report junit=out/junit.xml         # all tests below this directory",
         "test failover_test.rhai::test_leader      # one test, named as in the report",
         "test --filter leader --seeds 100          # tests with this word, under 100 schedules",
     ]))]
@@ -134,23 +134,23 @@ enum Command {
     /// Find mistakes in scripts without running them
     #[command(after_help = examples(&["check", "check first.rhai", "check --json tests"]))]
     Check {
-        /// Scripts, and folders with scripts [default: the working directory]
+        /// Scripts, or directories of scripts [default: the working directory]
         paths: Vec<PathBuf>,
     },
-    /// Format scripts: indentation and spacing; line breaks and comments stay
+    /// Format the indentation and spacing of scripts, keeping line breaks and comments
     ///
     /// Without files, formats stdin to stdout.
     #[command(after_help = examples(&["fmt first.rhai", "fmt --check scripts tests", "fmt --diff ."]))]
     Fmt(fmt::FmtArgs),
-    /// Start a project of tests: a first test, agencysh.toml and a CI file
+    /// Create a test project with a first test, agencysh.toml and a CI file
     ///
-    /// Files that exist are not changed.
+    /// Existing files are not changed.
     #[command(after_help = examples(&["init", "init cluster-tests"]))]
     Init(init::InitArgs),
-    /// Serve an editor that speaks the Language Server Protocol, over stdin and stdout
+    /// Run the language server (LSP) for an editor, over stdin and stdout
     #[command(after_help = examples(&["lsp --module-path lib"]))]
     Lsp,
-    /// Write the state of all agents into one archive, or look into such a dump
+    /// Write the state of all agents into one archive, or inspect such a dump
     ///
     /// Secrets are masked. The exit code is 0 if any agent returned data, 3 if none did, 4 if authentication failed,
     /// 124 after the deadline.
@@ -170,8 +170,8 @@ enum Command {
     Replay(replay::ReplayArgs),
     /// Show a cluster or a dump as a web page
     ///
-    /// The page has problems, events, shards, jobs, the tree and its history. Prints its address, and serves it until
-    /// Ctrl-C.
+    /// The page shows problems, events, shards, jobs, the tree and its history. The command prints the address of the
+    /// page and serves it until Ctrl-C.
     #[command(after_help = examples(&[
         "ui --endpoint http://127.0.0.1:8531",
         "ui dump.zip --html report.html",
@@ -209,7 +209,7 @@ enum Command {
     Doc {
         /// A function, a namespace, a name in arangosh such as SYS_DOWNLOAD, a finding of doctor, or `findings`
         name: Option<String>,
-        /// Write the whole reference, with the commands, as Markdown pages into this folder
+        /// Write the whole reference, with the commands, as Markdown pages into this directory
         #[arg(long, value_name = "DIR", conflicts_with = "name")]
         markdown: Option<PathBuf>,
         /// Print the source of a command or module of the standard library
@@ -219,7 +219,7 @@ enum Command {
     /// Write `.d.rhai` definition files for editors
     #[command(after_help = examples(&["definitions .rhai/definitions"]))]
     Definitions {
-        /// Folder for the files; created if missing
+        /// Directory for the files; created if missing
         dir: PathBuf,
     },
     /// Print the manual page, in the format of `man`

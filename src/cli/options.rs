@@ -41,7 +41,7 @@ pub(super) fn add_format_shortcuts(command: Command) -> Command {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "General")]
 pub(super) struct GlobalOptions {
-    /// Maximum duration of the whole run; it is aborted then with exit code 124
+    /// Abort the whole run after this time, with exit code 124
     #[arg(
         long,
         value_name = "SECONDS",
@@ -50,10 +50,11 @@ pub(super) struct GlobalOptions {
     )]
     #[arg(alias = "javascript.execution-deadline", value_parser = parse_seconds)]
     pub(super) deadline: Option<Duration>,
-    /// Folder that `import` and `require` search after the script's own, before those of agencysh.toml; repeatable
+    /// Directory that `import` and `require` search after the script's own and before those of agencysh.toml;
+    /// repeatable
     #[arg(long, value_name = "DIR", env = "AGENCYSH_MODULE_PATH", value_delimiter = ':')]
     module_path: Vec<PathBuf>,
-    /// Folder for temporary files, not removed at the end [default: a new one, removed if empty]
+    /// Directory for temporary files, which is kept after the run [default: a new one, removed if empty]
     #[arg(long, value_name = "DIR", env = "AGENCYSH_TEMP_DIR")]
     temp_dir: Option<PathBuf>,
     /// Log level: LEVEL, TOPIC=LEVEL or all=LEVEL; repeatable
@@ -73,7 +74,7 @@ pub(super) struct GlobalOptions {
     /// Output format; `-o FORMAT` and `--json` for short
     #[arg(long, value_enum, default_value_t, value_name = "FORMAT", env = "AGENCYSH_FORMAT")]
     pub(super) format: OutputFormat,
-    /// Use colours; `auto` means if the output is a terminal
+    /// Use colours; `auto` uses them if the output is a terminal
     #[arg(long, value_enum, default_value_t, value_name = "WHEN", env = "AGENCYSH_COLOR")]
     color: ColorChoice,
     #[command(flatten)]

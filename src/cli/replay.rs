@@ -13,7 +13,7 @@ use super::{ExitCode, GlobalOptions, output};
 
 #[derive(Debug, Args)]
 pub(super) struct ReplayArgs {
-    /// Dump by `agencysh dump`, response of GET /_api/agency/state, or a file with `log` and `agency`
+    /// A dump from `agencysh dump`, a response of GET /_api/agency/state, or a file with `log` and `agency`
     dump: PathBuf,
     /// Agent whose log to replay, by id, name, process id or URL [default: the leader]
     #[arg(long, value_name = "AGENT")]

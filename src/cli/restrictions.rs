@@ -32,7 +32,7 @@ pub(super) struct Restrictions {
     /// Do not test whether ports are free
     #[arg(long, env = "AGENCYSH_NO_PORT_TEST")]
     no_port_test: bool,
-    /// Access files only in this folder and in the temporary one; repeatable
+    /// Access files only in this directory and in the temporary one; repeatable
     #[arg(long, value_name = "DIR", env = "AGENCYSH_FS_ROOT", value_delimiter = ':')]
     fs_root: Vec<String>,
     /// Expose only this environment variable, or all with a prefix: PREFIX*; repeatable

@@ -10,16 +10,16 @@ fn command() {
         arguments: [
             #{
                 name: "path",
-                help: "Path such as Target/Leader; relative to /arango unless it begins with `/`",
+                help: "Path such as Target/Leader; relative to /arango unless it starts with `/`",
                 required: true,
             },
             #{ name: "old", help: "Expected value, as JSON or string; null: the key does not exist", required: true },
             #{ name: "new", help: "New value, as JSON or string", required: true },
         ],
         options: [
-            #{ name: "string", short: "s", help: "Both values are strings, even if they are or look like JSON" },
+            #{ name: "string", short: "s", help: "Treat both values as strings, even if they are or look like JSON" },
             #{ name: "text", help: "The same as --string" },
-            #{ name: "force", short: "f", help: "Write although a value on the way to the path is lost" },
+            #{ name: "force", short: "f", help: "Write even if this overwrites a value at a parent path" },
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
         ],
         examples: ["Target/Leader null me", "Target/Leader me you", "Target/NumberOfDBServers 3 4"],

@@ -6,13 +6,13 @@ import "paths" as paths;
 fn command() {
     #{
         about: "List the keys below a path of the agency",
-        details: "Keys with further keys below them end with `/`. A dump file, or `-` for stdin, may precede or \
+        details: "Keys that have children end with `/`. A dump file, or `-` for stdin, may precede or \
                   follow the path.",
         arguments: [#{ name: "path", help: "Path such as Plan/Databases [default: /arango]", repeated: true }],
         options: [
             #{ name: "dump", short: "d", help: "Read this dump instead of a live agency", value: "FILE" },
             #{ name: "at", help: "Read the dump as of this log index or time in UTC", value: "TIME|INDEX" },
-            #{ name: "long", short: "l", help: "Show values and numbers of keys, too" },
+            #{ name: "long", short: "l", help: "Also show values, and the number of keys in each object" },
         ],
         examples: ["", "Plan/Databases", "-l Plan", "dump.json Plan"],
         exit_codes: #{

@@ -10,7 +10,7 @@ fn command() {
         arguments: [
             #{
                 name: "path",
-                help: "Path such as Target/Note; relative to /arango unless it begins with `/`",
+                help: "Path such as Target/Note; relative to /arango unless it starts with `/`",
                 required: true,
                 repeated: true,
             },

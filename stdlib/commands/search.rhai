@@ -6,8 +6,8 @@ import "paths" as paths;
 fn command() {
     #{
         about: "Find a string in the keys and values of the agency",
-        details: "Upper and lower case are equal. Prints each path with its value; below a matching key the search \
-                  does not continue. A dump file, or `-` for stdin, may follow.",
+        details: "The search ignores case, prints each matching path with its value, and \
+                  does not look below a matching key. A dump file, or `-` for stdin, may follow.",
         arguments: [
             #{
                 name: "text",

@@ -6,11 +6,11 @@ import "transactions" as transactions;
 fn command() {
     #{
         about: "Replace the value at a path in the agency",
-        details: "--force is needed if keys or elements would be lost, or a value on the way to the path.",
+        details: "--force is needed if keys or elements would be lost, or a value at a parent path.",
         arguments: [
             #{
                 name: "path",
-                help: "Path such as Target/Note; relative to /arango unless it begins with `/`",
+                help: "Path such as Target/Note; relative to /arango unless it starts with `/`",
                 required: true,
             },
             #{
@@ -20,8 +20,8 @@ fn command() {
             },
         ],
         options: [
-            #{ name: "string", short: "s", help: "The value is a string, even if it is or looks like JSON" },
-            #{ name: "force", short: "f", help: "Write although data is lost" },
+            #{ name: "string", short: "s", help: "Treat the value as a string, even if it is or looks like JSON" },
+            #{ name: "force", short: "f", help: "Write even if this loses data" },
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
             #{ name: "undo", help: "Write a file that undoes the change: `agencysh txn FILE`", value: "FILE" },
         ],

@@ -10,7 +10,7 @@ fn command() {
                   `[operations, preconditions, client id]`. `agencysh doctor` suggests such transactions.",
         arguments: [#{ name: "file", help: "File with the transactions, `-` for stdin [default: -]" }],
         options: [
-            #{ name: "force", short: "f", help: "Write although data is lost that no precondition states" },
+            #{ name: "force", short: "f", help: "Write even if this loses data that no precondition mentions" },
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
             #{ name: "undo", help: "Write a file that undoes the changes: `agencysh txn FILE`", value: "FILE" },
         ],

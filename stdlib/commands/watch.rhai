@@ -8,7 +8,7 @@ fn command() {
         arguments: [
             #{
                 name: "path",
-                help: "Path such as Plan/Version; relative to /arango unless it begins with `/`",
+                help: "Path such as Plan/Version; relative to /arango unless it starts with `/`",
                 required: true,
             },
             #{ name: "program", help: "Program to run for each value, with its arguments", trailing: true },
@@ -23,8 +23,8 @@ fn command() {
             "Target/Leader -- sh -c 'logger \"$(cat)\"'",
         ],
         exit_codes: #{
-            "0": "the number of values or seconds is reached",
-            "other": "exit code of the program, unless 0",
+            "0": "the limit of --count or --seconds was reached",
+            "other": "the program failed with this exit code",
         },
     }
 }

@@ -41,7 +41,8 @@ pub(in crate::cli) struct ChangeOptions {
     /// Apply the change without asking
     #[arg(short, long)]
     pub(in crate::cli) yes: bool,
-    /// File that undoes the change with `agencysh txn FILE`, if it can be undone [default: undo_TIME.json]
+    /// Where to write the undo file, if the change can be undone; apply it with `agencysh txn FILE` [default:
+    /// undo_TIME.json]
     #[arg(long, value_name = "FILE")]
     pub(in crate::cli) undo: Option<PathBuf>,
 }

@@ -26,7 +26,7 @@ pub(super) enum AdminCommand {
         "shard rebalance --dry-run",
     ]))]
     Shard(shard::ShardCommand),
-    /// Take a server out of service: for a restart, or for good
+    /// Take a server out of service, for a restart or permanently
     #[command(subcommand)]
     #[command(after_help = super::help::examples(&[
         "server resign DBServer0002",
@@ -37,7 +37,7 @@ pub(super) enum AdminCommand {
     #[command(subcommand)]
     #[command(after_help = super::help::examples(&["collection set shop --write-concern 2"]))]
     Collection(settings::CollectionCommand),
-    /// Stop the supervision for a time, or let it continue
+    /// Pause or resume the supervision
     #[command(subcommand)]
     #[command(after_help = super::help::examples(&["maintenance on --for 600", "maintenance off"]))]
     Maintenance(settings::MaintenanceCommand),

@@ -21,9 +21,9 @@ use crate::cli::parse_seconds;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum ServerCommand {
-    /// Move all shards and logs away from a DB-server, and wait for the end; without a server, list them
+    /// Move all shards and logs off a DB-server, and wait until that is done; without a server, list candidates
     ///
-    /// Ctrl-C ends only the display; the same command resumes it, and --abort stops the job.
+    /// Ctrl-C only stops the progress display. Run the same command to watch again, or add --abort to stop the job.
     #[command(after_help = after_help(&[
         "server clean-out DBServer0003",
         "server clean-out --abort 7012",
@@ -37,7 +37,7 @@ pub(in crate::cli) enum ServerCommand {
         #[command(flatten)]
         change: ChangeOptions,
     },
-    /// Give the leaderships of a DB-server to its followers, as before a restart, and wait for the end
+    /// Hand the shards that a DB-server leads over to their followers, for example before a restart, and wait
     ///
     /// The server keeps its data as a follower, and gets the leaderships back after its restart.
     #[command(after_help = after_help(&["server resign DBServer0002"]))]
@@ -47,9 +47,9 @@ pub(in crate::cli) enum ServerCommand {
         #[command(flatten)]
         change: ChangeOptions,
     },
-    /// Remove a FAILED DB-server or coordinator that nothing is planned on; without a server, list the FAILED ones
+    /// Remove a FAILED DB-server or coordinator that the Plan no longer uses; without a server, list the FAILED ones
     ///
-    /// A removed server that returns registers again.
+    /// If a removed server comes back, it registers again.
     #[command(after_help = after_help(&["server remove", "server remove DBServer0003"]))]
     Remove {
         /// Id, short name or endpoint of the server
@@ -57,7 +57,7 @@ pub(in crate::cli) enum ServerCommand {
         #[command(flatten)]
         change: ChangeOptions,
     },
-    /// Let a DB-server be down for a time without a failover, or end that
+    /// Turn maintenance on or off for a DB-server; while it is on, the server can be down without a failover
     #[command(after_help = after_help(&[
         "server maintenance DBServer0002 on --for 600",
         "server maintenance DBServer0002 off",

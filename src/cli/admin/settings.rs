@@ -18,8 +18,8 @@ use crate::cli::parse_seconds;
 pub(in crate::cli) enum CollectionCommand {
     /// Change the write concern, waitForSync or a missing sharding strategy of collections
     ///
-    /// At least one of the three is needed. With replication version 2, the collection groups are changed, with all
-    /// their collections.
+    /// Give at least one of the three settings. With replication version 2, the change applies to whole collection
+    /// groups, and so to all collections in them.
     #[command(after_help = after_help(&[
         "collection set shop --write-concern 2",
         "collection set shop --collection orders --wait-for-sync true",
@@ -40,10 +40,10 @@ pub(in crate::cli) struct SetArgs {
     /// The number of replicas that must be in sync for a write
     #[arg(long, value_name = "NUMBER", group = "settings")]
     write_concern: Option<u64>,
-    /// Whether a write waits for the disk; system collections get it only if they are named
+    /// Whether a write waits for the disk; a system collection is changed only if you name it
     #[arg(long, value_name = "BOOLEAN", group = "settings")]
     wait_for_sync: Option<bool>,
-    /// The strategy of collections that have none: `hash` for those created since version 3.4
+    /// Sharding strategy for collections that have none; use `hash` for those created since version 3.4
     #[arg(long, value_name = "NAME", group = "settings")]
     sharding_strategy: Option<String>,
     #[command(flatten)]
@@ -61,10 +61,10 @@ pub(in crate::cli) enum MaintenanceCommand {
         #[command(flatten)]
         change: ChangeOptions,
     },
-    /// Let the supervision continue, and remove the expired lock of a hot backup
+    /// Resume the supervision, and remove the hot backup lock if it has expired
     #[command(after_help = after_help(&["maintenance off"]))]
     Off {
-        /// Also remove a lock of a hot backup that has not expired
+        /// Remove the hot backup lock even if it has not expired
         #[arg(long)]
         force: bool,
         #[command(flatten)]

@@ -23,9 +23,10 @@ const MAX_ATTEMPTS: usize = 20;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum ShardCommand {
-    /// Move a replica of a shard to another DB-server, and wait for the end
+    /// Move a replica of a shard to another DB-server, and wait until that is done
     ///
-    /// Shards that are distributed like it move along. If FROM is the leader and TO a follower, they change roles.
+    /// Shards that are distributed like this one move with it. If FROM is the leader and TO is a follower, the two swap
+    /// roles.
     #[command(after_help = after_help(&["shard move s1234 DBServer0001 DBServer0003", "shard move --abort 7012"]))]
     Move {
         /// A shard, such as s1234
@@ -33,7 +34,7 @@ pub(in crate::cli) enum ShardCommand {
         shard: Option<String>,
         /// The DB-server that has the replica
         from: Option<String>,
-        /// The DB-server that gets it
+        /// The DB-server to move it to
         to: Option<String>,
         /// Abort this move instead; the shard stays where it was
         #[arg(long, value_name = "JOB", conflicts_with = "shard")]
@@ -43,17 +44,17 @@ pub(in crate::cli) enum ShardCommand {
     },
     /// Move replicas and leaderships until all DB-servers have about the same number
     ///
-    /// Leaves out servers in maintenance, and shards that are being created or changed, are not in sync, or have
-    /// replicated logs. Ctrl-C stops: moves that have begun are completed, and the same command resumes.
+    /// Skips servers in maintenance, and shards that are being created or changed, are not in sync, or have replicated
+    /// logs. After Ctrl-C, moves that have started still finish; run the same command to resume.
     #[command(after_help = after_help(&[
         "shard rebalance --dry-run",
         "shard rebalance --max 20 --yes",
     ]))]
     Rebalance(RebalanceArgs),
-    /// Replace a follower that stays out of sync; without arguments, list these
+    /// Replace a follower that stays out of sync; without arguments, list such followers
     ///
-    /// Takes the follower from the shard and from those that are distributed like it. The supervision then adds a
-    /// follower, on the same or another server, that copies the shards anew.
+    /// Removes the follower from the shard and from the shards that are distributed like it. The supervision then adds
+    /// a follower, on the same or another server, which copies the shards from scratch.
     #[command(after_help = after_help(&["shard resync", "shard resync s1234 DBServer0002"]))]
     Resync {
         /// A shard, such as s1234
@@ -64,10 +65,10 @@ pub(in crate::cli) enum ShardCommand {
         #[command(flatten)]
         change: ChangeOptions,
     },
-    /// Make a follower the leader of a shard whose leader is lost; without arguments, list these shards
+    /// Make a follower the leader of a shard whose leader is lost; without arguments, list such shards
     ///
-    /// Shards that are distributed like it follow. WRITES THAT THE FOLLOWER LACKS ARE LOST; the preview says whether it
-    /// may lack any. A follower is refused while another one has more.
+    /// Shards that are distributed like this one get the same leader. WRITES THAT THE FOLLOWER LACKS ARE LOST; the
+    /// preview says whether it may lack any. The command refuses a follower if another one has more writes.
     #[command(after_help = after_help(&[
         "shard failover",
         "shard failover s1234 DBServer0002 --dry-run",

@@ -47,7 +47,7 @@ pub(super) struct ArangodOptions {
     /// Endpoint for other agents [default: --server.endpoint]
     #[arg(long = "agency.my-address", value_name = "ENDPOINT")]
     pub(super) agency_my_address: Option<String>,
-    /// Id of an agent whose data directory is empty: an agent that has lost its data comes back with its old id
+    /// Id to use if the data directory is empty, so that an agent that has lost its data can return with its old id
     #[arg(long = "agency.disaster-recovery-id", value_name = "ID")]
     pub(super) recovery_id: Option<String>,
     /// Minimum election timeout
@@ -58,7 +58,7 @@ pub(super) struct ArangodOptions {
     #[arg(long = "agency.election-timeout-max", value_name = "SECONDS", default_value = "5")]
     #[arg(value_parser = parse_seconds)]
     pub(super) election_timeout_max: Duration,
-    /// Limit the batches of transactions as for an agent that waits for its disk
+    /// Limit the size of transaction batches as if the agent waited for its disk
     #[arg(long = "agency.wait-for-sync", default_value = "true")]
     pub(super) wait_for_sync: bool,
     /// Number of log entries between snapshots
@@ -142,7 +142,8 @@ pub(super) struct ArangodOptions {
     /// Let the creation of a collection wait until its followers are in sync
     #[arg(long = "cluster.create-waits-for-sync-replication", default_value = "true")]
     pub(super) create_waits_for_sync_replication: bool,
-    /// Endpoint to listen on: tcp://HOST:PORT, or ssl://HOST:PORT for TLS; of several, the last one with a port
+    /// Endpoint to listen on: tcp://HOST:PORT, or ssl://HOST:PORT for TLS; if repeated, the last one with a port is
+    /// used
     #[arg(long = "server.endpoint", value_name = "ENDPOINT")]
     #[arg(default_value = "tcp://127.0.0.1:8529")]
     pub(super) server_endpoint: Vec<String>,
@@ -157,7 +158,7 @@ pub(super) struct ArangodOptions {
     #[arg(long = "server.jwt-secret-keyfile", value_name = "FILE")]
     #[arg(conflicts_with = "jwt_secret_folder")]
     pub(super) jwt_secret_keyfile: Option<PathBuf>,
-    /// Folder with JWT secrets: the first one signs, all are accepted
+    /// Directory with JWT secrets: the first one signs, all are accepted
     #[arg(long = "server.jwt-secret-folder", value_name = "DIR")]
     pub(super) jwt_secret_folder: Option<PathBuf>,
     /// PEM file with certificate, chain and private key, for an ssl:// endpoint; also --tls.keyfile
@@ -190,13 +191,13 @@ pub(super) struct ArangodOptions {
     /// Write the process id to this file
     #[arg(long, value_name = "FILE")]
     pub(super) pid_file: Option<PathBuf>,
-    /// Data folder [default: none, nothing is persisted]
+    /// Data directory [default: none, nothing is persisted]
     #[arg(long = "database.directory", value_name = "DIR")]
     pub(super) database_directory: Option<PathBuf>,
-    /// Exit once the data is upgraded; there is nothing to upgrade
+    /// Exit as arangod does after an upgrade; the emulator has nothing to upgrade
     #[arg(long = "database.auto-upgrade")]
     pub(super) auto_upgrade: bool,
-    /// Exit once the version of the data is checked; there is only one
+    /// Exit as arangod does after checking the data version; the emulator has only one
     #[arg(long = "database.check-version")]
     pub(super) check_version: bool,
     /// Replication version of new databases

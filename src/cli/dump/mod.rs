@@ -21,13 +21,13 @@ use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
 pub(super) struct DumpArgs {
     #[command(subcommand)]
     read: Option<ReadCommand>,
-    /// Archive, or the folder for it; must not exist [default: agencydump_TIME.zip]
+    /// Archive to create, or the directory to create it in; the archive must not exist [default: agencydump_TIME.zip]
     #[arg(long, short, value_name = "FILE|DIR")]
     output: Option<PathBuf>,
     /// Format of the dump
     #[arg(long, value_enum, value_name = "FORMAT", default_value_t)]
     pack: ArchiveFormat,
-    /// Reason in the manifest of the dump
+    /// Reason for taking the dump, which is stored in its manifest
     #[arg(long, value_name = "TEXT", default_value = "on request")]
     reason: String,
     /// Only this agent, by id or name; repeatable
@@ -42,7 +42,7 @@ enum ArchiveFormat {
     Zip,
     /// One JSON file, compressed
     Gzip,
-    /// A folder of JSON files
+    /// A directory of JSON files
     Folder,
 }
 
@@ -66,7 +66,7 @@ enum ReadCommand {
     Log {
         /// The dump
         file: PathBuf,
-        /// Only operations on this path; relative to /arango unless it begins with `/`
+        /// Only operations on this path; relative to /arango unless it starts with `/`
         path: Option<String>,
         #[command(flatten)]
         source: SourceAgent,

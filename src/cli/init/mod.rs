@@ -17,7 +17,7 @@ const FILES: [(&str, &str); 3] = [
 
 #[derive(Debug, Args)]
 pub(super) struct InitArgs {
-    /// Folder of the project; created if missing [default: the working directory]
+    /// Project directory; created if missing [default: the working directory]
     folder: Option<PathBuf>,
 }
 

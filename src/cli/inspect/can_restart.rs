@@ -30,8 +30,8 @@ Exit codes:
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(in crate::cli) struct CanRestartArgs {
-    /// Ids, names, short names or endpoints of the servers and agents, such as all of one machine; a dump file, or `-`
-    /// for stdin, may precede or follow them
+    /// Ids, names, short names or endpoints of the servers and agents, for example all those on one machine; a dump
+    /// file, or `-` for stdin, may precede or follow them
     #[arg(required = true, value_name = "SERVER")]
     servers: Vec<String>,
     #[command(flatten)]

@@ -37,19 +37,19 @@ pub(in crate::cli) struct EventsArgs {
     /// The same as DUMP
     #[arg(short, long, value_name = "FILE", conflicts_with = "follow")]
     dump: Option<PathBuf>,
-    /// Begin at this log index or time in UTC: 15:09:23, 2026-11-28T15:09:23Z, or 10m ago
+    /// Start at this log index or time in UTC: 15:09:23, 2026-11-28T15:09:23Z, or 10m ago
     #[arg(long, value_name = "TIME|INDEX")]
     since: Option<Moment>,
-    /// End with this log index or time
+    /// End at this log index or time
     #[arg(long, value_name = "TIME|INDEX", conflicts_with = "follow")]
     until: Option<Moment>,
-    /// Only what concerns this server, by its short name, id or endpoint; repeatable
+    /// Only events of this server, given by its short name, id or endpoint; repeatable
     #[arg(long, value_name = "NAME")]
     server: Vec<String>,
-    /// Only what concerns this collection, as NAME or DATABASE/NAME; repeatable
+    /// Only events of this collection, as NAME or DATABASE/NAME; repeatable
     #[arg(long, value_name = "NAME")]
     collection: Vec<String>,
-    /// Go on printing events as they happen; as JSON, one for each line
+    /// Keep printing events as they happen; JSON output has one event per line
     #[arg(short, long)]
     follow: bool,
 }

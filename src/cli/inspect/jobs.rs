@@ -49,7 +49,7 @@ pub(in crate::cli) struct JobsArgs {
     /// Only jobs that involve this server
     #[arg(long)]
     server: Option<String>,
-    /// Maximum number per state, newest first [default: 20 as text, else all]
+    /// Maximum number per state, newest first [default: 20 for text output, otherwise all]
     #[arg(long, value_name = "NUMBER")]
     limit: Option<usize>,
 }

@@ -23,7 +23,7 @@ use super::session::{Session, usage_error};
 
 #[derive(Clone, Debug, Subcommand)]
 pub(super) enum InspectCommand {
-    /// Tell whether anything is unavailable, since when, why, and what to do
+    /// Show whether anything is unavailable, since when, why, and what to do
     Status(status::StatusArgs),
     /// List agents, DB-servers and coordinators with their health
     Servers(servers::ServersArgs),
@@ -38,11 +38,11 @@ pub(super) enum InspectCommand {
     /// Each finding says what does not work, why, and what to do next; `agencysh doc FINDING` explains it. Nothing is
     /// changed without --fix.
     Doctor(doctor::DoctorArgs),
-    /// Tell what has happened, from the agency's log
+    /// Show what has happened, based on the agency's log
     ///
-    /// Servers, elections, jobs, leaders, outages, collections, maintenance and locks; a line for each cause.
+    /// Covers servers, elections, jobs, leaders, outages, collections, maintenance and locks, with one line per cause.
     Events(events::EventsArgs),
-    /// Tell whether servers can restart together without an outage
+    /// Check whether servers can restart together without an outage
     ///
     /// Asks all servers whether they are alive, and lists the shards and logs that would get no new leader or could not
     /// be written. For agents it tells whether a majority would be left.

@@ -43,7 +43,7 @@ pub(in crate::cli) struct ShardsArgs {
     /// Also list the system collections that are healthy
     #[arg(long)]
     system: bool,
-    /// Maximum number of rows [default: 40 as text, else all]
+    /// Maximum number of rows [default: 40 for text output, otherwise all]
     #[arg(long, value_name = "NUMBER")]
     limit: Option<usize>,
 }

@@ -42,7 +42,7 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 pub(in crate::cli) struct StatusArgs {
     #[command(flatten)]
     source: SourceArgs,
-    /// Look again every 2 seconds until Ctrl-C; into a pipe, print only when something has changed
+    /// Refresh every 2 seconds until Ctrl-C; if the output is a pipe, print only when something has changed
     #[arg(short, long, conflicts_with_all = ["file", "dump", "at"])]
     watch: bool,
 }

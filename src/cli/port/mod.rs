@@ -28,16 +28,16 @@ use crate::host::{Host, HostBuilder, SourceFiles, absolute_file, read_script, sh
 
 #[derive(Debug, Args)]
 pub(super) struct PortOptions {
-    /// JavaScript files, or folders of them
+    /// JavaScript files, or directories of them
     #[arg(required = true, value_name = "FILE|FOLDER")]
     paths: Vec<PathBuf>,
-    /// Write the scripts to this folder instead of beside the sources
+    /// Write the scripts to this directory instead of beside the sources
     #[arg(long, value_name = "DIR", conflicts_with = "stdout")]
     output: Option<PathBuf>,
-    /// Print the scripts instead of writing files; not those of their modules
+    /// Print the scripts instead of writing files; required modules are not printed
     #[arg(long)]
     stdout: bool,
-    /// Overwrite existing scripts of the given files, and of those in the given folders
+    /// Overwrite existing translations of the given files, and of the files in the given directories
     #[arg(long)]
     force: bool,
     /// Exit with code 1 when something in a file or its modules could not be translated

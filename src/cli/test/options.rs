@@ -24,15 +24,15 @@ const REPORTS: &str = "Reports";
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct TestArgs {
-    /// Files, folders, and single tests as FILE::TEST [default: the working directory]
+    /// Files, directories, and single tests as FILE::TEST [default: the working directory]
     pub(super) paths: Vec<PathBuf>,
     /// Where the servers run: simulated, embedded or processes [default: as in the file, or simulated]
     #[arg(long, value_enum, value_name = "BACKEND", hide_possible_values = true)]
     backend: Option<BackendChoice>,
-    /// Start the program of --arangod as a single server
+    /// Start the --arangod binary as a single server
     #[arg(long)]
     single: bool,
-    /// Option of arangod for all server processes; repeatable
+    /// arangod option for all server processes; repeatable
     #[arg(long, value_name = "NAME=VALUE")]
     server_option: Vec<ServerOption>,
     /// Only tests with this word in their name, or that match a pattern with *
@@ -45,7 +45,7 @@ pub(in crate::cli) struct TestArgs {
     /// Only tests that failed in their last run
     #[arg(long, help_heading = SELECTION)]
     pub(super) failed: bool,
-    /// Only the N-th of M parts of the files
+    /// Split the files into M parts, and run only the N-th
     #[arg(long, value_name = "N/M", value_parser = TestShard::parse, conflicts_with = "buckets")]
     #[arg(help_heading = SELECTION)]
     shard: Option<TestShard>,
@@ -56,7 +56,7 @@ pub(in crate::cli) struct TestArgs {
     /// Skip files with this tag in their names, as in failover-slow_test.rhai
     #[arg(long, value_name = "TAG", help_heading = SELECTION)]
     skip: Vec<String>,
-    /// Only files with this tag in their names; needed for `nightly`
+    /// Only files with this tag in their names; `nightly` files need this to run
     #[arg(long, value_name = "TAG", help_heading = SELECTION)]
     only: Vec<String>,
     /// Run files again when they or their modules change, until Ctrl-C
@@ -76,7 +76,7 @@ pub(in crate::cli) struct TestArgs {
     #[arg(long, value_name = "SECONDS", allow_negative_numbers = true)]
     #[arg(value_parser = parse_seconds)]
     test_timeout: Option<Duration>,
-    /// Retries of a failed test; it is flaky if one passes
+    /// Retry failed tests N times; a pass counts as flaky
     #[arg(long, value_name = "N", default_value_t = 0)]
     retries: u32,
     /// Run each file N times
@@ -87,7 +87,7 @@ pub(in crate::cli) struct TestArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     seeds: u32,
-    /// Write begin and end of each test to the agency, below Testing
+    /// Record each test's start and end in the agency, below Testing
     #[arg(long)]
     marks: bool,
     /// Also fail files that leave something behind in their own cluster
@@ -96,13 +96,13 @@ pub(in crate::cli) struct TestArgs {
     /// Succeed even if tests need what the emulator does not support
     #[arg(long)]
     allow_unsupported: bool,
-    /// Skip this check of what tests leave behind: see docs/testing.md
+    /// Skip this check for leftovers of tests; see docs/testing.md
     #[arg(long, value_name = "NAME", value_parser = parse_check)]
     skip_check: Vec<String>,
     /// Do not dump the agency when a test fails
     #[arg(long)]
     no_dump: bool,
-    /// Folder for dumps and the list of failed tests
+    /// Directory for dumps and the list of failed tests
     #[arg(long, value_name = "DIR", default_value = "out", env = "AGENCYSH_OUTPUT_DIRECTORY")]
     pub(super) output_directory: PathBuf,
     /// Show the output of passed tests, too
@@ -111,7 +111,7 @@ pub(in crate::cli) struct TestArgs {
     /// Report as junit, tap, jsonl or github, to stdout or FILE
     #[arg(long, value_name = "FORMAT[=FILE]", help_heading = REPORTS)]
     pub(super) report: Vec<ReportOption>,
-    /// Write the report files of arangosh's test framework into this folder
+    /// Write reports like arangosh's test framework to this directory
     #[arg(long, value_name = "DIR", help_heading = REPORTS)]
     pub(super) legacy_reports: Option<PathBuf>,
 }
