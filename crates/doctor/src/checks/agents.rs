@@ -30,7 +30,7 @@ const MAX_LAG: u64 = 500;
 /// Settings that differ between healthy agents, or that another check compares.
 const OWN_SETTINGS: [&str; 7] = ["id", "endpoint", "pool", "active", "startup", "timeoutMult", "version"];
 
-const ONE_AGENT_LESS: &str = "the agency tolerates one failure less";
+const ONE_AGENT_LESS: &str = "the agency can tolerate fewer agent failures than intended";
 
 /// The path at which the problems of an agent are reported.
 fn location<'a>(tree: &'a Tree, agent: &'a AgentState) -> Node<'a> {

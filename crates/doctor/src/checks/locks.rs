@@ -88,7 +88,7 @@ fn shutdown(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
     Some(Note.at(
         &node,
-        "servers that start end again",
+        "servers shut down again as soon as they start",
         "a shutdown of the cluster is requested",
     ))
 }

@@ -245,7 +245,7 @@ fn satellite_replicas(tree: &Tree) -> u64 {
 pub(crate) const NO_ACCESS: &str = "cannot be read or written";
 pub(crate) const NO_WRITES: &str = "cannot be written";
 const NOT_AS_REQUESTED: &str = "may not be in the requested state yet";
-const REPLICA_LESS: &str = "can survive one failure less than intended";
+const REPLICA_LESS: &str = "can tolerate fewer server failures than intended";
 
 /// The reason why the restoration of a database or collection cannot be undone.
 const IN_USE_AT_ONCE: &str = "clients may write to it at once, and taking it back would delete their data";

@@ -75,7 +75,7 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     );
     Some(
         Degraded
-            .at(&server.health(), "the cluster has one DB-server less", cause)
+            .at(&server.health(), "the cluster is missing a DB-server", cause)
             .next(next_step),
     )
 }

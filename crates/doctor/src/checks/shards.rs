@@ -521,7 +521,7 @@ fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Pr
     let running = shard.planned().iter().filter(|id| !tree.server(id).is_failed()).count() as u64;
 
     let (impact, consequence) = if (1..required).contains(&planned) {
-        (Degraded, "can survive fewer failures than intended")
+        (Degraded, "can tolerate fewer failures than intended")
     } else if factor > 0 && running > required {
         (Note, "may use more disk space until the supervision removes a follower")
     } else {

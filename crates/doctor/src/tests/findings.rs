@@ -405,7 +405,7 @@ fn the_consequence_comes_first_and_tells_unavailable_from_degraded() {
             (Impact::Unavailable, "d/c30 cannot be read or written", no_follower),
             (
                 Impact::Degraded,
-                "d/c20 can survive one failure less than intended",
+                "d/c20 can tolerate fewer server failures than intended",
                 follower
             ),
             (
