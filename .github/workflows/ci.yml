@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 3 * * 3"
 
 permissions:
   contents: read
@@ -23,6 +25,9 @@ jobs:
       - uses: ./.github/actions/rust
       - uses: Swatinem/rust-cache@v2
       - run: .ci/run
+        env:
+          # Development builds have no debug assertions, so the weekly run turns them on.
+          CARGO_PROFILE_DEV_DEBUG_ASSERTIONS: ${{ github.event_name == 'schedule' }}
 
   macos:
     runs-on: macos-latest
@@ -34,6 +39,7 @@ jobs:
       - uses: ./.github/actions/rust
       - uses: Swatinem/rust-cache@v2
       - run: cargo test --locked --no-fail-fast
+      - run: cargo test --locked --test programs
 
   crates:
     runs-on: ubuntu-24.04
