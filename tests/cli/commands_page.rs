@@ -42,6 +42,7 @@ fn play(folder: &Folder, incident: &str) {
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn runbooks_have_the_output_of_their_incidents_and_their_remedies_work() {
     let folder = Folder::new();
     let (_, page) = runbooks();

@@ -35,21 +35,25 @@ fn run(page: &str, steps: &[(&str, &str)], replacements: &[(&str, &str)]) {
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn testing() {
     run(include_str!("../../docs/testing.md"), &[], &[]);
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn documents() {
     run(include_str!("../../docs/documents.md"), &[], &[]);
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn restrictions() {
     run(include_str!("../../docs/restrictions.md"), &[], &[]);
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn porting() {
     let suite = r#"
 mkdir suites
@@ -66,6 +70,7 @@ printf '[cluster]\nagents = 1\n' > suites/agencysh.toml
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn editors() {
     let scripts = "mkdir scripts; echo 'let x=1;' | tee old.rhai > scripts/one.rhai";
     run(
@@ -76,6 +81,7 @@ fn editors() {
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn dumps() {
     let dump = r#"
 echo 'let a = agency::current(); a.get("Plan"); time::sleep(40); a.set("Supervision/Shards/s417", 9001);' > lock.rhai
@@ -103,6 +109,7 @@ agencysh run --simulated=1,2,1 --seed 1 lock.rhai
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn ui() {
     let dumps = r"
 agencysh dump --topology t.json --output before.zip
@@ -127,6 +134,7 @@ cp after.zip dump.zip
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn maintenance() {
     let cluster = r#"
 agencysh cluster up --agents 1 --dbservers 4 --coordinators 2 --topology t.json &
@@ -189,6 +197,7 @@ agencysh eval 'cluster::current().wait_until_healthy()'
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn connecting() {
     let script = "echo 'print(agency::current().leader());' > script.rhai";
     let secured = r#"
@@ -220,6 +229,7 @@ cp d/ca.pem ca.pem
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn agency() {
     let endpoint = r#"$(agencysh eval --topology t.json 'cluster::current().servers("agent")[0].endpoint')"#;
     run(
@@ -240,11 +250,13 @@ fn agency() {
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn cluster() {
     run(include_str!("../../docs/cluster.md"), &[], &[]);
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn compatibility() {
     run(include_str!("../../docs/compatibility.md"), &[], &[]);
 }

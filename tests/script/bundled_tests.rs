@@ -89,6 +89,7 @@ fn incidents_end_as_on_arangodb() {
 }
 
 #[test]
+#[ignore = "run by .ci/run: repeats `scenarios` with processes"]
 fn m84_scenarios_on_processes() {
     run(&["scripts/scenarios", "tests/scenarios"], Some(BackendKind::Processes));
 }

@@ -6,6 +6,7 @@ use crate::faults::cluster::ClusterOptions;
 use crate::faults::scenario::{Scenario, run};
 
 #[test]
+#[ignore = "run by .ci/run: injects faults into processes"]
 fn no_acknowledged_write_is_lost_when_all_agents_are_killed_at_once() {
     run(&ClusterOptions::default(), |scenario: &mut Scenario| {
         let mut clients = scenario.clients();
@@ -27,6 +28,7 @@ fn no_acknowledged_write_is_lost_when_all_agents_are_killed_at_once() {
 /// As in ArangoDB, a restarted agent does not know client ids from before its newest snapshot. So no agent is killed
 /// while an uncommitted write may precede a snapshot.
 #[test]
+#[ignore = "run by .ci/run: injects faults into processes"]
 fn killed_agents_restart_from_their_snapshots() {
     let arguments = [
         "--agency.compaction-step-size",

@@ -9,6 +9,7 @@ use crate::faults::gateway::Gateway;
 use crate::faults::scenario::{LONG_TIMEOUT, Scenario, run};
 
 #[test]
+#[ignore = "run by .ci/run: injects faults into processes"]
 fn no_write_is_applied_twice_behind_gateways_that_delay_and_lose_requests() {
     run(&ClusterOptions::default(), |scenario: &mut Scenario| {
         let Scenario { cluster, random, .. } = scenario;

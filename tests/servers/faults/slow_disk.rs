@@ -6,6 +6,7 @@ use crate::faults::scenario::{Scenario, run};
 use crate::wait::wait_until;
 
 #[test]
+#[ignore = "run by .ci/run: injects faults into processes"]
 fn writes_are_not_acknowledged_before_a_majority_has_persisted_them() {
     run(&ClusterOptions::default(), |scenario: &mut Scenario| {
         let mut clients = scenario.clients();
