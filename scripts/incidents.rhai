@@ -1,7 +1,7 @@
-// agencysh run --simulated=3,3,1 --seed 1 scripts/incidents.rhai -- INCIDENT FOLDER
+// agencysh run --simulated=3,3,1 --seed 1 scripts/incidents.rhai -- INCIDENT DIR
 //
-// Plays an incident of docs/runbooks.md on a small shop, and dumps the agency to FOLDER/INCIDENT.zip. Then it follows
-// the runbook's remedy, and dumps it again to FOLDER/INCIDENT-solved.zip.
+// Plays an incident of docs/runbooks.md on a small shop, and dumps the agency to DIR/INCIDENT.zip. Then it follows
+// the runbook's remedy, and dumps it again to DIR/INCIDENT-solved.zip.
 
 import "db" as db;
 
@@ -119,7 +119,7 @@ let incidents = #{
 
 let arguments = env::args();
 if arguments.len() != 2 || !incidents.contains(arguments[0]) {
-    term::note(`expected INCIDENT FOLDER; the incidents are ${incidents.keys().join(", ")}`);
+    term::note(`expected INCIDENT DIR; the incidents are ${incidents.keys().join(", ")}`);
     exit(2);
 }
 

@@ -43,7 +43,7 @@ impl TestsOptions {
         let options: Self =
             serde_json::from_value(options).map_err(|error| invalid(format!("invalid options: {error}")))?;
         if options.paths.is_empty() {
-            return Err(invalid("options: paths must contain a file or folder".to_owned()));
+            return Err(invalid("options: paths must contain a file or directory".to_owned()));
         }
         Ok(options)
     }

@@ -215,7 +215,7 @@ impl Observer for EventCallback {
     }
 
     fn on_event(&self, event: Event<'_>) {
-        // `should_run` has sent the begin of a test
+        // `should_run` has sent the start of a test
         if !matches!(event, Event::TestBegan { .. }) {
             self.send(&event.to_json());
         }

@@ -19,7 +19,7 @@ pub(super) const JS: &str = "js";
 /// The start of the names of the modules that imitate those of arangosh.
 pub(super) const ARANGOSH_PREFIX: &str = "arangosh/";
 
-/// The namespaces with which the list of all begins, each followed by the modules in the folder of its name.
+/// The namespaces with which the list of all begins, each followed by the modules in the directory of its name.
 const CORE: [&str; 7] = ["agency", "cluster", "server", "shard", "db", "wait", "assert"];
 
 const OVERVIEW_END: &str = "

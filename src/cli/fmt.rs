@@ -16,7 +16,7 @@ use super::{ExitCode, GlobalOptions, output};
 
 const STDIN: &str = "-";
 
-const NO_INPUT: &str = "no script on stdin; name files or folders, such as `.` for the working directory";
+const NO_INPUT: &str = "no script on stdin; name files or directories, such as `.` for the working directory";
 
 #[derive(Debug, Args)]
 pub(super) struct FmtArgs {

@@ -236,7 +236,7 @@ impl GlobalOptions {
             if !folder.is_dir() {
                 return Err(UsageError::option(
                     "--module-path",
-                    format!("there is no folder '{}'", folder.display()),
+                    format!("there is no directory '{}'", folder.display()),
                 ));
             }
             builder = builder.module_folder(folder);

@@ -22,7 +22,7 @@ use crate::host::{Host, HostBuilder, read_script, shortest_path};
 const FILE_NAME: &str = "agencysh.toml";
 
 /// The remedy for a mistake in the structure of the file.
-const FORMAT: &str = "the file has module-path = [\"FOLDER\", …], working-dir = \"FOLDER\", \
+const FORMAT: &str = "the file has module-path = [\"DIR\", …], working-dir = \"DIR\", \
                       allow-unsupported = true and a table [cluster]";
 
 /// Options of a cluster whose values are paths.
@@ -31,7 +31,7 @@ const PATH_OPTIONS: [&str; 3] = ["jwt_secret_file", "output_directory", "root"];
 /// Options of a cluster whose values are paths, or names of programs along `PATH`.
 const PROGRAM_OPTIONS: [&str; 2] = ["arangod", "program"];
 
-/// The settings for one script, from all files `agencysh.toml` in its folder and above.
+/// The settings for one script, from all files `agencysh.toml` in its directory and above.
 #[derive(Debug, Default)]
 pub(super) struct Project {
     pub(super) modules: ModuleSettings,
@@ -60,7 +60,7 @@ struct Keys {
 
 /// A file that is being read.
 struct ProjectFile<'a> {
-    /// Its canonical folder.
+    /// Its canonical directory.
     folder: &'a Path,
     name: PathBuf,
     text: String,
@@ -71,7 +71,7 @@ impl Project {
     /// Reads the settings for a script, which need not exist. A nearer file replaces single keys of those above it.
     ///
     /// # Errors
-    /// A file is invalid, or leads to a folder that the scripts of `builder` may not read.
+    /// A file is invalid, or leads to a directory that the scripts of `builder` may not read.
     pub(super) fn of(script: &Path, builder: &HostBuilder) -> CommandResult<Self> {
         let mut project = Self::default();
         let files = Self::possible_files(script);
@@ -97,7 +97,7 @@ impl Project {
 }
 
 impl ModuleSettings {
-    /// Adds the settings to those of the command line, whose folders are searched first.
+    /// Adds the settings to those of the command line, whose directories are searched first.
     pub(super) fn apply(&self, builder: HostBuilder) -> HostBuilder {
         let builder = self.module_path.iter().fold(builder, HostBuilder::module_folder);
         self.working_dir
@@ -106,7 +106,7 @@ impl ModuleSettings {
     }
 }
 
-/// Checks that there is such a file, and that it was not planted in a folder of all users, such as `/tmp`.
+/// Checks that there is such a file, and that it was not planted in a directory of all users, such as `/tmp`.
 fn check_trusted(path: &Path) -> io::Result<()> {
     const STICKY_AND_WRITABLE_BY_ALL: u32 = 0o1002;
 
@@ -114,7 +114,9 @@ fn check_trusted(path: &Path) -> io::Result<()> {
     let folder = path.parent().unwrap_or(path).metadata()?;
     let is_public = folder.mode() & STICKY_AND_WRITABLE_BY_ALL == STICKY_AND_WRITABLE_BY_ALL;
     if is_public && entry.uid() != Uid::effective().as_raw() {
-        return Err(io::Error::other("it belongs to another user and is in a public folder"));
+        return Err(io::Error::other(
+            "it belongs to another user and is in a public directory",
+        ));
     }
 
     // a device or a pipe may never end
@@ -178,7 +180,7 @@ impl<'a> ProjectFile<'a> {
         let path = self.folder.join(folder.get_ref());
         if !path.is_dir() {
             let name = folder.get_ref().display();
-            let problem = format!("there is no folder '{name}'; paths are relative to this file");
+            let problem = format!("there is no directory '{name}'; paths are relative to this file");
             return Err(self.error(folder.span(), &problem));
         }
 
@@ -186,7 +188,7 @@ impl<'a> ProjectFile<'a> {
         Ok(shortest_path(&real))
     }
 
-    /// Returns the canonical path. Scripts may read all module folders, so the file of a foreign tree must not name
+    /// Returns the canonical path. Scripts may read all module directories, so the file of a foreign tree must not name
     /// one outside of that tree that --fs-root forbids. An error is reported at `span`.
     fn confined(&self, path: &Path, span: Range<usize>) -> CommandResult<PathBuf> {
         let real = path.canonicalize();

@@ -67,10 +67,10 @@ pub(super) struct Restrictions {
 }
 
 impl Restrictions {
-    /// Permissions of scripts. All hosts get the same: an earlier script may have replaced a folder by a link.
+    /// Permissions of scripts. All hosts get the same: an earlier script may have replaced a directory by a link.
     ///
     /// # Errors
-    /// A folder does not exist, or the name of a host or variable is invalid.
+    /// A directory does not exist, or the name of a host or variable is invalid.
     pub(super) fn permissions(&self) -> CommandResult<Permissions> {
         if let Some(permissions) = self.permissions.get() {
             return Ok(permissions.clone());

@@ -378,7 +378,7 @@ pub(super) fn exit_code(
     }
 }
 
-/// The named files, and the scripts and suites in JavaScript below the named folders or the working directory.
+/// The named files, and the scripts and suites in JavaScript below the named directories or the working directory.
 fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
     let working_directory = [PathBuf::from(".")];
     let paths = if paths.is_empty() { &working_directory } else { paths };
@@ -399,7 +399,7 @@ fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<V
         scripts.extend(suites.into_iter().filter(|suite| is_javascript(suite)));
         if scripts.is_empty() {
             return Err(UsageError::Other(format!(
-                "there are no scripts in '{name}'; name files, or a folder with files *.rhai"
+                "there are no scripts in '{name}'; name files, or a directory with files *.rhai"
             )));
         }
 
@@ -414,7 +414,7 @@ fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<V
     Ok(files)
 }
 
-/// Reports all findings in all files and folders; those of readable files as data if `--format` requests it.
+/// Reports all findings in all files and directories; those of readable files as data if `--format` requests it.
 pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
     let files = files_to_check(options, paths)?;
     let hosts = ProjectHosts::new(options.target_builder()?);

@@ -3,10 +3,10 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Folders of built and installed files.
+/// Directories of built and installed files.
 const FOREIGN_FOLDERS: [&str; 2] = ["target", "node_modules"];
 
-/// A file, or the Rhai scripts in a folder and below, sorted. Like `test`, skips hidden folders, `target` and
+/// A file, or the Rhai scripts in a directory and below, sorted. Like `test`, skips hidden directories, `target` and
 /// `node_modules`.
 pub(super) fn scripts_below(path: &Path) -> io::Result<Vec<PathBuf>> {
     collect(path, "rhai", &|name| {
@@ -14,12 +14,12 @@ pub(super) fn scripts_below(path: &Path) -> io::Result<Vec<PathBuf>> {
     })
 }
 
-/// A file, or the files with this extension in a folder and below, sorted.
+/// A file, or the files with this extension in a directory and below, sorted.
 pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBuf>> {
     collect(path, extension, &|_| true)
 }
 
-/// `is_searched` gets the name of each folder below `path`.
+/// `is_searched` gets the name of each directory below `path`.
 fn collect(path: &Path, extension: &str, is_searched: &dyn Fn(&str) -> bool) -> io::Result<Vec<PathBuf>> {
     if !path.is_dir() {
         // fails for a missing file

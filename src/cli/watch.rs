@@ -15,10 +15,10 @@ use crate::host::{absolute_file, shortest_path};
 /// several steps.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Maximum time between two comparisons, for large folders.
+/// Maximum time between two comparisons, for large directories.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The pause after a comparison is this many times its duration, which limits the load of large folders.
+/// The pause after a comparison is this many times its duration, which limits the load of large directories.
 const PAUSE_FACTOR: u32 = 10;
 
 /// Maximum number of files in a message.

@@ -35,7 +35,7 @@ fn replace_advice(kind: &str, text: &mut String) {
 /// Replacement of the clause that names options, by error kind.
 fn advice_for(kind: &str) -> Option<&'static str> {
     Some(match kind {
-        "permission.files" => "allow its folder in the `permissions` of the host",
+        "permission.files" => "allow its directory in the `permissions` of the host",
         "permission.network" => "allow the server in the `permissions` of the host",
         "permission.environment" => "allow the variable in the `permissions` of the host",
         "permission.ports" | "permission.processes" | "permission.agency_writes" => {
@@ -71,7 +71,7 @@ mod tests {
         for (code, advice) in [
             (
                 "fs::read(\"/x--y\")",
-                "run; allow its folder in the `permissions` of the host",
+                "run; allow its directory in the `permissions` of the host",
             ),
             ("cluster::current()", "cluster: give the host a target with servers"),
             (

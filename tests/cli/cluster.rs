@@ -301,7 +301,7 @@ fn initial_contents_need_an_empty_agency_and_a_tree() {
     assert_eq!(missing.code, Some(2));
     assert_contains(&missing.stderr, "/no/such/dump");
     assert_eq!(run(&folder.file("number", "7")).code, Some(2));
-    assert!(!Path::new(&data).exists(), "the data folder exists");
+    assert!(!Path::new(&data).exists(), "the data directory exists");
 
     let other = folder.path_of("other");
     let odd = agencysh(&up_from(
@@ -356,7 +356,7 @@ fn invalid_cluster_commands_are_rejected() {
 
     let result = agencysh(&["cluster", "up", "--topology", "/no/such/folder/t.json"]);
     assert_eq!(result.code, Some(2));
-    assert_contains(&result.stderr, "the folder of the topology file");
+    assert_contains(&result.stderr, "the directory of the topology file");
 
     let result = agencysh(&["cluster", "up", "--agents", "1", "--arangod", "/no/such/arangod"]);
     assert_eq!(result.code, Some(1));

@@ -76,7 +76,7 @@ fn a_diff_shows_the_changes_and_writes_nothing() {
 fn a_check_of_nothing_does_not_pass() {
     let result = output_of(program().args(["fmt", "--check"]).write_stdin(""));
     assert!(
-        result.code == Some(1) && result.stderr.contains("name files or folders"),
+        result.code == Some(1) && result.stderr.contains("name files or directories"),
         "{result:?}"
     );
 }

@@ -65,7 +65,7 @@ printf '[cluster]\nagents = 1\n' > suites/agencysh.toml
     run(
         include_str!("../../docs/porting.md"),
         &[("# Porting", suite)],
-        &[("run FILE.js", "run suites/one.js"), (" FOLDER ", " suites ")],
+        &[("run FILE.js", "run suites/one.js"), (" DIR ", " suites ")],
     );
 }
 

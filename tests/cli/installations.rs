@@ -213,7 +213,7 @@ fn scripts_in_an_unusual_place_must_be_named() {
     };
     let folder = stub.install();
     let options = format!("arangod: {:?}", PACKAGE.arangod);
-    assert_fails(&with_cluster(&folder, &options, ""), "cannot find the folder 'js'");
+    assert_fails(&with_cluster(&folder, &options, ""), "cannot find the directory 'js'");
 
     let js = folder.path().join("elsewhere");
     let named = format!(r#"arguments: #{{ coordinator: ["--javascript.startup-directory", {js:?}] }}"#);

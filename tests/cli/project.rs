@@ -95,13 +95,10 @@ fn mistakes_are_reported_with_file_line_and_remedy() {
 
     for (text, parts) in [
         ("\nmodule_path = []", ["t/agencysh.toml:2", "`module-path`"]),
-        (
-            "module-path = \"lib\"",
-            ["t/agencysh.toml:1", "module-path = [\"FOLDER\""],
-        ),
+        ("module-path = \"lib\"", ["t/agencysh.toml:1", "module-path = [\"DIR\""]),
         (
             "module-path = [\n\".\",\n\"lib\"]",
-            ["t/agencysh.toml:3", "no folder 'lib'"],
+            ["t/agencysh.toml:3", "no directory 'lib'"],
         ),
         (
             "[cluster]\nagents = 1\ndbserver = 2",

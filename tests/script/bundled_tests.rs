@@ -56,7 +56,7 @@ fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Select
     assert_eq!(outcome.files.len(), files.len(), "a file without a test");
     assert!(
         had_output || !root.join("out").exists(),
-        "a test has left a dump in the working folder"
+        "a test has left a dump in the working directory"
     );
 }
 

@@ -20,7 +20,7 @@ const PAGES: &[&str] = &[
     "arangosh-api.md",
 ];
 
-/// The folders that contain tests.
+/// The directories that contain tests.
 const TEST_FOLDERS: &[&str] = &["crates", "scripts", "src", "tests"];
 
 struct Page {

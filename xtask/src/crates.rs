@@ -12,7 +12,7 @@ use crate::workspace::{self, VERSION};
 const EXAMPLE: &str = "examples/own_engine.rs";
 const EXPECTED_OUTPUT: &str = "3";
 
-/// The folder of the unpacked packages, within the new crate.
+/// The directory of the unpacked packages, within the new crate.
 const PACKAGES: &str = "packages";
 
 /// The output of `cargo metadata`, as far as it is needed.

@@ -66,7 +66,7 @@ impl Checkout {
         problems
     }
 
-    /// The file or folder to which a link in the page `from` leads.
+    /// The file or directory to which a link in the page `from` leads.
     fn resolve(&self, from: &Path, target: &str) -> Result<PathBuf, Fault> {
         let (relative, anchor) = target.split_once('#').unwrap_or((target, ""));
         let path = if relative.is_empty() {
@@ -124,7 +124,7 @@ impl fmt::Display for Fault {
     }
 }
 
-/// Resolves a path against the folder of a file. `None` if it is absolute or leads above the root.
+/// Resolves a path against the directory of a file. `None` if it is absolute or leads above the root.
 fn sibling(file: &Path, relative: &str) -> Option<PathBuf> {
     let mut path = file.parent()?.to_owned();
     for component in Path::new(relative).components() {

@@ -7,7 +7,7 @@ use xshell::{Cmd, Shell, cmd};
 
 use crate::workspace::{self, Python};
 
-/// The folders that contain Python files.
+/// The directories that contain Python files.
 const SOURCE_FOLDERS: [&str; 3] = ["python", "benches", "tests/compatibility"];
 
 #[derive(clap::Args)]
@@ -52,7 +52,7 @@ fn lint(sh: &Shell, python: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Runs the tests outside the source folder, so that they import the installed package.
+/// Runs the tests outside the source directory, so that they import the installed package.
 fn test(sh: &Shell, python: &Path) -> Result<()> {
     let temporary = sh.create_temp_dir()?;
     let work = temporary.path();

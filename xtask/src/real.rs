@@ -78,7 +78,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// The folder for the dumps of the play and of failed tests.
+/// The directory for the dumps of the play and of failed tests.
 fn output_dir() -> PathBuf {
     workspace::target_dir().join("real")
 }

@@ -9,7 +9,7 @@ use crate::workspace::{self, VERSION};
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The folder for agencysh-VERSION.vsix [default: target/packages]
+    /// The directory for agencysh-VERSION.vsix [default: target/packages]
     #[arg(value_name = "DIR", value_parser = workspace::parse_path)]
     output: Option<PathBuf>,
 }

@@ -16,7 +16,7 @@ const EXTENSIONS: [&str; 13] = [
     "c", "css", "go", "h", "in", "js", "md", "mjs", "py", "pyi", "rhai", "rs", "toml",
 ];
 
-/// The Rhai files in this folder are snapshots of the translator's output.
+/// The Rhai files in this directory are snapshots of the translator's output.
 const SNAPSHOT_FOLDER: &str = "tests/port/cases";
 
 /// The program writes these pages. It wraps their paragraphs, but cannot wrap signatures and the rows of tables.

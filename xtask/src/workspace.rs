@@ -26,17 +26,17 @@ pub(crate) fn target_dir() -> PathBuf {
     root().join(env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))
 }
 
-/// The folder into which Cargo writes the programs and libraries of a profile.
+/// The directory into which Cargo writes the programs and libraries of a profile.
 pub(crate) fn profile_dir(profile: &str) -> PathBuf {
     target_dir().join(profile_name(profile))
 }
 
-/// The name of a profile's folder.
+/// The name of a profile's directory.
 pub(crate) fn profile_name(profile: &str) -> &str {
     if profile == "dev" { "debug" } else { profile }
 }
 
-/// The folder for packages, unless a task is given another one.
+/// The directory for packages, unless a task is given another one.
 pub(crate) fn packages_dir() -> PathBuf {
     target_dir().join("packages")
 }
@@ -66,7 +66,7 @@ pub(crate) fn build_program(sh: &Shell, profile: &str) -> Result<PathBuf> {
     Ok(profile_dir(profile).join("agencysh"))
 }
 
-/// Copies the contents of a folder into another one, which is created if necessary.
+/// Copies the contents of a directory into another one, which is created if necessary.
 pub(crate) fn copy_contents(sh: &Shell, from: impl AsRef<Path>, to: &Path) -> Result<()> {
     let from = from.as_ref();
     sh.create_dir(to)?;

@@ -14,7 +14,7 @@ pub fn file_names(folder: &Path) -> Vec<String> {
 
 /// A file that was recorded from a real cluster. These are not part of the repository, so their tests are `#[ignore]`d.
 pub fn recorded(name: &str) -> PathBuf {
-    let folder = std::env::var_os("AGENCYSH_DATA").expect("AGENCYSH_DATA must name the folder of recorded dumps");
+    let folder = std::env::var_os("AGENCYSH_DATA").expect("AGENCYSH_DATA must name the directory of recorded dumps");
     let file = PathBuf::from(folder).join(name);
     assert!(file.exists(), "there is no {}", file.display());
     file

@@ -48,7 +48,7 @@ _OPTIONS = [
         "timeout for scripts and agency operations of one test (default: none; 900 for tests in scripts)",
     ),
     Option("allow-unsupported", None, "succeed even if tests need what the emulator does not support"),
-    Option("dumps", "FOLDER", "folder for dumps of failed tests (default: agencysh-dumps in pytest's basetemp)"),
+    Option("dumps", "DIR", "directory for dumps of failed tests (default: agencysh-dumps in pytest's basetemp)"),
 ]
 _BY_NAME = {option.name: option for option in _OPTIONS}
 

@@ -218,7 +218,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     Ok(())
 }
 
-/// Begins the record with the ignored options. A cluster of processes reads it in the folder that it gives the server.
+/// Records the ignored options in the directory of this server, where a cluster of processes reads them.
 fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
     let recorder = match std::env::var_os("ARANGODB_SERVER_DIR") {
         Some(folder) => UnsupportedRecorder::in_folder(folder.into()),

@@ -44,7 +44,7 @@ pub(super) fn run(options: &GlobalOptions, args: &InitArgs) -> ExitCode {
     ExitCode::OK
 }
 
-/// Writes a new file, and creates its folders. Returns false if the path exists, even as a broken link.
+/// Writes a new file, and creates its directories. Returns false if the path exists, even as a broken link.
 fn create(project: &Path, name: &Path, text: &str) -> io::Result<bool> {
     if project.join(name).symlink_metadata().is_ok() {
         return Ok(false);

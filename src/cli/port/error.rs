@@ -13,7 +13,7 @@ use crate::host::{HostError, ScriptFileError};
 pub(super) enum PortError {
     #[error(transparent)]
     Translate(#[from] TranslateError),
-    #[error("its script is outside of --output; name a folder that contains this module, too")]
+    #[error("its script is outside of --output; name a directory that contains this module, too")]
     OutsideOfOutput,
     #[error(transparent)]
     SymbolicLink(io::Error),

@@ -11,9 +11,9 @@ use crate::host::{absolute_file, shortest_path};
 
 /// The places of the scripts of one run of `port`. The paths of sources are canonical.
 pub(super) struct Layout {
-    /// The folders of the command line.
+    /// The directories of the command line.
     folders: Vec<PathBuf>,
-    /// The folders of the files of the command line.
+    /// The directories of the files of the command line.
     parents: Vec<PathBuf>,
     output: Option<PathBuf>,
     /// The source of each script so far.
@@ -62,7 +62,7 @@ impl Layout {
         Ok(path)
     }
 
-    /// Returns the folders below --output that have the scripts of the modules in `module_path`.
+    /// Returns the directories below --output that have the scripts of the modules in `module_path`.
     pub(super) fn output_module_path(&self, module_path: &[PathBuf]) -> Vec<PathBuf> {
         let Some(output) = &self.output else { return Vec::new() };
         module_path
@@ -72,7 +72,7 @@ impl Layout {
     }
 }
 
-/// Returns a path relative to the first folder that contains it.
+/// Returns a path relative to the first directory that contains it.
 fn relative_to<'a>(folders: &[PathBuf], path: &'a Path) -> Option<&'a Path> {
     folders.iter().find_map(|folder| path.strip_prefix(folder).ok())
 }

@@ -29,7 +29,7 @@ use crate::host::{Host, HostBuilder, SourceFiles, absolute_file, read_script, sh
 #[derive(Debug, Args)]
 pub(super) struct PortOptions {
     /// JavaScript files, or directories of them
-    #[arg(required = true, value_name = "FILE|FOLDER")]
+    #[arg(required = true, value_name = "FILE|DIR")]
     paths: Vec<PathBuf>,
     /// Write the scripts to this directory instead of beside the sources
     #[arg(long, value_name = "DIR", conflicts_with = "stdout")]
@@ -48,7 +48,7 @@ pub(super) struct PortOptions {
 /// Files with the same module settings, which are translated together.
 struct Batch {
     builder: HostBuilder,
-    /// The canonical module folders.
+    /// The canonical module directories.
     module_path: Vec<PathBuf>,
     files: Vec<TranslatedFile>,
 }

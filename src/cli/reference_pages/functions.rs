@@ -20,7 +20,7 @@ const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("dump", "Creates and reads dumps of an agency."),
     ("env", "Environment variables, and the arguments of the script."),
     ("errors", "Error maps and ArangoDB's error numbers."),
-    ("fs", "Files, folders, paths and archives."),
+    ("fs", "Files, directories, paths and archives."),
     ("http", "HTTP requests to any server."),
     (
         JS,
@@ -204,7 +204,7 @@ fn built_in_summary(namespace: &str) -> Option<&'static str> {
     entry.map(|(_, summary)| *summary)
 }
 
-/// A link to a namespace, with its summary. `root` leads from the linking page to the folder of the reference.
+/// A link to a namespace, with its summary. `root` leads from the linking page to the directory of the reference.
 pub(super) fn index_item(namespace: &str, root: &str) -> String {
     let comment = module_comment(namespace).replace('\n', " ");
     let first_sentence = comment.split_inclusive(". ").next().unwrap_or_default();

@@ -55,7 +55,7 @@ with the error number in parentheses.
 Each name is a constant of the namespace [`errors`](functions/errors.md), such as `errors::ARANGO_CONFLICT`. In
 arangosh, the names begin with `ERROR_`.";
 
-/// Writes all pages into a folder; other files in it stay.
+/// Writes all pages into a directory; other files in it stay.
 pub(super) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
     let mut pages = vec![
         overview(),

@@ -3,7 +3,7 @@
 const MAX_COLUMNS: usize = 120;
 
 pub(super) struct Page {
-    /// Relative to the folder of the reference.
+    /// Relative to the directory of the reference.
     pub(super) path: String,
     pub(super) text: String,
 }

@@ -24,7 +24,7 @@ const MIN_SECRET_LENGTH: usize = 4;
 const OWNER_ONLY: u32 = 0o600;
 
 pub(super) struct History {
-    /// `None` without a home folder, and after a write error.
+    /// `None` without a home directory, and after a write error.
     file: Option<PathBuf>,
     /// Secrets from the command line.
     secrets: Vec<String>,

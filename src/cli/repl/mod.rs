@@ -151,7 +151,7 @@ fn config(color: bool) -> Config {
         .map_or_else(|_| Config::default(), rustyline::config::Builder::build)
 }
 
-/// Path of a file in the home folder.
+/// Path of a file in the home directory.
 fn in_home(name: &str) -> Option<PathBuf> {
     let home = std::env::var_os("HOME").filter(|home| !home.is_empty())?;
     Some(PathBuf::from(home).join(name))

@@ -12,7 +12,7 @@ use crate::host::testing::{FileResult, find_files, list_tests};
 
 /// What the command line names.
 pub(super) struct TestPaths {
-    /// Files and folders, in the order of the command line; each with the name of a test if only that is to run.
+    /// Files and directories, in the order of the command line; each with the name of a test if only that is to run.
     entries: Vec<(PathBuf, Option<String>)>,
 }
 
@@ -43,7 +43,7 @@ impl TestPaths {
         Ok(files)
     }
 
-    /// The files that were not found in a folder.
+    /// The files that were not found in a directory.
     pub(super) fn named_files(&self) -> BTreeSet<PathBuf> {
         self.entries
             .iter()
@@ -142,7 +142,7 @@ fn entry(argument: &Path) -> CommandResult<(PathBuf, Option<String>)> {
         let option = shlex::try_join(["--filter", &text]).unwrap_or_default();
         return Err(UsageError::option(
             "PATH",
-            format!("there is no file or folder '{text}'; `{option}` selects tests by name"),
+            format!("there is no file or directory '{text}'; `{option}` selects tests by name"),
         ));
     }
     Ok((argument.to_owned(), None))

@@ -140,7 +140,7 @@ pub(super) fn check_path(file: &Path, restrictions: &NativeContext) -> io::Resul
         .map_err(|error| io::Error::other(error.message().to_owned()))
 }
 
-/// Creates the missing folders of a file that passes [`check_path`].
+/// Creates the missing directories of a file that passes [`check_path`].
 pub(super) fn create_folder_of(file: &Path, restrictions: &NativeContext) -> io::Result<()> {
     check_path(file, restrictions)?;
     std::fs::create_dir_all(atomic_file::parent_folder(file))

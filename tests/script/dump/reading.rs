@@ -340,7 +340,7 @@ fn a_folder_with_one_dump_is_that_dump_and_a_byte_order_mark_is_skipped() {
     take(&client, &agents, &options(folder.path())).unwrap();
     let error = Dump::open(folder.path(), &keep_going).unwrap_err().to_string();
     assert!(
-        error.contains("a folder of 2 dumps") && error.contains(".zip"),
+        error.contains("a directory of 2 dumps") && error.contains(".zip"),
         "{error}"
     );
 

@@ -70,7 +70,7 @@ pub(super) struct Agency {
 }
 
 impl Agency {
-    /// `name` is that of the folder for the data; `options` are those of `cluster up`.
+    /// `name` is that of the directory for the data; `options` are those of `cluster up`.
     pub(super) fn start(bench: &Bench, name: &str, options: &[&str]) -> Result<Self> {
         let cluster = Cluster::start(&bench.program, &bench.folder.join(name), options)?;
         let agents = cluster.topology()?.agents;
@@ -147,7 +147,7 @@ pub(super) struct Etcd {
 }
 
 impl Etcd {
-    /// `name` is that of the folder for the data. Returns `None` if etcd is not installed.
+    /// `name` is that of the directory for the data. Returns `None` if etcd is not installed.
     pub(super) fn start(bench: &Bench, name: &str) -> Result<Option<Self>> {
         let Some(program) = bench.etcd.installed() else {
             return Ok(None);

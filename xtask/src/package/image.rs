@@ -22,7 +22,7 @@ const LAYER_TYPE: &str = "application/vnd.oci.image.layer.v1.tar+gzip";
 /// The usual unprivileged user and group of minimal images. Kubernetes needs a number to verify `runAsNonRoot`.
 const USER_ID: u32 = 65532;
 
-/// Needs the temporary folder and the embedded agency.
+/// Needs the temporary directory and the embedded agency.
 const TEST_SCRIPT: &str = r#"fs::is_dir(fs::temp_dir()) && agency::current().set("x", 1) > 0"#;
 
 pub(super) fn package(packager: &Packager) -> Result<()> {
@@ -45,7 +45,7 @@ impl Descriptor {
     }
 }
 
-/// The folder that becomes the archive.
+/// The directory that becomes the archive.
 struct Layout<'a> {
     packager: &'a Packager<'a>,
     folder: PathBuf,

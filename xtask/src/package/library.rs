@@ -13,7 +13,7 @@ pub(super) fn package(packager: &Packager) -> Result<()> {
     test(packager, &packager.archive(&stage(packager)?)?)
 }
 
-/// Builds the C library, and returns a folder with the files of its package.
+/// Builds the C library, and returns a directory with the files of its package.
 fn stage(packager: &Packager) -> Result<PathBuf> {
     let (sh, profile) = (packager.sh, packager.profile);
     let built = workspace::profile_dir(profile);

@@ -11,7 +11,7 @@ use xshell::{Shell, cmd};
 /// How the names of files with a licence begin, in lower case.
 const LICENSE_PREFIXES: [&str; 4] = ["license", "licence", "copying", "notice"];
 
-/// Writes `THIRD-PARTY-LICENSES` into a folder: the crates that `package` links, and the texts of their licences.
+/// Writes `THIRD-PARTY-LICENSES` into a directory: the crates that `package` links, and the texts of their licences.
 pub(super) fn write(sh: &Shell, package: &str, folder: &Path) -> Result<()> {
     let linked = linked_crates(sh, package)?;
     let metadata: Value = serde_json::from_str(&cmd!(sh, "cargo metadata --locked --format-version 1").read()?)?;
@@ -52,9 +52,9 @@ fn linked_crates(sh: &Shell, package: &str) -> Result<BTreeSet<String>> {
     Ok(tree.lines().map(str::to_owned).collect())
 }
 
-/// The licences in the folder of a crate's manifest.
+/// The licences in the directory of a crate's manifest.
 fn license_texts(sh: &Shell, manifest: &Path) -> Result<Vec<String>> {
-    let folder = manifest.parent().context("a manifest is in a folder")?;
+    let folder = manifest.parent().context("a manifest is in a directory")?;
     let mut texts = Vec::new();
     for path in sh.read_dir(folder)? {
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();

@@ -27,7 +27,7 @@ pub(crate) struct Options {
     /// The packages to make [default: all that the system and the target allow]
     #[arg(value_name = "PART")]
     parts: Vec<Part>,
-    /// The folder for the packages and their checksums [default: target/packages]
+    /// The directory for the packages and their checksums [default: target/packages]
     #[arg(long, value_name = "DIR", value_parser = workspace::parse_path)]
     output: Option<PathBuf>,
     /// Build for Linux on another processor, such as aarch64-unknown-linux-gnu
@@ -146,18 +146,18 @@ struct Packager<'a> {
     platform: Platform,
     profile: &'a str,
     timestamp: String,
-    /// A temporary folder.
+    /// A temporary directory.
     work: &'a Path,
     output: PathBuf,
 }
 
 impl Packager<'_> {
-    /// The folder for the files of an archive, which is named after it.
+    /// The directory for the files of an archive, which is named after it.
     fn staging_folder(&self, package: &str) -> PathBuf {
         self.work.join(format!("{package}-{VERSION}-{}", self.platform))
     }
 
-    /// Packs a staging folder, and returns the path of the archive.
+    /// Packs a staging directory, and returns the path of the archive.
     fn archive(&self, folder: &Path) -> Result<PathBuf> {
         let name = folder.strip_prefix(self.work)?;
         let archive = self.output.join(format!("{}.tar", name.display()));
@@ -166,12 +166,12 @@ impl Packager<'_> {
         self.gzip(&archive)
     }
 
-    /// Makes the modes of the files in a folder independent of the umask.
+    /// Makes the modes of the files in a directory independent of the umask.
     fn reset_modes(&self, folder: &Path) -> Result<()> {
         Ok(cmd!(self.sh, "chmod -R u=rwX,go=rX {folder}").quiet().run()?)
     }
 
-    /// A call of tar that packs files of a folder, still without their names.
+    /// A call of tar that packs files of a directory, still without their names.
     fn tar(&self, folder: &Path, archive: &Path) -> Cmd<'_> {
         let tar = cmd!(self.sh, "tar -cf {archive} -C {folder}");
         if !self.platform.is_linux() {
@@ -189,7 +189,7 @@ impl Packager<'_> {
         Ok(file.with_added_extension("gz"))
     }
 
-    /// Unpacks an archive into a new folder, and returns its path.
+    /// Unpacks an archive into a new directory, and returns its path.
     fn unpack(&self, archive: &Path, name: &str) -> Result<PathBuf> {
         let folder = self.sh.create_dir(self.work.join(name))?;
         cmd!(self.sh, "tar -C {folder} --strip-components 1 -xzf {archive}").run()?;
@@ -207,7 +207,7 @@ impl Packager<'_> {
         Ok(line.split_whitespace().next().context("no hash was printed")?.into())
     }
 
-    /// Lists all files of the output folder, also those of earlier runs, in the format of `sha256sum --check`.
+    /// Lists all files of the output directory, also those of earlier runs, in the format of `sha256sum --check`.
     fn write_checksums(&self) -> Result<()> {
         let mut lines = String::new();
         for file in self.sh.read_dir(&self.output)? {
@@ -236,7 +236,7 @@ impl Packager<'_> {
         }
     }
 
-    /// A command for a program of the target platform that sees only the folder `root`, loopback, and no variables.
+    /// A command for a program of the target platform that sees only the directory `root`, loopback, and no variables.
     ///
     /// `options` are those of bubblewrap; `program` is a path inside the root.
     fn in_root(&self, root: &Path, options: &[&str], program: &str) -> Cmd<'_> {

@@ -61,7 +61,7 @@ pub(super) fn build(packager: &Packager) -> Result<PathBuf> {
     Ok(built.join(workspace::profile_name(profile)).join("agencysh"))
 }
 
-/// The folder that [`stage`] fills, laid out like `/usr`.
+/// The directory that [`stage`] fills, laid out like `/usr`.
 pub(super) fn staged_files(packager: &Packager) -> PathBuf {
     packager.staging_folder("agencysh")
 }

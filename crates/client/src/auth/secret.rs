@@ -25,7 +25,7 @@ pub enum JwtSecretError {
     Unreadable { path: PathBuf, source: std::io::Error },
     /// The folder has no secrets, or only empty ones.
     #[error(
-        "the folder '{path}' holds no JWT secret; put a file with a random one there, \
+        "the directory '{path}' holds no JWT secret; put a file with a random one there, \
          such as the output of `openssl rand -hex 32`"
     )]
     EmptyFolder { path: PathBuf },

@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 const PATTERN_REMEDY: &str = "`sudo sysctl kernel.core_pattern=core` (for a container: on its host) puts \
-                              core files into the server's folder";
+                              core files into the server's directory";
 
 /// Why there are no stacks of a process. Each message is complete, and names the remedy if there is one.
 #[derive(Debug, thiserror::Error)]
@@ -27,7 +27,7 @@ pub(super) enum AnalysisError {
     )]
     CoreFilesDisabled,
     #[error(
-        "there is no core file for the system's pattern '{pattern}': its folder must exist, be writable and have \
+        "there is no core file for the system's pattern '{pattern}': its directory must exist, be writable and have \
          space, and sanitizers need disable_coredump=0; {PATTERN_REMEDY}"
     )]
     NoCoreFile { pattern: String },

@@ -77,25 +77,25 @@ pub enum ProcessClusterError {
     #[error("no topology file '{}': `cluster up --topology FILE` writes it and removes it at its end", .path.display())]
     NoTopology { path: PathBuf },
     /// The folder of the topology file does not exist.
-    #[error("the folder of the topology file '{}' does not exist", .path.display())]
+    #[error("the directory of the topology file '{}' does not exist", .path.display())]
     NoFolder { path: PathBuf },
     /// The topology file belongs to a running cluster.
     #[error("'{}' belongs to a running cluster: stop it with `cluster down`, or use another file", .path.display())]
     TopologyInUse { path: PathBuf },
     /// The data folder belongs to a running cluster.
-    #[error("'{}' is used by a running cluster: stop it, or use another folder", .data.display())]
+    #[error("'{}' is used by a running cluster: stop it, or use another directory", .data.display())]
     InUse { data: PathBuf },
     /// The persisted agents have other ports, or their number differs.
     #[error(
         "the {} agents in '{}' have persisted the ports {ports:?}: start all of them without --port-base, \
-         or use another folder",
+         or use another directory",
         .ports.len(),
         .data.display()
     )]
     AgentsMismatch { data: PathBuf, ports: Vec<u16> },
     /// The persisted agents use TLS and the new ones do not, or the reverse.
     #[error(
-        "the agents in '{}' have persisted endpoints {} TLS: start them {} --tls, or use another folder",
+        "the agents in '{}' have persisted endpoints {} TLS: start them {} --tls, or use another directory",
         .data.display(),
         with_or_without(*.tls),
         with_or_without(*.tls)
@@ -112,8 +112,8 @@ pub enum ProcessClusterError {
     NoVersion { program: PathBuf, problem: String },
     /// The scripts that a coordinator with V8 needs are missing.
     #[error(
-        "cannot find the folder 'js' of '{}', neither in ../share/arangodb3 nor among its sources: name the arangod \
-         inside its installation, work in the top folder of its sources, or give coordinators the argument \
+        "cannot find the directory 'js' of '{}', neither in ../share/arangodb3 nor among its sources: name the arangod \
+         inside its installation, work in the top directory of its sources, or give coordinators the argument \
          --javascript.startup-directory",
         .program.display()
     )]
@@ -134,7 +134,7 @@ pub enum ProcessClusterError {
     #[error("the cluster is not ready within {seconds} s: {problem}")]
     NotReady { seconds: u64, problem: String },
     /// The initial content can only be written into an empty agency.
-    #[error("'{}' already contains an agency: use another folder to start with initial content", .data.display())]
+    #[error("'{}' already contains an agency: use another directory to start with initial content", .data.display())]
     NotEmpty { data: PathBuf },
     /// The agency rejects a part of the initial content.
     #[error("the agency rejects the initial content at {paths}")]

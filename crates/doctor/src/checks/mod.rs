@@ -1,7 +1,7 @@
 //! The checks: a function for each finding, and a table in each file that says what it looks at.
 //!
 //! A check looks at one entry, such as a shard, and returns its problems. `findings.md` explains each finding to users.
-//! A warning or an error needs evidence of harm, which that page names. What ArangoDB is in the middle of, or mends by
+//! A warning or an error needs evidence of harm, which that page names. What ArangoDB is in the middle of, or fixes by
 //! itself, is a notice without a fix.
 
 /// Builds a table of checks: the id of the finding, its [`Scope`] with an optional condition, a function that

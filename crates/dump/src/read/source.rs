@@ -96,7 +96,7 @@ impl DumpSource {
             [] => Err(not_a_dump(path)(NO_DUMP_FILES)),
             [only] => Self::open(&path.join(only), may_read, cancel),
             several => Err(not_a_dump(path)(format!(
-                "it is a folder of {} dumps; name one of them: {}",
+                "it is a directory of {} dumps; name one of them: {}",
                 several.len(),
                 several.join(", ")
             ))),

@@ -124,7 +124,7 @@ fn invalid_secret(error: JwtSecretError) -> NativeError {
 /// The credentials in the options; of several kinds, the first one here has priority.
 #[expect(
     clippy::disallowed_methods,
-    reason = "the path is checked, and links in a folder are skipped"
+    reason = "the path is checked, and links in a directory are skipped"
 )]
 fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
     if let Some(secret) = options.string("jwt_secret")? {

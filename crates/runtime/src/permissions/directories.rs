@@ -143,7 +143,10 @@ mod tests {
             tree.permits("root/link", FinalSymlink::Keep),
             "the link itself is inside"
         );
-        assert!(!tree.permits("root/up/secret", FinalSymlink::Keep), "its folder is not");
+        assert!(
+            !tree.permits("root/up/secret", FinalSymlink::Keep),
+            "its directory is not"
+        );
         assert!(
             !tree.permits("root/up/", FinalSymlink::Keep),
             "a slash follows the link"

@@ -76,7 +76,7 @@ impl Permission {
             Self::Files => Denial {
                 subject: "file access",
                 kind: "permission.files",
-                hint: "name its folder with --fs-root",
+                hint: "name its directory with --fs-root",
             },
             Self::Network => Denial {
                 subject: "network access",
@@ -146,7 +146,7 @@ pub struct Permissions {
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum PermissionError {
-    #[error("cannot use the folder '{}'", .folder.display())]
+    #[error("cannot use the directory '{}'", .folder.display())]
     Folder { folder: PathBuf, source: std::io::Error },
     #[error(transparent)]
     Host(#[from] agencysh_client::http::HostPatternError),

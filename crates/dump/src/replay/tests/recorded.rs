@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use crate::replay::RecordedLog;
 
 fn recorded(name: &str) -> PathBuf {
-    let folder = std::env::var_os("AGENCYSH_DATA").expect("AGENCYSH_DATA must name the folder of recorded dumps");
+    let folder = std::env::var_os("AGENCYSH_DATA").expect("AGENCYSH_DATA must name the directory of recorded dumps");
     let file = PathBuf::from(folder).join(name);
     assert!(file.exists(), "there is no {}", file.display());
     file
