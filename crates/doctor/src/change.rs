@@ -1,7 +1,7 @@
 //! A change of a cluster: decided on one snapshot, and sent as one transaction.
 //!
-//! No repair writes its own preconditions. It reads from a recording tree and names its edits; all that it has read
-//! becomes a precondition, both of the change and of its undo.
+//! No repair writes its own preconditions. It reads from a tree that records the reads, and lists its edits. Everything
+//! that it has read becomes a precondition, both of the change and of its undo.
 //!
 //! The id of the cluster and the parents of the written paths are preconditions too. A search through a section, such
 //! as for the collections that are distributed like another, is recorded as the version of that section. For a fix of
@@ -37,11 +37,11 @@ pub struct Step {
     verb: &'static str,
     object: String,
     edits: Transaction,
-    /// Warnings that are shown before the question, above all of a loss of data.
+    /// Warnings that are shown before the user is asked to confirm, such as one about data loss.
     pub warnings: Vec<String>,
-    /// The reason why it cannot be undone.
+    /// The reason why the step cannot be undone, if it cannot.
     pub irreversible: Option<&'static str>,
-    /// The id of the job that does the work; the step is done when this has finished.
+    /// The id of the job that does the work. The step is complete when that job has finished.
     pub job: Option<String>,
 }
 
@@ -57,12 +57,10 @@ impl Step {
         }
     }
 
-    /// The step that removes a node.
     pub(crate) fn removal(object: impl Into<String>, node: &Node<'_>) -> Self {
         Self::new("remove", object).delete(node)
     }
 
-    /// The step that gives a node another value.
     pub(crate) fn replacement(node: &Node<'_>, value: impl Serialize) -> Self {
         let verb = if node.exists() { "change" } else { "add" };
         Self::new(verb, node.short_path()).set(node, value)
@@ -82,7 +80,6 @@ impl Step {
         }
     }
 
-    /// Removes an element from an array.
     pub(crate) fn erase(self, node: &Node<'_>, element: &Value) -> Self {
         if !node.elements().contains(element) {
             return self;
@@ -91,7 +88,7 @@ impl Step {
         self.set(node, others)
     }
 
-    /// Adds 1 to a version or another counter. An undo raises it again, as others rely on its growth.
+    /// Adds 1 to a version or another counter. An undo adds 1 again, because servers expect it never to decrease.
     pub(crate) fn raise(self, node: &Node<'_>) -> Self {
         Self {
             edits: self.edits.increment(node.path()),
@@ -212,7 +209,7 @@ impl Change {
         Ok(())
     }
 
-    /// A write creates the missing parents of its path, and would so bring back what another client has just dropped.
+    /// A write creates the missing parents of its path, which could restore what another client has just dropped.
     fn require_parent(&mut self, path: &str) {
         for parent in ancestors(path) {
             self.reads.add(parent.to_owned(), Read::Presence);
@@ -254,7 +251,8 @@ impl Change {
         (!edits.is_empty()).then(|| self.guarded(self.operations(values), &self.before))
     }
 
-    /// The transaction that undoes the change. It applies only while all that the change has read is as it left it.
+    /// The transaction that undoes the change. It applies only if everything that the change has read still has the
+    /// value that it had right after the change.
     ///
     /// # Errors
     /// The reason why the change cannot be undone.
@@ -294,7 +292,7 @@ impl Change {
         transaction
     }
 
-    /// Requires that all that was read is as in `tree`.
+    /// Adds the preconditions that everything that was read has the same value as in `tree`.
     fn guarded(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
         let paths = &self.reads.paths;
         // a precondition on the value of a parent, or on its absence, covers everything below it
@@ -308,7 +306,7 @@ impl Change {
             transaction = match (tree.get(path), read) {
                 (None, _) => transaction.when_missing(path),
                 (Some(_), Read::Presence) => transaction.when_exists(path),
-                // the agency finds a missing key equal to `{}`
+                // the agency treats a missing key as equal to `{}`
                 (Some(Value::Object(object)), _) if object.is_empty() => {
                     transaction.when(path, json!({ "old": {}, "oldEmpty": false }))
                 }

@@ -89,7 +89,7 @@ pub fn fix(snapshot: &Snapshot, ids: &[&str]) -> Change {
 
 /// Runs the checks, and returns their problems in the order of [`checks::all`].
 fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
-    // In an excerpt, a problem counts only if its check has found all that it looked for.
+    // In an excerpt, a problem counts only if the excerpt covers everything that the check has read.
     let tree = if snapshot.tree.is_whole() {
         snapshot.tree.clone()
     } else {
@@ -101,7 +101,7 @@ fn find(snapshot: &Snapshot, only: &[&str]) -> Vec<TracedProblem> {
     };
     let was_uncertain = || watched.tree.take_reads().is_uncertain;
 
-    // There may be many thousand entries, so that each is looked up once for all checks of its scope.
+    // There may be thousands of entries, so each is looked up only once for all checks of its scope.
     let mut by_scope: BTreeMap<Scope, Vec<(usize, &Check)>> = BTreeMap::new();
     for (rank, check) in checks::all().enumerate() {
         if only.is_empty() || only.contains(&check.id) {

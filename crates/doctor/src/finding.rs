@@ -21,9 +21,9 @@ pub enum Impact {
     Unavailable,
     /// Clients are served, but the cluster cannot do its own work, such as a failover.
     Blocked,
-    /// All works, but with less redundancy or safety than intended.
+    /// Everything works, but with less redundancy or safety than intended.
     Degraded,
-    /// A state that is intended or passes, or a limit of the diagnosis.
+    /// An intended or transient state, or a limitation of the diagnosis.
     Note,
     /// Remains of something that is gone; they do no harm.
     Leftover,
@@ -100,7 +100,7 @@ pub struct Finding {
     pub impact: Impact,
     /// The consequence, with short names.
     pub consequence: String,
-    /// Why.
+    /// The cause of the problem.
     pub cause: String,
     /// The next step: a command, where there is one.
     pub next_step: String,
@@ -108,17 +108,17 @@ pub struct Finding {
     pub explanation: String,
     /// The first of `paths`.
     pub path: String,
-    /// Where the evidence is; relative to `/arango` unless they begin with a slash.
+    /// The paths of the evidence, relative to `/arango` unless they start with a slash.
     pub paths: Vec<String>,
     /// The fix as the body of a write request; `None` if there is no safe one.
     pub transaction: Option<Json>,
-    /// Those of its check.
+    /// The tags of the check that found it.
     #[serde(skip)]
     pub(crate) tags: &'static [Tag],
     /// The consequence without its subjects, such as `cannot be written`.
     #[serde(skip)]
     pub(crate) predicate: String,
-    /// All that the consequence names or counts.
+    /// Everything that the consequence names or counts.
     #[serde(skip)]
     pub(crate) subjects: Vec<Subject>,
     /// All collections and shards that it is about.
@@ -150,7 +150,7 @@ pub(crate) struct Problem {
     path: String,
     subjects: Vec<Subject>,
     affected: Vec<Affected>,
-    /// With a subject, the rest of its sentence. It has to suit one subject as well as many: `cannot be read`.
+    /// If there is a subject, this completes its sentence and has to fit both singular and plural: `cannot be read`.
     pub(crate) consequence: String,
     pub(crate) cause: String,
     next_step: Option<String>,
@@ -239,7 +239,7 @@ impl Problem {
         shards.iter().fold(self, Self::of_shard)
     }
 
-    /// Makes it a notice without a fix if the cluster is in the middle of work that ends it.
+    /// Downgrades the problem to a notice without a fix if work in progress in the cluster will resolve it.
     pub(crate) fn in_progress_if(mut self, is_in_progress: bool) -> Self {
         if !is_in_progress {
             return self;
@@ -265,7 +265,7 @@ impl Problem {
         }
     }
 
-    /// Sets the fix. It must not lose data: where that cannot be avoided, a person decides, with a command of its own.
+    /// Sets the fix, which must not lose data. If a loss is unavoidable, the user has to run a separate command.
     pub(crate) fn fix(self, fix: impl Into<Option<Step>>) -> Self {
         Self {
             fix: fix.into(),
@@ -344,7 +344,7 @@ fn id_legend(snapshot: &Snapshot, server_ids: &[String], subjects: &[&Subject]) 
     }
 }
 
-/// A name with its affected shards, unless all are. Each shard comes with the number of shards of its collection.
+/// A name, with its affected shards unless all are affected. Each shard comes with its collection's shard count.
 fn name_with_shards(name: &str, shards: &[&(String, usize)]) -> String {
     match shards {
         [(shard, total)] if *total > 1 => format!("{name} (shard {shard})"),
@@ -355,7 +355,7 @@ fn name_with_shards(name: &str, shards: &[&(String, usize)]) -> String {
 
 /// Such as `shop/orders (2 of 9 shards), shop/users and 8 system collections`.
 pub(crate) fn subject_phrase(subjects: &[&Subject]) -> String {
-    // The users' own collections come first.
+    // User collections come first.
     let mut by_name: BTreeMap<(bool, &str), Vec<&(String, usize)>> = BTreeMap::new();
     for subject in subjects {
         by_name

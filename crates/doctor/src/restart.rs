@@ -19,11 +19,11 @@ const JOBS_THAT_TAKE_REPLICAS: [JobKind; 4] = [
 /// The answer to the question whether servers can restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Every shard and log that they have a part in keeps a leader, or gets a new one, and can be written.
+    /// Every shard and log on these servers keeps its leader or gets a new one, and remains writable.
     Yes,
     /// There would be an outage.
     No(Vec<Obstacle>),
-    /// The data does not suffice for an answer, for this reason.
+    /// There is not enough data for an answer. The string says what is missing.
     Unknown(String),
 }
 
@@ -40,7 +40,7 @@ pub struct Obstacle {
 struct Downtime<'a> {
     snapshot: &'a Snapshot,
     restarting: &'a [&'a str],
-    /// By the shard or server that it is about, the id of a job that the supervision may start at any moment.
+    /// The ids of jobs that the supervision may start at any moment, by the shard or server that they concern.
     queued_jobs: HashMap<&'a str, &'a str>,
 }
 
@@ -66,7 +66,7 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> Verdict {
     members.retain(|id| agents.iter().all(|agent| agent.id != *id));
 
     let mut obstacles = Vec::from_iter(downtime.agency_obstacle());
-    // an obstacle in the agency is an answer, however little is known about the other servers
+    // an obstacle in the agency settles the answer, however little is known about the other servers
     if let Some(reason) = lack_of_data(snapshot, &members) {
         return if obstacles.is_empty() {
             Verdict::Unknown(reason)
@@ -321,7 +321,7 @@ impl Downtime<'_> {
     }
 
     fn write_obstacle(&self, shard: &Shard<'_>, keeps_leader: bool) -> Option<String> {
-        // The restart of a follower that blocks writes is the remedy, so that only other servers count here.
+        // Restarting a follower that blocks writes is the fix for that, so only the other servers count here.
         let mut stays_down = |id: &str| !self.restarting.contains(&id) && self.snapshot.tree.server(id).is_down();
         if let Some(Outage::WaitsForFollowers(ids)) = shard.outage_if(&mut stays_down) {
             let followers = names(self.snapshot, ids.iter().map(String::as_str));

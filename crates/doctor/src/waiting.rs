@@ -8,11 +8,10 @@ use agencysh_model::{Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, paths}
 
 use crate::words::{count, duration, listed, names, plain, server_with_state, word};
 
-/// Why a job has not ended.
 #[derive(Debug)]
 pub(crate) struct Wait {
     pub(crate) reason: String,
-    /// The action that lets it go on, if it does not do so by itself.
+    /// What the operator has to do if the job cannot continue by itself.
     pub(crate) next_step: Option<String>,
 }
 
@@ -39,7 +38,7 @@ pub(crate) fn has_no_leader(snapshot: &Snapshot) -> bool {
 
 /// Explains a job in `ToDo` or `Pending`. Records no reads in the snapshot's tree.
 pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> Wait {
-    // In an excerpt, a reason counts only if all that it rests on was read.
+    // In an excerpt, a reason counts only if the excerpt covers everything that it is based on.
     let tree = &snapshot.tree;
     let tree = if tree.is_whole() {
         tree.without_recording()
@@ -254,7 +253,7 @@ fn wait_for_takeover(snapshot: &Snapshot, leader: &str) -> Option<Wait> {
     })
 }
 
-/// The planned followers that are not in sync for all shards that move together. Failed ones hold up no job.
+/// The planned followers that are not in sync for all shards that move together. Failed followers block no job.
 fn catching_up(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Wait> {
     let (tree, group) = (&snapshot.tree, shard.group());
     let mut behind = shard.planned();

@@ -30,10 +30,10 @@ pub fn count(number: impl TryInto<u64>, noun: &str) -> String {
     }
 }
 
-/// Such as `a, b and c`; of a long list only the beginning.
+/// Joins names as in `a, b and c`. A long list is cut short.
 pub fn listed<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
     let mut names: Vec<String> = names.into_iter().map(|name| name.as_ref().to_owned()).collect();
-    // "1 more" would take the place of the very name that it leaves out
+    // "1 more" would be no shorter than the one name that it replaces
     if names.len() > MAX_LISTED + 1 {
         let more = names.split_off(MAX_LISTED).len();
         names.push(format!("{more} more"));
@@ -63,7 +63,7 @@ pub(crate) fn plain(value: Option<&Value>) -> String {
 
 /// A name from the tree as one word of a command, so that a suggested command can be pasted into a shell.
 pub(crate) fn word(name: &str) -> String {
-    // Quotes do not keep a command from taking it for an option.
+    // Quoting does not stop a command from treating the name as an option.
     if name.starts_with('-') {
         return "NAME".to_owned();
     }
@@ -111,7 +111,7 @@ pub(crate) fn start_again(snapshot: &Snapshot, ids: &[&str]) -> String {
     format!("start {} again", listed(names))
 }
 
-/// The full name of the collection that a job names; with its id if it was dropped.
+/// The full name of the collection that a job names, or its id if the collection was dropped.
 pub(crate) fn collection_of_job(tree: &Tree, job: &Job) -> Option<String> {
     let (database, id) = (job.string("database")?, job.string("collection")?);
     let collection = tree.collection(database, id);

@@ -41,7 +41,7 @@ fn settings(agent: &AgentState) -> Node<'_> {
     agent.config.node("/configuration")
 }
 
-/// The agents that have told their settings.
+/// The agents that have reported their configuration.
 fn configured(snapshot: &Snapshot) -> impl Iterator<Item = &AgentState> {
     snapshot
         .agents
@@ -125,7 +125,7 @@ fn agent_astray(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
 struct Lag {
     /// The last log index of the agent.
     index: u64,
-    /// Its distance from the leader's.
+    /// The number of entries that the agent is behind the leader.
     behind: u64,
 }
 
@@ -158,7 +158,7 @@ fn agent_lagging(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
 fn agent_term_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let problems = configured(snapshot).filter_map(|agent| {
-        // an agent that follows another leader is reported as astray
+        // an agent that follows another leader is reported by another check
         let leader = reference(snapshot).filter(|leader| leader.leader_id == agent.leader_id)?;
         let (term, leaders_term) = agent.term.zip(leader.term).filter(|(own, leaders)| own != leaders)?;
 

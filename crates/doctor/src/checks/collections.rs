@@ -31,7 +31,7 @@ checks! {
 const NOT_LOADED: &str = "may be ignored by coordinators";
 const WRONG_JOINS: &str = "may give wrong results in joins and graph traversals";
 
-/// The problem of a database or collection that is under construction, while no coordinator will complete it.
+/// Reports a database or collection that is still being created, although no coordinator will complete it.
 pub(super) fn abandoned_creation(tree: &Tree, entry: &Node<'_>) -> Option<Problem> {
     if !entry.at("isBuilding").is_true() || is_creator_running(tree, entry.value()?) {
         return None;
@@ -131,7 +131,7 @@ fn without_shards(snapshot: &Snapshot, collection: &Collection<'_>) -> Option<Pr
         return None;
     }
 
-    // The servers may still have them.
+    // The servers may still have the shards.
     let reported = reported_shards(&snapshot.tree, collection);
     let is_complete = collection.plan.at("numberOfShards").number() == Some(reported.len() as u64);
     let fix = (is_complete && !reported.is_empty() && !collection.has_logs()).then(|| {
@@ -181,7 +181,7 @@ fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
 }
 
 fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    // collections and views share their ids
+    // collections and views share one id space
     let mut databases: HashMap<&str, &str> = HashMap::new();
     for (database, views) in tree.node("Plan/Views").unrecorded().children() {
         databases.extend(views.keys().into_iter().map(|id| (id, database)));
@@ -216,7 +216,7 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 }
 
 fn name_not_unique(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
-    // Collections and views share their names.
+    // Collections and views share one namespace.
     let views = snapshot.tree.node("Plan/Views").unrecorded().child(entry.key);
     let visible = views
         .children()

@@ -48,7 +48,7 @@ fn subject(name: &str) -> String {
 /// Returns whether a database has children below a path such as `Plan/Collections`.
 fn has_entries(tree: &Tree, parent: &'static str, database: &str) -> bool {
     let node = tree.node(parent).child(database);
-    // One child proves it; all of them would make a large precondition.
+    // One child is proof enough, and reading all of them would make the precondition large.
     match node.unrecorded().children().next() {
         Some((key, _)) => node.child(key).exists(),
         None => !node.is_empty(),
@@ -60,7 +60,7 @@ fn may_have_data(tree: &Tree, name: &str) -> bool {
     has_entries(tree, "Plan/Collections", name) && has_entries(tree, "Current/Collections", name)
 }
 
-/// Returns whether a database has lost its entry in the Plan, but still exists: a drop removes its collections, too.
+/// Returns whether a database has lost its Plan entry but was not dropped. A drop also removes its collections.
 fn is_lost(tree: &Tree, name: &str) -> bool {
     !tree.node("Plan/Databases").child(name).exists()
         && has_entries(tree, "Current/Databases", name)
@@ -127,7 +127,7 @@ fn creation_stuck(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     Some(abandoned_creation(&snapshot.tree, &entry.node)?.about(subject(entry.key)))
 }
 
-/// Returns whether any database has collections, as none has before the first coordinator has started.
+/// Returns whether any database has collections. There are none until the first coordinator has started.
 fn has_any_collection(tree: &Tree) -> bool {
     let mut databases = tree.node("Plan/Collections").unrecorded().children();
     databases.any(|(_, collections)| !collections.is_empty())
@@ -364,7 +364,7 @@ fn leftover(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         return Some(Blocked.at(&entry.node, consequence, cause));
     }
 
-    // A drop removes these entries together with the database. The others go later, one by one.
+    // A drop removes these entries together with the database. The other entries are removed later, one by one.
     let stays = entry.parent == "Plan/Analyzers" || entry.parent == "Plan/Collections" && !entry.node.is_empty();
     let cause = format!("{} does not exist, but has entries", subject(name));
     if !stays {

@@ -1,7 +1,7 @@
 //! Collection groups: their collections, and the replicated logs of their shards. Only replication version 2 has them.
 //!
-//! The supervision brings these entries into line one at a time, so that a difference is a notice unless it leaves a
-//! shard without a log.
+//! The supervision updates these entries one at a time, so a difference between them is only a notice unless it leaves
+//! a shard without a log.
 
 use std::collections::HashSet;
 
@@ -38,7 +38,7 @@ fn counterpart<'a>(parent: &'static str, entry: &Entry<'a>) -> Node<'a> {
     entry.node.tree().node(parent).child(entry.database).child(entry.key)
 }
 
-/// The ids of the logs of a group; the log at an index replicates the shard at this index of each collection.
+/// The ids of the logs of a group. The nth log replicates the nth shard of each collection.
 fn log_ids(group: &Node<'_>) -> Vec<String> {
     group
         .at("shardSheaves")
@@ -52,7 +52,6 @@ fn lacks_log(shard: &Shard<'_>) -> bool {
     shard.outage() == Some(Outage::NoLog)
 }
 
-/// The problem of a collection that does not fit its group.
 fn misfit(collection: &Collection<'_>, node: &Node<'_>, cause: String) -> Problem {
     let shards: Vec<_> = collection.shards().filter(lacks_log).collect();
     if shards.is_empty() {

@@ -125,7 +125,7 @@ fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     problems
 }
 
-/// The first value of an attribute that an earlier index has, too, except for the name of the edge indexes.
+/// The first value of an attribute that two indexes share. The two edge indexes may have the same name.
 fn first_repeated<'a>(indexes: &'a [Value], key: &str) -> Option<&'a Value> {
     indexes.iter().enumerate().find_map(|(position, index)| {
         let value = index
@@ -158,7 +158,7 @@ fn view_missing(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Problem
     problems
 }
 
-/// A link names its view by `globallyUniqueId`; that of an old view is its id, or ends with it.
+/// A link names its view by `globallyUniqueId`. For an old view, that is the view's id or ends with the id.
 fn view_exists(snapshot: &Snapshot, database: &str, linked: &str) -> bool {
     let mut views = snapshot.tree.node("Plan/Views").child(database).children();
     views
@@ -205,7 +205,7 @@ fn compare_reports(
         .flat_map(|all| all.iter());
 
     let mut problems = Vec::new();
-    // The shards of a collection mostly report the same.
+    // The shards of a collection usually report the same indexes.
     let mut faultless: &[Value] = &[];
     for (shard, report) in reports {
         let reported = indexes(report);
@@ -236,7 +236,7 @@ fn compare_reports(
 
 fn creation_failed(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     compare_reports(collection, Degraded, |planned, reported| {
-        // While an index is being built, its client gets the error, and the coordinator takes the index back.
+        // If building an index fails, the client gets the error and the coordinator removes the index again.
         let planned = planned.filter(|index| !is_true(index, "isBuilding"))?;
         let failed = reported.filter(|index| is_true(index, "error") && training_state(index).is_none())?;
         let [id, number, message] = ["id", "errorNum", "errorMessage"].map(|key| plain(failed.get(key)));

@@ -30,7 +30,7 @@ checks! {
 /// Time after which a job that has not ended is reported.
 const MAX_JOB_DURATION: Duration = Duration::from_secs(15 * 60);
 
-/// Time for which a failed clean-out is reported; after that, the server is taken to stay.
+/// How long a failed clean-out is reported. After that, the operator is assumed to be keeping the server.
 const MAX_CLEANOUT_AGE: Duration = Duration::from_secs(86_400);
 
 const CANNOT_SUCCEED: &str = "cannot succeed";
@@ -73,7 +73,7 @@ fn removal(tree: &Tree, job: &Job) -> Step {
     let mut step = Step::removal(format!("job {}", job.id), &tree.node(job.path()));
     let id = Value::from(&*job.id);
     for table in ["Supervision/DBServers", "Supervision/Shards"].map(|table| tree.node(table)) {
-        // Only a step of the job itself adds locks, and that changes the job, which is a precondition.
+        // Only the job itself adds locks. Doing so changes the job's entry, which is a precondition.
         let locks = table
             .unrecorded()
             .value()
@@ -278,7 +278,7 @@ fn part_failed(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
         job.id,
         job.type_name()
     );
-    // The parts of a failover fail routinely, as when the server returns.
+    // The sub-jobs of a failover often fail for harmless reasons, for example because the server returns.
     let impact = if parent.kind() == Some(JobKind::CleanOutServer) {
         Degraded
     } else {
@@ -318,7 +318,7 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
     let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
     let attempts =
         jobs.filter(|job| job.kind() == Some(JobKind::CleanOutServer) && job.string("server") == Some(server.id));
-    // Within one second, a job that has not failed counts as the later one.
+    // Of two jobs in the same second, the one that has not failed counts as the later one.
     let job = attempts
         .max_by_key(|job| {
             (
@@ -354,7 +354,7 @@ fn cleanout_failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> 
 }
 
 fn failed(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    // Failed jobs never change, and those that fail later stay: the list as a whole is no precondition.
+    // Failed jobs never change and new ones are kept, so the list as a whole need not be a precondition.
     let entries = tree.node("Target/Failed").unrecorded().children();
     let jobs = entries.filter_map(|(id, entry)| Some(Job::read(JobState::Failed, id, entry.value()?)));
     let mut by_kind: BTreeMap<String, Vec<Job>> = BTreeMap::new();

@@ -30,13 +30,12 @@ checks! {
 /// The first version of ArangoDB for which the required attributes of a planned log are known.
 const LOG_FORMAT_VERSION: u64 = 31200;
 
-/// Servers reserve ids in blocks of this size, so that those above the highest one in use may be taken, too.
+/// Servers reserve ids in blocks of this size, so ids above the highest one in use may be reserved already.
 const ID_BLOCK_SIZE: u64 = 1_000_000;
 
 /// Longest interval between heartbeats, in milliseconds, with which a server stays `GOOD`.
 const MAX_HEARTBEAT_INTERVAL_MS: u64 = 5000;
 
-/// The types of the keys that every cluster has.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum KeyType {
     Counter,
@@ -59,7 +58,7 @@ fn standard_keys(tree: &Tree) -> impl Iterator<Item = (Node<'_>, KeyType)> {
     })
 }
 
-/// Returns whether a key does not exist. In an excerpt, keys that it was not given do not count.
+/// Returns whether a key does not exist. A key outside the part that an excerpt covers does not count as missing.
 fn is_missing(node: &Node<'_>) -> bool {
     let path = node.short_path();
     !node.tree().missing_parts().iter().any(|part| path.starts_with(part)) && !node.is_set()
@@ -131,14 +130,14 @@ fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
         }
     };
 
-    // New ids come from Sync/LatestID, which is a precondition, so that the entries need not be.
+    // New ids come from Sync/LatestID. That key is a precondition, so the entries need not be.
     let node = |path: &'static str| tree.node(path).unrecorded();
     for (_, database) in node("Plan/Databases").children() {
         consider(database.at("id").string(), database);
     }
     for state in JobState::ALL {
         for (id, job) in tree.node(state.path()).unrecorded().children() {
-            // the parts of a job have ids such as `17-0`
+            // sub-jobs have ids such as `17-0`
             consider(id.split('-').next(), job);
         }
     }
@@ -179,7 +178,7 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         step.irreversible("a lower Sync/LatestID would give out ids a second time")
     });
 
-    // Clients may choose the ids of jobs and logs, for example. Only those of shards always come from the counter.
+    // Clients may choose some ids, such as those of jobs and logs. Only shard ids always come from the counter.
     let unrecorded = tree.without_recording();
     let mut shard_ids = unrecorded
         .shards()
@@ -245,7 +244,7 @@ fn expect_object(node: &Node<'_>) -> Option<Problem> {
 }
 
 fn ill_typed_key(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    // Only keys that exist are looked at, so that an excerpt can be judged.
+    // Only existing keys are checked, so that the check also works on an excerpt.
     let node = |path: &'static str| tree.node(path).unrecorded();
     let mut problems: Vec<_> = SECTIONS
         .iter()

@@ -1,4 +1,4 @@
-//! Locks, maintenance, hot backups, and other states that hold the cluster.
+//! Locks, maintenance, hot backups, and other states that block the cluster.
 
 use std::time::{Duration, SystemTime};
 
@@ -203,7 +203,7 @@ fn stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     Some(Blocked.at(&entry.node, consequence, cause).about(name).fix(fix))
 }
 
-/// Returns whether a job has a reason to lock a server or shard. In doubt it has.
+/// Returns whether a job has a reason to lock a server or shard. If in doubt, it returns true.
 fn may_hold(tree: &Tree, job: &Job, lock: &Entry<'_>) -> bool {
     if lock.parent.ends_with("Shards") {
         let Some(job_shard) = job.string("shard") else {
@@ -237,7 +237,7 @@ fn section_lock(tree: &Tree, section: &'static str) -> Option<Problem> {
 }
 
 fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
-    // A backup that is running has the supervision in maintenance.
+    // A running backup keeps the supervision in maintenance.
     let may_be_running = || tree.maintenance(snapshot.now).is_active();
     let (cause, is_stale) = match tree.hot_backup_lock(snapshot.now) {
         Lease::Absent => return None,
@@ -267,11 +267,11 @@ fn hot_backup_lock(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
     Some(problem.fix(is_stale.then(|| Step::removal("the lock of the hot backup", &node))))
 }
 
-/// The share of one server in an upload or download.
+/// One server's part of an upload or download.
 struct TransferPart<'a> {
     server: &'a str,
     node: Node<'a>,
-    /// False if the server has failed or restarted since it began.
+    /// False if the server has failed or restarted since the transfer started.
     is_running: bool,
 }
 
@@ -294,7 +294,7 @@ fn open_parts<'a>(transfer: &Node<'a>) -> Vec<TransferPart<'a>> {
 }
 
 fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
-    // the second level of `Target/HotBackup` has other keys than databases
+    // the keys at the second level of `Target/HotBackup` are not database names
     if entry.database != "TransferJobs" {
         return Vec::new();
     }
@@ -314,8 +314,8 @@ fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
 }
 
 fn transfer_lock_stale(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    // The path of a lock has the destination of its transfer, which the job does not name. So the locks are judged only
-    // while no transfer runs at all.
+    // A lock's path contains the destination of its transfer, but the job does not, so the two cannot be matched. Locks
+    // are therefore checked only while no transfer is running.
     let backup = tree.node("Target/HotBackup");
     let mut transfers = backup.at("TransferJobs").children();
     if transfers.any(|(_, transfer)| open_parts(&transfer).iter().any(|part| part.is_running)) {

@@ -28,7 +28,7 @@ checks! {
 const NO_ELECTION: &str = "may get no new leader after a failure";
 const CONTRADICTORY: &str = "may have contradictory entries";
 
-/// Returns whether clients can reach the log. Those of a dropped database stay until the supervision removes them.
+/// Returns whether the log's database exists. The logs of a dropped one remain until the supervision removes them.
 fn has_database(log: &Log<'_>) -> bool {
     log.tree().node("Plan/Databases").child(log.database).exists()
 }
@@ -128,7 +128,7 @@ fn cannot_commit(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
         None => {}
     }
 
-    // Enough participants are running, so that the report may be about a write that was just under way.
+    // Enough participants are running, so the report may be about a write that was still in progress.
     let reason = status
         .at("reason")
         .string()
@@ -280,7 +280,7 @@ fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem 
     let requested = log.target.at("participants").child(id);
     let wanted = log.target.at("participants").keys();
 
-    // Without it, an election would need fewer votes, and could miss committed entries.
+    // Without this condition, an election would need fewer votes and could miss committed entries.
     let is_safe = requested.exists()
         && snapshot.tree.server(id).is_lost()
         && log.is_established()
@@ -303,7 +303,7 @@ fn unknown_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Problem 
 }
 
 fn participant_not_ready(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
-    // The finding of an outage names the participants that are down, and the others only wait for them.
+    // The outage finding already names the participants that are down. The others are only waiting for them.
     let is_explained = log.outage().is_some() && !log.down_participants().is_empty();
     if is_explained || log.current.at("localStatus").is_empty() {
         return Vec::new();
@@ -372,7 +372,6 @@ fn participants_mismatch(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> 
     Some(Note.at(&node, NOT_AS_REQUESTED, cause).of_log(log).servers(differing))
 }
 
-/// The settings in Target that the Plan does not have.
 fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
     let mut differing = Vec::new();
     for id in log.participants() {

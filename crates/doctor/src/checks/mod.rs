@@ -1,8 +1,8 @@
 //! The checks: a function for each finding, and a table in each file that says what it looks at.
 //!
 //! A check looks at one entry, such as a shard, and returns its problems. `findings.md` explains each finding to users.
-//! A warning or an error needs evidence of harm, which that page names. What ArangoDB is in the middle of, or fixes by
-//! itself, is a notice without a fix.
+//! A warning or an error needs evidence of harm, which that page names. A state that is transient, or that ArangoDB
+//! fixes by itself, is a notice without a fix.
 
 /// Builds a table of checks: the id of the finding, its [`Scope`] with an optional condition, a function that
 /// returns any number of problems, and its [`Tag`]s.
@@ -74,7 +74,7 @@ pub(crate) struct Check {
 }
 
 impl Check {
-    /// Returns whether it looks at what servers set up step by step during the first start of a cluster.
+    /// Returns whether the check looks at keys that servers create one by one during the first start of a cluster.
     pub(crate) fn needs_started_cluster(&self) -> bool {
         let tables = [servers::CHECKS, databases::CHECKS, shards::CHECKS, indexes::CHECKS];
         tables.into_iter().flatten().any(|check| check.id == self.id)
@@ -86,14 +86,13 @@ impl Check {
 pub(crate) enum Tag {
     /// There may be an outage that the tree does not show, as when the health records are out of date.
     HealthUncertain,
-    /// It is about the replicas of a shard, so that its beginning is an event of the collection.
+    /// The finding is about the replicas of a shard, so the events of the collection tell when it started.
     Replicas,
 }
 
 /// The entries that a check examines, one at a time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Scope {
-    /// The cluster as a whole.
     Cluster,
     /// The children of these paths.
     Entries(&'static [&'static str]),
@@ -105,7 +104,7 @@ pub(crate) enum Scope {
     Databases,
     /// Collections that are not being created.
     Collections,
-    /// Those of their shards that may have a problem.
+    /// The shards of such collections that may have a problem.
     Shards,
     /// Replicated logs in the Plan.
     Logs,
@@ -136,14 +135,13 @@ pub(crate) struct Entry<'a> {
     node: Node<'a>,
 }
 
-/// The keys that lead to an entry in any version of the tree; those that its scope does not need are empty.
+/// The keys that identify an entry in any version of the tree. Keys that the scope does not need are empty.
 pub(crate) type Keys = [String; 3];
 
 fn keys(first: &str, second: &str, third: &str) -> Keys {
     [first, second, third].map(str::to_owned)
 }
 
-/// The keys of the children of these paths.
 fn child_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
     let mut entries = Vec::new();
     for &parent in parents {
@@ -153,7 +151,6 @@ fn child_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
     entries
 }
 
-/// The keys of the entries of each database below these paths.
 fn database_entry_keys(tree: &Tree, parents: &[&'static str]) -> Vec<Keys> {
     let mut entries = Vec::new();
     for [parent, database, _] in &child_keys(tree, parents) {

@@ -91,7 +91,7 @@ fn failover_not_started(snapshot: &Snapshot, server: &Server<'_>) -> Option<Prob
     Some(problem.fix(repair::server::start_failover(snapshot, server).ok()))
 }
 
-/// The collections with a shard that has got another leader since a server failed; the users' own come first.
+/// The collections with a shard whose leader has changed since a server failed. User collections come first.
 fn failed_over_collections(tree: &Tree, server: &Server<'_>) -> Vec<String> {
     let failed_at = server.health().at("Timestamp").time();
     let jobs = Job::all(tree, JobState::Finished).filter(|job| {
@@ -238,7 +238,7 @@ fn host_of(endpoint: &str) -> &str {
     host.split(end).next().unwrap_or_default()
 }
 
-/// Returns whether an endpoint leads to no other machine than that of the caller.
+/// Returns whether an endpoint can only be reached from the same machine.
 fn is_local(endpoint: &str) -> bool {
     let host = host_of(endpoint);
     matches!(host, "" | "localhost")
@@ -267,7 +267,7 @@ fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem
     Some(problem.next(format!("restart {name} with the right --cluster.my-address")))
 }
 
-/// Problems of servers that have the same string as another one at a key of their entries.
+/// Reports servers whose entries have the same string at a key as those of another server.
 fn repeated(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem> {
     let mut owners = BTreeMap::new();
     let mut problems = Vec::new();
@@ -430,7 +430,7 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (path, consequence) in roles {
         let node = tree.node(path);
-        // a finished bootstrap needs its coordinator no more
+        // a finished bootstrap no longer needs its coordinator
         let holder = node.string().filter(|id| !id.ends_with(BOOTSTRAP_DONE_SUFFIX));
         let Some(id) = holder.filter(|id| !id.is_empty()) else {
             continue;

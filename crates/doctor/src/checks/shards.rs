@@ -90,7 +90,7 @@ fn is_leader_down(shard: &Shard<'_>) -> bool {
         .is_none_or(|leader| shard.tree().server(leader).is_down())
 }
 
-/// The group for a fix of the planned servers; `None` also if the fix for the prototype covers this shard.
+/// The shard group to which a fix of the planned servers applies. `None` if the prototype's fix covers this shard.
 fn group_to_fix<'a>(shard: &Shard<'a>) -> Option<ShardGroup<'a>> {
     let prototype = shard.prototype();
     let is_covered = prototype.name != shard.name && prototype.servers == shard.servers;
@@ -174,7 +174,6 @@ fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
     })
 }
 
-/// The planned servers, each once.
 fn distinct<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     let mut seen = HashSet::new();
     shard.planned().into_iter().filter(|id| seen.insert(*id)).collect()
@@ -243,7 +242,7 @@ fn unknown_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem 
         .next(format!("restart {}", names(snapshot, [id])))
 }
 
-/// The step that takes a server which has left the cluster out of the group of a shard; `None` if that is not safe.
+/// The step that removes a departed server from the group of a shard, or `None` if that is not safe.
 fn replica_removal(snapshot: &Snapshot, shard: &Shard<'_>, removed: &str) -> Option<Step> {
     let group = group_to_fix(shard)?;
     let object = format!("{} from {}", snapshot.tree.server(removed).name(), describe(&group));
@@ -462,7 +461,6 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     Some(problem.in_progress_if(is_growing || shard.is_in_transition(snapshot)))
 }
 
-/// The number of replicas that a shard should have.
 fn required_replicas(shard: &Shard<'_>) -> Option<u64> {
     // A factor of 0 stands for a satellite collection.
     match shard.collection.replication_factor()? {
@@ -542,8 +540,8 @@ fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Pr
     Some(problem.in_progress_if(will_get_follower(snapshot, shard)))
 }
 
-/// Returns whether the lists in Current may be corrected: they come from the planned leader, which is running, so that
-/// no failover depends on them at present.
+/// Returns whether the lists in Current may be corrected. They may if they were written by the planned leader and it is
+/// running, because then no failover depends on them.
 fn may_edit_report(shard: &Shard<'_>) -> bool {
     shard.is_led_as_planned()
         && shard

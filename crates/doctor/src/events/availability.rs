@@ -1,4 +1,4 @@
-//! Shards and replicated logs that lose or regain their availability, or their sync.
+//! Shards and replicated logs that become unavailable or fall out of sync, and their recovery.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -15,7 +15,7 @@ use super::{EventKind, collections};
 /// The name of a database, and the id of a collection or log.
 type Key = (String, String);
 
-/// The collections and logs that are harmed at present.
+/// The collections and logs that are currently unavailable or degraded.
 #[derive(Debug, Default)]
 pub(super) struct Availability {
     collections: HashMap<Key, Incident>,
@@ -23,12 +23,12 @@ pub(super) struct Availability {
     lost: LostServers,
 }
 
-/// The time from the first harm to a collection or log until all of it is in sync again.
+/// The period from the first problem of a collection or log until it is fully in sync again.
 #[derive(Debug, Default)]
 struct Incident {
-    /// By the name of the shard; a log has one entry.
+    /// The affected shards by name. A log has a single entry.
     harmed: HashMap<String, Harmed>,
-    /// True if a harm has ended that was reported, so that the end of the incident has to be reported, too.
+    /// True if a reported problem has ended. The end of the incident then has to be reported as well.
     is_reported: bool,
     /// The servers that have caused the harms that were reported.
     servers: BTreeSet<String>,
@@ -37,7 +37,7 @@ struct Incident {
 #[derive(Debug)]
 struct Harmed {
     harm: Harm,
-    /// Its occurrence if that may be withdrawn, and the harm that was reported before.
+    /// The occurrence of this harm while it can still be withdrawn, and the harm that was reported before it.
     passing: Option<(OccurrenceId, Option<Harm>)>,
 }
 
@@ -47,11 +47,11 @@ enum Shards<'a> {
     Named(BTreeSet<&'a str>),
 }
 
-/// By database and id of their collection, the shards whose harm may have changed.
+/// The shards whose harm may have changed, by database and collection id.
 type ChangedShards<'a> = BTreeMap<(&'a str, &'a str), Shards<'a>>;
 
 impl Availability {
-    /// `reconfigured` are the collections of which more has changed than the servers of their shards.
+    /// `reconfigured` lists the collections in which something other than the servers of their shards has changed.
     pub(super) fn observe<'a>(
         &mut self,
         entry: &LogEntry<'a>,
@@ -66,7 +66,7 @@ impl Availability {
         let mut changed = changed_shards(entry, &servers.lost_or_back);
         changed.extend(reconfigured.iter().map(|key| (*key, Shards::All)));
 
-        // unlike a shard, a log loses its leader by a restart
+        // unlike a shard, a log loses its leader when that server restarts
         let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
         for (database, id) in changed_logs(entry, &concerned) {
             let key = (database.to_owned(), id.to_owned());
@@ -187,11 +187,11 @@ impl Incident {
     fn is_news(&self, reported: Option<&Harm>, harm: &Harm) -> bool {
         let Some(reported) = reported else { return true };
         match (reported, harm) {
-            // A follower that is planned meanwhile has no leader to get the data from.
+            // A follower that is added during the outage has no leader to copy the data from.
             (Harm::OnlyCopyLost(server), Harm::Outage(Outage::LeaderDown(leader))) => server != leader,
             _ if harm.is_outage() => reported != harm,
             (_, Harm::FollowersLost(ids)) if !reported.is_outage() => ids.iter().any(|id| !self.servers.contains(id)),
-            // These are steps on the way back.
+            // The remaining transitions are steps of the recovery.
             _ => false,
         }
     }
@@ -205,7 +205,7 @@ impl Incident {
         self.harmed.is_empty()
     }
 
-    /// The collection or log is gone; what looked like harm was a step of its deletion.
+    /// Ends the incident of a dropped collection or log. What looked like harm was only a step of the drop.
     fn abandon(self, timeline: &mut Timeline) {
         for (occurrence, _) in self.harmed.into_values().filter_map(|harmed| harmed.passing) {
             timeline.withdraw(occurrence);
@@ -213,7 +213,7 @@ impl Incident {
     }
 }
 
-/// The short name of a server. One that this entry has removed has its name only in the tree before.
+/// The short name of a server. If this log entry removes the server, only the previous tree has the name.
 fn server_name(entry: &LogEntry<'_>, id: &str) -> String {
     let name = entry.after.server(id).short_name();
     name.unwrap_or_else(|| entry.before.server(id).name()).to_owned()

@@ -1,4 +1,4 @@
-//! Databases and collections: their creation, their settings and indexes, and their end.
+//! Databases and collections: their creation, changes of their settings and indexes, and their removal.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use super::occurrence::{Affected, Occurrence};
 use super::timeline::Timeline;
 use crate::words::{listed, plain};
 
-/// Returns database and id of the collections of which more may have changed than the servers of their shards.
+/// Returns the database and id of each collection in which more than the servers of its shards may have changed.
 pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTreeSet<(&'a str, &'a str)> {
     let mut reported_databases = Vec::new();
     for name in entry.keys(&[("Plan", "Databases")]) {
@@ -157,7 +157,7 @@ fn settings<'a>(collection: &Collection<'a>) -> [(&'static str, Option<&'a Value
     ]
 }
 
-/// By id, the indexes that can be used.
+/// The usable indexes, by id.
 fn indexes<'a>(collection: &Collection<'a>) -> BTreeMap<&'a str, &'a Value> {
     let all = collection.plan.at("indexes").elements().iter();
     let usable = all.filter(|index| index.get("isBuilding") != Some(&Value::Bool(true)));

@@ -24,7 +24,7 @@ impl Elections {
         let leader = tree.string("/.agency/id").filter(|_| announced == Some(term));
         let former = std::mem::replace(&mut self.leader, leader.map(str::to_owned));
 
-        // The term in which the log begins has begun before it.
+        // The first term that the log shows was started before the log's first entry.
         let Some(former_term) = self.term.replace(term) else {
             return;
         };

@@ -36,8 +36,8 @@ impl<'a> Changed<'a> {
     }
 }
 
-/// A changed key two levels below `/arango`, such as `Plan/Collections`. Several subjects look at the same part, so
-/// that its differences are kept.
+/// A changed key two levels below `/arango`, such as `Plan/Collections`. Several observers look at the same part, so
+/// its differences are cached.
 struct Part<'a> {
     section: &'a str,
     change: Changed<'a>,
@@ -45,11 +45,11 @@ struct Part<'a> {
     database_entries: OnceCell<Vec<(&'a str, Changed<'a>)>>,
 }
 
-/// The trees around an entry of the log.
+/// The trees before and after an entry of the log.
 pub(super) struct LogEntry<'a> {
     pub(super) before: &'a Tree,
     pub(super) after: &'a Tree,
-    /// Most entries have one or two.
+    /// The changed parts. Most log entries change only one or two.
     parts: Vec<Part<'a>>,
 }
 

@@ -9,23 +9,23 @@ use crate::Severity;
 /// Something that has happened to a cluster, as an engineer would write it into a ticket.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Event {
-    /// The entry of the agency's log with which it began, or for a recovery with which it was complete; 0 if it is
+    /// The index of the log entry that started the event or, for a recovery, completed it. It is 0 if the event is
     /// known only from a timestamp in the tree.
     pub index: u64,
-    /// The last entry that belongs to it, as an event may stand for the changes of many shards.
+    /// The index of the event's last log entry. One event may stand for the changes of many shards.
     pub last_index: u64,
     /// The time of the entry `index`; serialized as Unix seconds.
     #[serde(serialize_with = "unix_seconds")]
     pub time: Option<SystemTime>,
     /// What has happened.
     pub kind: EventKind,
-    /// How urgent it was then.
+    /// How urgent the event was when it happened.
     pub severity: Severity,
     /// One line with short names, without control characters.
     pub text: String,
     /// The ids of the servers that it concerns.
     pub servers: Vec<String>,
-    /// All collections that it concerns, such as `shop/orders`, also those that the text only counts.
+    /// All collections concerned, such as `shop/orders`, including those that the text counts but does not name.
     pub collections: Vec<String>,
     /// The ids of the jobs that it concerns.
     pub jobs: Vec<String>,
@@ -37,7 +37,7 @@ pub struct Event {
 pub enum EventKind {
     /// The agency has a new term.
     Election,
-    /// A server is in the Plan.
+    /// A server was added to the Plan.
     ServerJoined,
     /// A server misses heartbeats.
     ServerBad,
@@ -70,31 +70,31 @@ pub enum EventKind {
     Available,
     /// All shards of collections, or replicated logs, serve requests with all replicas in sync again.
     InSync,
-    /// A database can be used.
+    /// A database was created and is ready for use.
     DatabaseCreated,
     /// A database is gone, with its collections.
     DatabaseDropped,
-    /// Collections can be used.
+    /// Collections were created and are ready for use.
     CollectionCreated,
     /// Collections are gone.
     CollectionDropped,
-    /// Collections have other settings or indexes.
+    /// The settings or indexes of collections have changed.
     CollectionChanged,
-    /// Replicated logs that belong to no collection are in the Plan.
+    /// Replicated logs that belong to no collection were added to the Plan.
     LogCreated,
-    /// Such logs are gone.
+    /// Replicated logs that belong to no collection were removed.
     LogDropped,
-    /// Such logs have other participants or flags, another effective write concern, or a requested leader.
+    /// The participants, flags, effective write concern or requested leader of such logs have changed.
     LogChanged,
-    /// The maintenance of the supervision or of a server, or the read-only mode, has begun or has another end.
+    /// The maintenance of the supervision or a server, or the read-only mode, has started or has a new end time.
     MaintenanceOn,
-    /// It has ended.
+    /// A maintenance or the read-only mode has ended.
     MaintenanceOff,
     /// A hot backup has locked the cluster.
     LockTaken,
     /// A lock has outlived its job.
     LockStale,
-    /// The lock of a hot backup, or a stale one, is gone.
+    /// The lock of a hot backup, or a stale lock, was released.
     LockReleased,
 }
 

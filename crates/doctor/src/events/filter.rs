@@ -5,17 +5,17 @@ use std::time::SystemTime;
 
 use super::occurrence::{Affected, Occurrence};
 
-/// Selects what events are made of, so that the line about one collection names that one, not the many others that had
-/// the same fate. The default selects all.
+/// Selects occurrences before they are grouped into events. With a filter for one collection, a line therefore names
+/// only that collection, even if many others were affected too. The default selects everything.
 #[derive(Clone, Debug)]
 pub struct EventFilter {
-    /// The entries of the log.
+    /// The range of log indexes.
     pub indexes: (Bound<u64>, Bound<u64>),
-    /// Their times; a limit excludes the entries that have none.
+    /// The time range. If it has a limit, entries without a timestamp are excluded.
     pub times: (Bound<SystemTime>, Bound<SystemTime>),
-    /// Ids of servers, of which one must be concerned unless there are none.
+    /// Server ids, at least one of which must be involved. An empty list selects everything.
     pub servers: Vec<String>,
-    /// Full names of collections, of which one must be concerned unless there are none.
+    /// Full collection names, at least one of which must be involved. An empty list selects everything.
     pub collections: Vec<String>,
 }
 

@@ -1,7 +1,7 @@
 //! Outages and degraded states of shards and replicated logs.
 //!
-//! Outages come from the same rule of the model as those of [`diagnose`](crate::diagnose). That has to estimate whether
-//! one will pass in a moment; here the log tells.
+//! Outages are decided by the same rule of the model as in [`diagnose`](crate::diagnose). A diagnosis has to estimate
+//! whether an outage is about to end, whereas here the log shows it.
 
 use std::collections::HashMap;
 
@@ -105,7 +105,7 @@ impl Harm {
         }
     }
 
-    /// Its beginning; `name` gives the short name of a server.
+    /// The occurrence that reports the start of this harm. `name` returns the short name of a server.
     pub(super) fn occurrence(&self, affected: Affected, name: impl Fn(&str) -> String) -> Occurrence {
         let servers = listed(self.servers().iter().map(|id| name(id)));
         let end = match self {
@@ -143,7 +143,7 @@ fn describe(outage: &Outage, servers: &str) -> String {
     format!(" {consequence}: {cause}")
 }
 
-/// Remembers which servers are down, as that is asked for each replica of each changed shard.
+/// Caches which servers are down, because this is looked up for each replica of each changed shard.
 #[derive(Debug, Default)]
 pub(super) struct LostServers(HashMap<String, bool>);
 

@@ -1,6 +1,6 @@
 //! Jobs of the supervision.
 //!
-//! Of a job that is part of another, only a failure is reported: the parent and the shards tell the rest.
+//! A sub-job is reported only if it fails. The events of its parent and of the shards cover everything else.
 
 use std::collections::{BTreeMap, HashMap};
 use std::time::SystemTime;
@@ -25,14 +25,15 @@ const STATE_KEYS: [(JobState, &str); 4] = [
 
 #[derive(Debug, Default)]
 pub(super) struct Jobs {
-    /// By the id of an open job, its latest step, which is not worth a line if the next one follows at once.
+    /// The latest event of each open job, by job id. If the next state follows at once, the event is withdrawn, so that
+    /// a quick job shows as one line instead of three.
     passing: HashMap<String, OccurrenceId>,
 }
 
 impl Jobs {
-    /// Returns the jobs that have come into another state, or were deleted while they were open.
+    /// Returns the jobs that have changed their state, or were deleted while they were open.
     pub(super) fn observe(&mut self, entry: &LogEntry<'_>, timeline: &mut Timeline) -> Vec<Job> {
-        // By id, the job as it has left a state, and as it has entered one.
+        // For each job id, the job in the state that it has left and in the state that it has entered.
         let mut moves: BTreeMap<&str, (Option<Job>, Option<Job>)> = BTreeMap::new();
         for (state, key) in STATE_KEYS {
             for job in entry.children("Target", key) {
@@ -65,7 +66,7 @@ impl Jobs {
                 timeline.withdraw(previous);
             }
             if let Some(occurrence) = occurrence {
-                // The start of a job for a whole server explains the lines that follow, however soon it ends.
+                // The start of a job for a whole server is always shown, because it explains the lines that follow.
                 let is_passing = match occurrence.kind {
                     EventKind::JobCreated => true,
                     EventKind::JobStarted => occurrence.affected.is_some(),
@@ -173,7 +174,7 @@ fn affected(tree: &Tree, job: &Job) -> Option<Affected> {
     Some(Affected::shard(&collection.shard(job.string("shard")?)?))
 }
 
-/// The latest step of each job, at the time that the job has for it.
+/// The latest step of each job, dated by the job's own timestamps.
 pub(super) fn from_timestamps(tree: &Tree) -> Vec<(SystemTime, Occurrence)> {
     let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
     jobs.filter_map(|job| dated_step(tree, &job)).collect()

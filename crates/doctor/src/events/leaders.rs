@@ -11,16 +11,16 @@ use super::{EventKind, collections, jobs, logs};
 
 #[derive(Debug, Default)]
 pub(super) struct Leaders {
-    /// By database and id, the last leader of each log that is in an election.
+    /// The previous leader of each log that is in an election, by database and log id.
     former_log_leaders: HashMap<(String, String), String>,
 }
 
 impl Leaders {
-    /// `jobs` are those that this entry has moved on.
+    /// `jobs` are the jobs whose state this log entry changes.
     pub(super) fn observe(&mut self, entry: &LogEntry<'_>, jobs: &[Job], timeline: &mut Timeline) {
         for (database, plan) in entry.database_entries("Plan", "Collections") {
             for servers in plan.child("shards").children() {
-                // Most changes of the Plan concern followers, which is cheap to see.
+                // Most changes of the Plan concern only followers, and this cheap test rules them out.
                 let [old, new] = [servers.before, servers.after].map(|list| list?.as_array()?.first());
                 let shard = |tree| collections::visible(tree, database, plan.key)?.shard(servers.key);
                 if old.zip(new).is_some_and(|(old, new)| old != new)
@@ -82,7 +82,7 @@ fn new_shard_leader(entry: &LogEntry<'_>, shard: &Shard<'_>, former: &str, leade
     new_leader(entry, Affected::shard(shard), former, leader, job)
 }
 
-/// Clients of a log see its terms, so each one is told, even if the leader stays.
+/// Clients of a log see its terms, so every new term is reported, even if the leader stays the same.
 fn new_log_term(entry: &LogEntry<'_>, log: &Log<'_>, former: Option<&str>, leader: &str) -> Occurrence {
     let term = log.term().unwrap_or_default();
     let end = match former {

@@ -19,12 +19,12 @@ type LockKey = (&'static str, String);
 
 #[derive(Debug, Default)]
 pub(super) struct Locks {
-    /// By the id of a job, its locks; those that are stale with the occurrence that says so.
+    /// The locks of each job, by job id. A stale lock comes with the occurrence that reported it.
     held: HashMap<String, BTreeMap<LockKey, Option<OccurrenceId>>>,
 }
 
 impl Locks {
-    /// `jobs` are those that this entry has moved on.
+    /// `jobs` are the jobs whose state this log entry changes.
     pub(super) fn observe(&mut self, entry: &LogEntry<'_>, jobs: &[Job], timeline: &mut Timeline) {
         hot_backup(entry, timeline);
 
@@ -72,7 +72,7 @@ impl Locks {
             self.held.remove(job);
         }
 
-        // if the line about the stale lock can still be withdrawn, its end needs none
+        // if the line about the stale lock can still be withdrawn, its release needs no line either
         if stale.is_some_and(|stale| !timeline.withdraw(stale)) {
             let text = format!("the stale lock of {} is gone", locked_name(tree, key));
             timeline.add(about(Occurrence::notice(LockReleased, text), key, job));

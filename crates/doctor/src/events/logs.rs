@@ -1,5 +1,5 @@
-//! Replicated logs that a client has created: their creation, their participants, and their end. The events of a
-//! collection tell the same about the logs of its shards.
+//! Replicated logs that a client has created: their creation, their participants, and their removal. The logs of shards
+//! are covered by the events of their collection.
 
 use agencysh_agency::Value;
 use agencysh_model::{Log, ParticipantFlags};

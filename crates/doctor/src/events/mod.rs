@@ -47,8 +47,8 @@ pub struct EventRecorder {
 }
 
 impl EventRecorder {
-    /// The few events that the timestamps in a tree tell, if there is no log: the latest step of each job, and the
-    /// servers that are not `GOOD`.
+    /// Derives the few events that a tree's timestamps show, for use without a log: the latest step of each job, and
+    /// the servers that are not `GOOD`.
     pub fn from_timestamps(tree: &Tree) -> Self {
         let mut recorder = Self::default();
         recorder.observe(&Revision {
@@ -66,8 +66,8 @@ impl EventRecorder {
         recorder
     }
 
-    /// Compares a revision with the previous one. The first one is only the state to begin with, and a repeat of the
-    /// latest is ignored.
+    /// Compares a revision with the previous one. The first revision only sets the initial state, and a repeat of the
+    /// latest one is ignored.
     pub fn observe(&mut self, revision: &Revision) {
         if self.latest.as_ref().is_some_and(|(index, _)| revision.index == *index) {
             return;
@@ -92,7 +92,7 @@ impl EventRecorder {
         self.availability.observe(&entry, &servers, &reconfigured, timeline);
         self.locks.observe(&entry, &jobs, timeline);
 
-        // The subjects have learned the state from its difference to an empty tree; none of that has happened now.
+        // The first revision was compared with an empty tree only to learn the state, so these are no real events.
         if is_first {
             timeline.clear();
         }
@@ -103,7 +103,7 @@ impl EventRecorder {
         self.selected_events(&EventFilter::default())
     }
 
-    /// Like [`Self::events`], of what a filter selects.
+    /// Like [`Self::events`], but only for what a filter selects.
     pub fn selected_events(&self, filter: &EventFilter) -> Vec<Event> {
         self.timeline.events(filter)
     }
@@ -114,7 +114,7 @@ impl EventRecorder {
         self.timeline.take_settled(filter, idle)
     }
 
-    /// By id, the short names and endpoints that each server and agent has had, also those that were removed.
+    /// The short names and endpoints that each server and agent has had, by id. Removed servers are included.
     pub fn server_names(&self) -> &BTreeMap<String, BTreeSet<String>> {
         &self.servers.names
     }

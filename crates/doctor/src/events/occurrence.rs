@@ -36,14 +36,13 @@ impl Affected {
         }
     }
 
-    /// The full name of the collection.
     pub(super) fn collection_name(&self) -> Option<&str> {
         matches!(self, Self::Collection(_)).then(|| self.name())
     }
 }
 
-/// A sentence: the jobs if it names them, `start`, what is affected, and `end`. It has to suit one job or shard as well
-/// as many.
+/// A sentence that consists of the jobs (if it names them), `start`, the affected things, and `end`. The wording has to
+/// fit both one job or shard and many.
 #[derive(Clone, Debug)]
 #[must_use]
 pub(super) struct Occurrence {
@@ -75,7 +74,7 @@ impl Occurrence {
         Self::new(kind, Severity::Notice, start)
     }
 
-    /// Continues the sentence.
+    /// Sets what is affected, and the end of the sentence.
     pub(super) fn of(self, affected: impl Into<Option<Affected>>, end: impl Into<String>) -> Self {
         Self {
             affected: affected.into(),

@@ -33,7 +33,7 @@ pub(super) struct ServerChanges<'a> {
 #[derive(Debug, Default)]
 pub(super) struct Servers {
     members: BTreeSet<String>,
-    /// By id, each name and endpoint that a server or agent has had.
+    /// All names and endpoints that each server or agent has had, by id.
     pub(super) names: BTreeMap<String, BTreeSet<String>>,
 }
 

@@ -1,7 +1,7 @@
 //! Occurrences in the order of the log, and their grouping into events.
 //!
-//! Only the occurrences of one *burst* are grouped. A burst ends with a pause, or at a maximum length. So an event is
-//! final a few seconds after it has happened, and following a log gives the same lines as reading it afterwards.
+//! Only the occurrences of one *burst* are grouped. A burst ends with a pause, or at a maximum length. An event is thus
+//! final a few seconds after it happened, and following a log gives the same lines as reading it afterwards.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{Duration, SystemTime};
@@ -11,16 +11,16 @@ use super::{Event, EventFilter, EventKind};
 use crate::finding::subject_phrase;
 use crate::words::{count, listed};
 
-/// The pause that ends a burst, and the time for which a passing state may be withdrawn.
+/// The pause that ends a burst, and the time during which a transient state can be withdrawn.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 /// The length at which a burst ends even without a pause.
 const MAX_BURST_DURATION: Duration = Duration::from_secs(15);
 
-/// The time that an entry without a timestamp is taken to come after the previous one.
+/// The assumed interval between an entry without a timestamp and the previous entry.
 const UNTIMED_ENTRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Number of jobs that an event names; more are counted.
+/// Maximum number of jobs that an event names. Larger numbers of jobs are only counted.
 const MAX_NAMED_JOBS: usize = 2;
 
 /// The position of an entry in the log.
@@ -71,7 +71,7 @@ impl Timeline {
         OccurrenceId(self.taken + self.recorded.len() - 1)
     }
 
-    /// Takes back a state that has passed too quickly to be worth a line. Returns false if it is too late for that.
+    /// Withdraws an occurrence whose state was too brief to be worth a line. Returns false if it is too late.
     pub(super) fn withdraw(&mut self, id: OccurrenceId) -> bool {
         let recorded = id.0.checked_sub(self.taken).and_then(|at| self.recorded.get_mut(at));
         let Some(recorded) = recorded else { return false };
@@ -79,13 +79,11 @@ impl Timeline {
         recorded.is_withdrawn
     }
 
-    /// Drops all occurrences.
     pub(super) fn clear(&mut self) {
         self.taken += self.recorded.len();
         self.recorded.clear();
     }
 
-    /// The full names of the collections that any occurrence concerns.
     pub(super) fn collections(&self) -> impl Iterator<Item = &str> {
         let affected = self.recorded.iter().flat_map(|recorded| &recorded.occurrence.affected);
         affected.filter_map(Affected::collection_name)
@@ -133,13 +131,13 @@ fn bursts(mut rest: &[Recorded]) -> impl Iterator<Item = &[Recorded]> {
     })
 }
 
-/// Returns whether an event says that something is over, which is true only with the last of its occurrences.
+/// Returns whether an event reports that something is over. Such an event is dated by its last occurrence.
 fn is_ending(kind: EventKind) -> bool {
     use EventKind::{Available, CollectionDropped, InSync, JobFinished, LogDropped};
     matches!(kind, Available | InSync | JobFinished | CollectionDropped | LogDropped)
 }
 
-/// The events of one burst. Occurrences with the same words make one.
+/// The events of one burst. Occurrences with the same wording are merged into one event.
 fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
     let selected = burst.iter().filter(|recorded| {
         let Position { index, time, .. } = recorded.position;
@@ -183,7 +181,7 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
             groups[slot].place = place;
         }
 
-        // "In sync" must not come before the line that says of the same collection that it is available.
+        // A collection must be reported as available before it is reported as in sync.
         if *kind == EventKind::Available && groups[slot].members.len() > 1 {
             for (_, slot) in open.iter().filter(|((kind, ..), _)| *kind == EventKind::InSync) {
                 groups[*slot].place = place;
@@ -195,10 +193,9 @@ fn group(burst: &[Recorded], filter: &EventFilter) -> Vec<Event> {
     groups.iter().filter_map(Group::event).collect()
 }
 
-/// The occurrences of one event.
 struct Group<'a> {
     kind: EventKind,
-    /// The number within the burst, and the position, of the occurrence that gives the event its place and time.
+    /// The occurrence that orders and dates the event: its number within the burst, and its position in the log.
     place: (usize, Position),
     members: Vec<&'a Recorded>,
 }

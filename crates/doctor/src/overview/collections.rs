@@ -11,7 +11,7 @@ use crate::finding::Affected;
 /// The index of the worst problem of each harmed thing. Problems are sorted, so that a lower index is worse.
 #[derive(Default)]
 struct Harms<'a> {
-    /// By database, collection id and shard; without a shard, the collection as a whole.
+    /// Indexed by database, collection id and shard. A key without a shard stands for the whole collection.
     collections: HashMap<(&'a str, &'a str, Option<&'a str>), usize>,
     /// The problem that harms all collections, such as the read-only mode.
     cluster: Option<usize>,
@@ -45,7 +45,7 @@ struct ShardReader<'a> {
     tree: &'a Tree,
     problems: &'a [Problem],
     harms: Harms<'a>,
-    /// By id, the name of a server and whether it is down.
+    /// The name of each server and whether it is down, by id.
     servers: HashMap<&'a str, (&'a str, bool)>,
     has_current: bool,
     has_running_jobs: bool,
@@ -70,7 +70,7 @@ pub(super) fn collections(snapshot: &Snapshot, problems: &[Problem]) -> Vec<Coll
     collections
 }
 
-/// The worst first, then the users' own, then by name.
+/// Sorts the worst first, then user collections before system collections, then by name.
 fn collection_rank(collection: &CollectionHealth) -> (bool, Option<Impact>, bool, &str) {
     (
         collection.harm.is_none(),
@@ -80,7 +80,7 @@ fn collection_rank(collection: &CollectionHealth) -> (bool, Option<Impact>, bool
     )
 }
 
-/// The worst first, then by number: of two names such as `s99` and `s100`, the shorter has the lower one.
+/// Sorts the worst first, then by number. Comparing lengths first puts `s99` before `s100`.
 fn shard_rank(shard: &ShardHealth) -> (bool, Option<Impact>, usize, &str) {
     (shard.harm.is_none(), shard.harm, shard.name.len(), &shard.name)
 }

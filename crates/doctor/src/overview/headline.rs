@@ -49,7 +49,7 @@ fn degraded_collections(collections: &[CollectionHealth]) -> Option<String> {
     }
 }
 
-/// A phrase for each consequence, with all collections that suffer it for whatever cause.
+/// A phrase for each consequence, with all collections that it affects, whatever the cause.
 fn outages(findings: &[&Finding]) -> Vec<String> {
     let mut outages: Vec<(&str, BTreeSet<&Subject>)> = Vec::new();
     for finding in findings.iter().filter(|finding| finding.impact == Impact::Unavailable) {

@@ -21,8 +21,8 @@ pub use size::{Subtree, TreeSize, tree_size};
 use crate::waiting;
 use crate::{Event, Impact, diagnose};
 
-/// Judges a cluster. The `events` up to the snapshot, the oldest first, date the problems that the tree has no
-/// timestamp for; there may be none.
+/// Assesses a cluster. `events` are the events up to the snapshot, oldest first, and may be empty. They are used to
+/// date the problems for which the tree has no timestamp.
 pub fn overview(snapshot: &Snapshot, events: &[Event]) -> Overview {
     let findings = diagnose(snapshot, &[]).into_iter();
     let problems: Vec<Problem> = findings
@@ -59,12 +59,12 @@ pub fn job_summaries(snapshot: &Snapshot) -> Vec<JobSummary> {
 }
 
 impl Overview {
-    /// Returns whether events could date a problem that has no beginning yet.
+    /// Returns whether events could date a problem whose start time is still unknown.
     pub fn needs_events(&self) -> bool {
         self.problems.iter().any(since::needs_events)
     }
 
-    /// Sets the beginning of each problem anew, for a caller that reads the log only if the tree does not tell.
+    /// Recomputes the start time of each problem, for callers that read the log only if the tree lacks the times.
     pub fn date_problems(&mut self, snapshot: &Snapshot, events: &[Event]) {
         since::set_onsets(&mut self.problems, snapshot, events);
     }
@@ -79,7 +79,7 @@ impl Problem {
 
 fn supervision(snapshot: &Snapshot) -> Option<String> {
     let tree = &snapshot.tree;
-    // The tree keeps the last mode of a supervision that does not run.
+    // If the supervision is not running, the tree still shows its last mode.
     let state = if snapshot.agents.is_supervision_disabled() {
         "disabled"
     } else if waiting::has_no_leader(snapshot) {

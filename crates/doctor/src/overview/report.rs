@@ -21,7 +21,7 @@ pub struct Overview {
     pub supervision: Option<String>,
     /// All findings, the worst first.
     pub problems: Vec<Problem>,
-    /// All collections that clients can see: the worst first, then the users' own, then by name.
+    /// All collections that clients can see: the worst first, then user collections, then by name.
     pub collections: Vec<CollectionHealth>,
     /// DB-servers, then coordinators, each by name. The agents are in the snapshot.
     pub servers: Vec<ServerHealth>,
@@ -29,16 +29,16 @@ pub struct Overview {
     pub jobs: Vec<JobSummary>,
 }
 
-/// A finding with its beginning.
+/// A finding with its start time.
 #[derive(Clone, Debug, Serialize)]
 pub struct Problem {
     /// What, why, and what to do.
     #[serde(flatten)]
     pub finding: Finding,
-    /// When it began; `None` if neither the tree nor the log tells.
+    /// When the problem started, or `None` if neither the tree nor the log shows it.
     #[serde(serialize_with = "unix_seconds")]
     pub since: Option<SystemTime>,
-    /// For a problem that leaves no trace, such as the loss of the quorum: the last event before it.
+    /// The time of the last event before a problem that leaves no trace itself, such as the loss of the quorum.
     #[serde(serialize_with = "unix_seconds")]
     pub after: Option<SystemTime>,
 }
@@ -54,7 +54,7 @@ pub struct CollectionHealth {
     pub id: String,
     /// True if its name begins with `_`.
     pub is_system: bool,
-    /// 0 for a satellite collection.
+    /// The replication factor, which is 0 for a satellite collection.
     pub replication_factor: Option<u64>,
     /// The number of replicas that must be in sync for a write.
     pub write_concern: u64,
@@ -62,7 +62,7 @@ pub struct CollectionHealth {
     pub harm: Option<Impact>,
     /// The index in [`Overview::problems`] of the problem that does this harm.
     pub problem: Option<usize>,
-    /// The worst first, then by number. A SmartGraph's edge collection has those of its hidden parts.
+    /// The shards, worst first and then by number. A SmartGraph edge collection lists those of its hidden parts.
     pub shards: Vec<ShardHealth>,
 }
 
@@ -77,7 +77,7 @@ pub struct ShardHealth {
     pub problem: Option<usize>,
     /// False if no replica is the leader, as during the election of a replicated log.
     pub has_leader: bool,
-    /// As planned, the leader first.
+    /// The planned replicas, the leader first.
     pub replicas: Vec<Replica>,
     /// The id of a running job that changes it.
     pub job: Option<String>,
@@ -113,11 +113,11 @@ pub struct ServerHealth {
     pub id: String,
     /// Its short name, or else its id.
     pub name: String,
-    /// `None` if neither the Plan nor its id tells.
+    /// The role, or `None` if neither the Plan nor the id shows it.
     pub role: Option<Role>,
     /// `GOOD`, `BAD` or `FAILED`; `UNCLEAR` without a valid health record.
     pub status: String,
-    /// Since when it is not `GOOD`.
+    /// The time at which the server stopped being `GOOD`.
     #[serde(serialize_with = "unix_seconds")]
     pub since: Option<SystemTime>,
     /// Where it listens.
@@ -130,16 +130,16 @@ pub struct ServerHealth {
     pub shards: ReplicaCounts,
     /// The replicated logs that are planned on it.
     pub logs: ReplicaCounts,
-    /// What else sets it apart, such as `in maintenance`, `cleaned out` or `locked by job 12`.
+    /// Remarks on its state, such as `in maintenance`, `cleaned out` or `locked by job 12`.
     pub notes: Vec<String>,
 }
 
 /// The replicas on a server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ReplicaCounts {
-    /// Those that are leaders.
+    /// The number of leaders.
     pub led: usize,
-    /// Those that are followers.
+    /// The number of followers.
     pub followed: usize,
 }
 
@@ -169,9 +169,9 @@ pub struct JobSummary {
     /// When it ended.
     #[serde(serialize_with = "unix_seconds")]
     pub finished: Option<SystemTime>,
-    /// Why it has not ended, or that the tree does not tell; `None` once it has ended.
+    /// Why the job has not ended yet, or a remark that the tree does not show why. `None` once it has ended.
     pub waiting: Option<String>,
-    /// What lets it go on, if it does not do so by itself.
+    /// What the operator has to do if the job cannot continue by itself.
     pub next_step: Option<String>,
     /// Why it has failed.
     pub reason: Option<String>,

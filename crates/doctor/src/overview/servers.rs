@@ -54,7 +54,7 @@ pub(super) fn unhealthy_since(server: &Server<'_>) -> Option<SystemTime> {
         .filter(|_| matches!(server.health().at("Status").string(), Some("BAD" | "FAILED")))
 }
 
-/// Counts by server; each item is a leader and all servers, including the leader.
+/// Counts the replicas on each server. Each item consists of a leader and all servers, including that leader.
 fn replica_counts<'a>(
     replicated: impl Iterator<Item = (Option<&'a str>, Vec<&'a str>)>,
 ) -> HashMap<&'a str, ReplicaCounts> {

@@ -11,7 +11,7 @@ use crate::checks::{AGENCY_WITHOUT_LEADER, LOCK_STALE, SERVER_MAINTENANCE, Tag};
 use crate::finding::Affected;
 use crate::{Event, EventKind, Finding, Impact};
 
-/// By full name, since when each collection has been harmed without interruption.
+/// The time since which each collection has been harmed without interruption, by its full name.
 #[derive(Default)]
 struct Onsets<'a> {
     unavailable: HashMap<&'a str, SystemTime>,
@@ -81,7 +81,7 @@ pub(super) fn set_onsets(problems: &mut [Problem], snapshot: &Snapshot, events: 
             .or_else(|| onsets.earliest(tree, finding))
             .or_else(|| by_event(tree, finding, events));
 
-        // Without a leader nothing is written, so that the loss itself leaves no trace.
+        // Nothing is written without a leader, so the loss of the leader leaves no trace.
         if finding.id == AGENCY_WITHOUT_LEADER {
             problem.after = events.iter().filter_map(|event| event.time).max();
         }

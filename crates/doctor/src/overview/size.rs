@@ -9,7 +9,6 @@ use serde::Serialize;
 /// A subtree that is known to grow.
 struct Culprit {
     paths: &'static [&'static str],
-    /// What its entries are.
     noun: &'static str,
     /// True if it has an object for each database, with the entries below that.
     is_by_database: bool,

@@ -8,16 +8,16 @@ use super::{Decision, refuse};
 use crate::words::{count, listed, plain};
 use crate::{Refusal, Step};
 
-/// New settings; those that are `None` stay.
+/// New settings. A field that is `None` leaves its setting unchanged.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
-    /// Names of the collections to change. If there are none: all, and the default of the database for new ones.
+    /// The collections to change. An empty list means all of them, and the database's default for new ones.
     pub collections: Vec<String>,
     /// The number of replicas that must be in sync for a write.
     pub write_concern: Option<u64>,
-    /// System collections get it only if they are named.
+    /// The new `waitForSync`. It applies to system collections only if they are named explicitly.
     pub wait_for_sync: Option<bool>,
-    /// Only collections that have none get it, if it suits their kind.
+    /// The new sharding strategy. It applies only to collections that have none and whose kind supports it.
     pub sharding_strategy: Option<String>,
 }
 
@@ -155,7 +155,7 @@ fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> 
     Ok(collections)
 }
 
-/// The entry of a collection's group in Target. That in the Plan follows it, and so must not become a precondition.
+/// The Target entry of a collection's group. The Plan entry follows it, and so must not become a precondition.
 fn target_group<'a>(collection: &Collection<'a>) -> Option<Node<'a>> {
     let id = collection.plan.at("groupId").number()?;
     let groups = collection.tree().node("Target/CollectionGroups");
@@ -197,7 +197,7 @@ fn shards_below(collection: &Collection<'_>, write_concern: u64) -> usize {
         .count()
 }
 
-/// Sets the write concern where the replication factor allows it; `default` is the database, if it is meant, too.
+/// Sets the write concern where the replication factor allows. `default` is the database, if its default changes too.
 fn set_write_concern(
     snapshot: &Snapshot,
     mut step: Step,

@@ -1,4 +1,4 @@
-//! Jobs that the supervision does on an operator's behalf.
+//! Jobs that the supervision runs on an operator's behalf.
 
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Job, JobKind, JobState, Snapshot, paths};
@@ -48,7 +48,7 @@ pub(super) fn create<'a>(
     Ok(step.irreversible("the supervision starts the job by itself"))
 }
 
-/// The step without edits for a job that exists already, so that a command can be resumed.
+/// A step without edits that refers to an existing job, so that a command can be resumed.
 pub(super) fn resume(mut step: Step, job: &Job) -> Step {
     step.job = Some(job.id.clone());
     step

@@ -11,7 +11,7 @@ use super::{Decision, find_server, refuse};
 use crate::words::{self, count, names, server_with_state, word};
 use crate::{Refusal, Step};
 
-/// Longest maintenance; one without an end is too easily forgotten.
+/// Maximum duration of a maintenance. An unlimited one is too easily forgotten.
 pub const MAX_DURATION: Duration = Duration::from_secs(366 * 86_400);
 
 /// The timestamp at which a maintenance ends.
@@ -26,7 +26,7 @@ fn end(snapshot: &Snapshot, duration: Duration) -> Result<String, Refusal> {
 /// Stops the supervision for a time: it monitors no health, lets nothing fail over and runs no job.
 ///
 /// # Errors
-/// A hot backup is running, whose end would end this maintenance, too.
+/// A hot backup is running. When it finishes, it would end this maintenance as well.
 pub fn start(snapshot: &Snapshot, duration: Duration) -> Decision {
     let tree = &snapshot.tree;
     if tree.hot_backup_lock(snapshot.now).is_active() {
@@ -129,7 +129,7 @@ pub fn stop_for_server(snapshot: &Snapshot, name: &str) -> Decision {
         ));
     }
 
-    // The supervision makes Current follow Target; an entry in Current alone is left over from one that did not run.
+    // The supervision copies Target to Current. An entry in Current alone is left over from when it was not running.
     let request = server.entry("Target/MaintenanceDBServers");
     let entry = if request.exists() {
         request

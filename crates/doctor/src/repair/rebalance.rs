@@ -10,7 +10,7 @@ use super::job::CREATOR;
 use super::server::Replicas;
 use super::shard::describe;
 
-/// A move of a replica or of its leadership, and of those that are distributed like it.
+/// A move of a replica or its leadership, together with the shards that are distributed like it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Move {
     /// The name of the shard.
@@ -82,7 +82,7 @@ pub fn plan(snapshot: &Snapshot, limit: usize) -> Rebalancing {
         .take(limit)
         .collect();
 
-    // A leader that moves stays the leader. What is uneven after that is evened out among the other shards.
+    // A moved leader remains the leader. Any remaining imbalance is evened out with the other shards.
     let mut led: BTreeMap<&str, usize> = loads.keys().map(|id| (*id, 0)).collect();
     let move_of: HashMap<&str, &Move> = moves.iter().map(|planned| (&*planned.shard, planned)).collect();
     for (shard, (leader, weight)) in leaders {
@@ -158,7 +158,7 @@ fn next_move(loads: &mut BTreeMap<&str, usize>, movable: &mut Vec<Movable<'_>>, 
     let mut by_load: Vec<(&str, usize)> = loads.iter().map(|(id, load)| (*id, *load)).collect();
     by_load.sort_by_key(|(_, load)| *load);
 
-    // The fullest server may have only shards that the emptiest one has, too.
+    // It may be that the emptiest server already has every shard of the fullest one.
     let mut pairs = by_load
         .iter()
         .rev()

@@ -10,7 +10,6 @@ use super::{Decision, find_server, job, refuse};
 use crate::words::{count, listed, server_with_state, word};
 use crate::{Refusal, Step};
 
-/// The parents of the entries that a server has in the agency.
 const SERVER_ENTRIES: [&str; 11] = [
     "Plan/DBServers",
     "Plan/Coordinators",
@@ -58,7 +57,7 @@ pub fn replicas_on(tree: &Tree, id: &str, which: Replicas) -> Vec<String> {
         .collect()
 }
 
-/// Creates a job for a DB-server after the checks that both types share, or names the one that exists.
+/// Runs the checks that both job types share, then creates the job for a DB-server or names the existing one.
 fn server_job(
     snapshot: &Snapshot,
     server: &Server<'_>,
@@ -153,7 +152,7 @@ pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
     })
 }
 
-/// Gives the leaderships of a DB-server to followers that are in sync, as before a restart. They return after it.
+/// Hands the leaderships of a DB-server to in-sync followers before a restart. They move back afterwards.
 ///
 /// # Errors
 /// The server is unknown, not `GOOD` or busy.
@@ -170,7 +169,7 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
             refuse!("there is no other DB-server");
         }
 
-        // The job looks at Current for itself, so that the warning adds no preconditions.
+        // The job checks Current itself, so the warning need not add preconditions.
         let unrecorded = tree.without_recording();
         let led = unrecorded
             .shards()
@@ -190,14 +189,14 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
     })
 }
 
-/// Returns whether a `FAILED` DB-server has shards whose failover will not begin by itself. The supervision starts it
+/// Returns whether a `FAILED` DB-server has shards whose failover will not start by itself. The supervision starts it
 /// only at the moment at which the server becomes `FAILED`, and not if the server is in maintenance then.
 pub(crate) fn has_missed_failover(tree: &Tree, server: &Server<'_>) -> bool {
     if !server.is_failed() || !server.is_planned() || server.is_listed_as_failed() {
         return false;
     }
 
-    // The job looks at the shards for itself, so that they are no preconditions.
+    // The job checks the shards itself, so they need not be preconditions.
     let tree = tree.without_recording();
     let has_job = Job::all_open(&tree)
         .any(|job| job.kind() == Some(JobKind::FailedServer) && job.string("server") == Some(server.id));
@@ -278,8 +277,8 @@ fn require_unused(tree: &Tree, server: &Server<'_>) -> Result<(), Refusal> {
         uses.extend(requested.map(|(id, _)| format!("replicated log {database}/{id}")));
     }
 
-    // Its replica of a satellite collection counts while that has no leader, and so does a shard that nobody has taken
-    // over from it. A FAILED server reports nothing new, so that Current is no precondition.
+    // The server is still needed for a satellite collection without a leader, and for a shard that nobody has taken
+    // over. A FAILED server reports nothing new, so Current need not be a precondition.
     let unrecorded = tree.without_recording();
     let needed = unrecorded.shards().filter(|shard| {
         shard.planned().contains(&server.id) && needs_failover(shard) || shard.in_sync().first() == Some(&server.id)

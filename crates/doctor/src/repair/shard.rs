@@ -222,7 +222,7 @@ pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     }
 }
 
-/// Takes a follower that stays out of sync from a shard; the supervision then adds one that copies the shard anew.
+/// Removes a follower that stays out of sync from a shard. The supervision then adds one that copies it afresh.
 ///
 /// # Errors
 /// A name is unknown, the shard is busy or has no working leader, or the follower holds every write of a shard.

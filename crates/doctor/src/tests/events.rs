@@ -30,7 +30,7 @@ impl Story {
         story
     }
 
-    /// Adds an entry so many seconds after the previous one.
+    /// Adds an entry the given number of seconds after the previous one.
     fn after(&mut self, seconds: u64, change: impl FnOnce(&mut TestCluster) -> &mut TestCluster) -> &mut Self {
         change(&mut self.cluster);
         self.time += Duration::from_secs(seconds);

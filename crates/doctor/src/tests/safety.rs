@@ -147,7 +147,7 @@ impl Generator {
             }
         };
 
-        // Whoever plans a shard has to raise the version, or no server notices it. Scripts forget it for other changes.
+        // Planning a shard must raise the version, or no server notices. Scripts forget that for other changes.
         cluster.with(changes);
         let plans_shards = shards(cluster).iter().any(|(name, shard)| {
             !shard.planned.is_empty() && before.get(name).is_none_or(|old| old.planned != shard.planned)
@@ -204,7 +204,6 @@ impl Generator {
     }
 }
 
-/// The facts about a shard.
 #[derive(Debug, Default, PartialEq)]
 struct ShardFacts {
     planned: Vec<String>,
