@@ -78,7 +78,7 @@ pub fn dump_agency(
         http: client.http(),
         auth: client.auth(),
         secrets: Arc::new(secrets),
-        // the dump has its own timeout, whatever is left of the client's
+        // the dump has its own timeout, regardless of how much time the client has left
         control: client.control().independent_after(options.total_timeout),
         request_timeout: options.request_timeout,
         archive: &archive,
@@ -148,7 +148,7 @@ fn fetch_all(
         received,
     });
 
-    // a simulation must be repeatable, which the order of threads is not
+    // a simulation must be repeatable, but the order in which threads run is not
     if fetcher.control.environment().simulation().is_some() {
         return Ok(sources.map(|source| fetch_or_skip(fetcher, &source)).collect());
     }
@@ -182,7 +182,7 @@ fn fetch_all(
             if stopped.is_none()
                 && let Err(stop) = check()
             {
-                // makes the threads end; they are still awaited
+                // tells the threads to stop; the loop still waits for them
                 fetcher.control.stop_run(stop.clone());
                 stopped = Some(stop);
             }
@@ -206,7 +206,7 @@ fn fetch_or_skip(fetcher: &Fetcher<'_>, source: &SourceAgent<'_>) -> io::Result<
     }
 }
 
-/// The record of an agent without requests.
+/// The record of an agent to which no requests were sent.
 fn skipped(agent: &DumpTarget) -> FetchedAgent {
     let (state, exit, reason) = match &agent.state {
         AgentProcessState::Dead { end } => ("dead", Some(end.clone()), format!("it exited: {end}")),
@@ -241,7 +241,6 @@ fn unique_labels(agents: &[DumpTarget]) -> Vec<String> {
     labels
 }
 
-/// Replaces a character that is not safe in a file name.
 fn file_name_character(character: char) -> char {
     match character {
         'a'..='z' | 'A'..='Z' | '0'..='9' | '-' | '_' | '.' => character,
@@ -279,8 +278,7 @@ pub struct DumpDeduplicator {
 }
 
 impl DumpDeduplicator {
-    /// Calls `dump` unless it has succeeded for this key before, which is cluster, reason and test. Concurrent calls
-    /// wait.
+    /// Calls `dump` unless it has already succeeded for this key (cluster, reason and test). Concurrent calls wait.
     ///
     /// # Errors
     /// The error of `dump`.

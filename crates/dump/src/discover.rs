@@ -9,8 +9,7 @@ use super::options::DumpTarget;
 /// Maximum duration of the discovery.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The members of the agency according to the first agent that responds, else the client's endpoints.
-/// Takes at most 5 s.
+/// The agency's members as the first responding agent lists them, or else the client's endpoints. Takes at most 5 s.
 pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarget> {
     let endpoints = client.endpoints();
     let attempt_timeout = timeout.min(DISCOVERY_TIMEOUT).div_f64(endpoints.len().max(1) as f64);
@@ -29,7 +28,7 @@ pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarg
     } else if let Ok(forwarded) = probe.forwarded_agents()
         && !forwarded.is_empty()
     {
-        // behind forwarded ports, the addresses in the pool lead nowhere
+        // behind forwarded ports, the addresses in the pool are unreachable
         agents = forwarded.into_iter().map(|(id, url)| target(Some(id), url)).collect();
     }
 

@@ -1,4 +1,4 @@
-//! Entries of a recorded log, and where a recording has them: what reading and replaying a dump have in common.
+//! The entries of a recorded log, and how to find them in a recording. Both reading and replaying a dump need this.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -69,7 +69,7 @@ impl RecordedEntry {
     }
 }
 
-/// Why an element of a recorded log is no log entry.
+/// Why an element of a recorded log is not a valid log entry.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
@@ -112,7 +112,7 @@ pub(crate) fn has_tree(object: &Object, wrappers: usize) -> bool {
         || members(object, wrappers).any(|(_, inner)| has_tree(inner, wrappers - 1))
 }
 
-/// The members that are objects, in which a search goes on; none if no wrapper is left.
+/// The members that are objects and should be searched next. Empty if no more wrapper levels are allowed.
 fn members(object: &Object, wrappers: usize) -> impl Iterator<Item = (&str, &Object)> {
     let members = object
         .iter()

@@ -42,7 +42,7 @@ pub enum DumpError {
     /// A token for the agents cannot be signed.
     #[error(transparent)]
     Client(#[from] ClientError),
-    /// The run must end.
+    /// The run was stopped.
     #[error(transparent)]
     Stopped(#[from] Stop),
 }

@@ -25,7 +25,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The kind of error for a response with status 200 that cannot be used.
 const BAD_ANSWER_KIND: &str = "agency.bad_answer";
 
-/// Fetches the data of all agents of a dump.
 pub(super) struct Fetcher<'a> {
     pub(super) http: &'a HttpClient,
     pub(super) auth: &'a ClientAuth,
@@ -35,7 +34,7 @@ pub(super) struct Fetcher<'a> {
     pub(super) archive: &'a DumpWriter,
 }
 
-/// An agent whose data are fetched.
+/// An agent whose data is fetched.
 pub(super) struct SourceAgent<'a> {
     pub(super) target: &'a DumpTarget,
     /// Suffix of its file names.
@@ -44,7 +43,6 @@ pub(super) struct SourceAgent<'a> {
     pub(super) received: &'a AtomicU64,
 }
 
-/// Data of one agent.
 #[derive(Default)]
 pub(super) struct FetchedAgent {
     pub(super) record: AgentRecord,
@@ -121,7 +119,7 @@ const READ: FileRequest = FileRequest {
     body: "[[\"/\"]]",
     ..get("agencyPlan", "/_api/agency/read")
 };
-/// The tree of any agent; that of a follower is older than its log.
+/// The tree of any agent. A follower's tree is older than its log.
 const STORES: FileRequest = FileRequest {
     member: Some("read_db"),
     ..get("agencyPlan", "/_api/agency/stores")
@@ -224,7 +222,7 @@ impl Fetcher<'_> {
         };
 
         let is_valid = problem.is_none();
-        // text is kept to show what the agent has sent; JSON without the member has left no output
+        // text is kept to show what the agent sent, whereas JSON that lacks the member has produced no output
         if is_valid || !summary.is_json {
             let extension = if is_valid { "json" } else { "txt" };
             fetched.add_file(
@@ -254,7 +252,7 @@ impl Fetcher<'_> {
         Ok(self.http.send_to(request, &self.control, |_| Some(sink))?)
     }
 
-    /// Stores a response with another status than 200 as `FILE.error.json`.
+    /// Stores a response with a status other than 200 as `FILE.error.json`.
     fn store_error(&self, fetched: &mut FetchedAgent, file: &str, response: &Response, body: &[u8]) -> io::Result<()> {
         let masked = self.mask(body)?;
         let value: Value = serde_json::from_slice(&masked).unwrap_or_else(|_| String::from_utf8_lossy(&masked).into());
@@ -299,7 +297,6 @@ fn means_no_agency_api(error: &ErrorRecord) -> bool {
     matches!(error.status, Some(404 | 405 | 501))
 }
 
-/// An empty record of an agent.
 pub(super) fn new_record(agent: &DumpTarget, state: &str) -> AgentRecord {
     AgentRecord {
         name: agent.name.clone(),

@@ -7,7 +7,7 @@
 //! * `options`: agents, destination, format, timeouts
 //! * `create`, `fetch`: request and store
 //! * `filter`: masks secrets
-//! * `pack`: zip, gzip, or a folder
+//! * `pack`: zip, gzip, or a directory
 //! * `manifest`: `manifest.json`
 //! * `read`: reads dumps
 //! * `discover`: finds the agents of a client

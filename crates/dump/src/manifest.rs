@@ -43,7 +43,7 @@ pub struct AgentRecord {
     pub state: String,
     /// Exit code or signal of a dead agent.
     pub exit: Option<String>,
-    /// True if it is the leader according to itself.
+    /// True if the agent reports that it is the leader.
     pub leader: Option<bool>,
     /// Source of the tree: `read`, `stores` or `coordinator`.
     pub plan_source: Option<String>,

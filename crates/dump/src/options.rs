@@ -42,12 +42,12 @@ pub enum DumpFormat {
     Zip,
     /// One JSON file, compressed with gzip.
     Gzip,
-    /// A folder of JSON files.
+    /// A directory of JSON files.
     Folder,
 }
 
 impl DumpFormat {
-    /// Suffix of the file name with its dot; empty for a folder.
+    /// Suffix of the file name with its dot; empty for a directory.
     pub fn file_suffix(self) -> &'static str {
         match self {
             Self::Zip => ".zip",
@@ -61,7 +61,7 @@ impl DumpFormat {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum DumpDestination {
-    /// `folder/stem` with the extension of the format, or `stem_1`, `stem_2`, … if that exists. Missing folders are
+    /// `folder/stem` with the extension of the format, or `stem_1`, `stem_2`, … if that exists. Missing directories are
     /// created.
     Folder { folder: PathBuf, stem: String },
     /// Exactly this path.
@@ -69,7 +69,7 @@ pub enum DumpDestination {
 }
 
 impl DumpDestination {
-    /// The meaning of the option `output`: a file, unless the path is a folder or ends with a slash.
+    /// Interprets the option `output`. It names a file, unless the path is a directory or ends with a slash.
     pub fn of_output(path: PathBuf, stem: String) -> Self {
         if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
             Self::Folder { folder: path, stem }

@@ -1,4 +1,4 @@
-//! Writes dumps as zip archive, gzip file or folder.
+//! Writes dumps as zip archive, gzip file or directory.
 //!
 //! Each part is compressed into its own temporary file next to the dump, so that agents can be dumped in parallel. The
 //! complete dump is assembled from these files and renamed last.
@@ -23,7 +23,6 @@ const BUFFER_BYTES: usize = 128 * 1024;
 /// Number of numbered names that are tried for a new dump.
 const MAX_NAME_ATTEMPTS: u32 = 100_000;
 
-/// A dump that is being written.
 pub(super) struct DumpWriter {
     format: DumpFormat,
     folder: PathBuf,
@@ -41,7 +40,7 @@ pub(super) struct NamedPart {
 }
 
 impl DumpWriter {
-    /// Starts a dump in `folder`; creates missing folders.
+    /// Starts a dump in `folder`; creates missing directories.
     pub(super) fn new_in(folder: &Path, format: DumpFormat) -> io::Result<Self> {
         let folder = if folder.as_os_str().is_empty() {
             Path::new(".")
@@ -55,7 +54,6 @@ impl DumpWriter {
         })
     }
 
-    /// Starts a part.
     pub(super) fn start_part(&self) -> io::Result<PartWriter> {
         let mut writer = ZipWriter::new(buffered(tempfile::tempfile_in(&self.folder)?));
         // the size is not known in advance, and may exceed 4 GiB
@@ -68,7 +66,6 @@ impl DumpWriter {
         Ok(writer)
     }
 
-    /// Writes a whole part.
     pub(super) fn write_part(&self, text: &[u8]) -> io::Result<File> {
         let mut part = self.start_part()?;
         part.write_all(text)?;
@@ -92,7 +89,7 @@ impl DumpWriter {
 
         let folder = tempfile::Builder::new()
             .prefix(".agencydump-")
-            // the umask applies, as for any new folder
+            // the umask applies, as for any new directory
             .permissions(Permissions::from_mode(0o777))
             .tempdir_in(&self.folder)?;
         ZipArchive::new(file.file())?.extract(folder.path())?;
@@ -154,7 +151,7 @@ fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<
             continue;
         }
 
-        // fails for an existing folder that is not empty
+        // fails for an existing directory that is not empty
         match std::fs::rename(folder.path(), &target) {
             Ok(()) => {
                 // not deleted on drop
@@ -162,7 +159,7 @@ fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<
                 return sync_parent(&target).map(|()| target);
             }
             Err(error) if target.symlink_metadata().is_err() => return Err(error),
-            // someone else has taken the name meanwhile
+            // another process has taken the name in the meantime
             Err(_) => {}
         }
     }

@@ -1,8 +1,8 @@
 //! Masks secrets in response bodies on their way into an archive.
 //!
 //! [`Filter`] parses JSON while it streams and masks the values of members with secret names, private keys in PEM, and
-//! all secrets of the run. It buffers at most one token. Everything but JSON is copied except for the secrets of the
-//! run.
+//! all secrets of the run. It buffers at most one token. In a body that is not JSON, only the secrets of the run are
+//! masked.
 //!
 //! * `names`: names of secret members
 //! * `secrets`: secrets of the run
@@ -62,9 +62,8 @@ pub(super) struct Filter<W: Write> {
     masker: Masker,
     /// Input that ends within a token.
     rest: Vec<u8>,
-    /// Length of `rest` from which on it is parsed again, so that long strings are not parsed with every chunk.
+    /// The length that `rest` must reach before it is parsed again. This avoids parsing a long string for every chunk.
     min_input_bytes: usize,
-    /// Size of the input.
     bytes: u64,
 }
 
@@ -100,9 +99,9 @@ struct Chunk<'d> {
     secrets: &'d SecretMasker,
     /// Position of the parser.
     at: usize,
-    /// Everything before has been written.
+    /// The input before this position has been written.
     written: usize,
-    // each is found by one fast scan of the chunk; if false, no token needs to be searched
+    // set by one fast scan of the chunk; if false, the individual tokens need not be searched
     may_have_secrets: bool,
     may_have_keys: bool,
     has_control: bool,
@@ -131,7 +130,6 @@ impl<W: Write> Filter<W> {
         }
     }
 
-    /// Writes the buffered rest.
     pub(super) fn finish(mut self) -> io::Result<(W, BodySummary)> {
         self.masker.process(&self.rest, &self.secrets, true);
         self.out.write_all(&self.masker.output)?;
@@ -221,7 +219,7 @@ impl Masker {
                 self.expected = if is_key_next { Expected::Key } else { Expected::Value };
                 Ok(true)
             }
-            // in ASCII an opening bracket is two before the closing one
+            // in ASCII, the code of an opening bracket is 2 less than that of the closing one
             (b'}' | b']', Expected::CommaOrEnd | Expected::KeyOrEnd | Expected::ValueOrEnd)
                 if container == Some(byte - 2) =>
             {
@@ -276,7 +274,7 @@ impl Masker {
         self.end_value(chunk)
     }
 
-    /// Ends the states that last for one value.
+    /// Resets the state that applies to only one value.
     fn end_value(&mut self, chunk: &mut Chunk<'_>) -> TokenResult {
         if self.in_member && self.open.len() == 1 {
             self.copy_until(chunk, chunk.at);
@@ -363,7 +361,7 @@ impl Masker {
     fn key(&mut self, content: &[u8]) {
         self.is_operator_next = self.secret_depth.is_some() && content == b"op";
         if self.open.len() == 1 && self.member.is_some_and(|member| member.as_bytes() == content) {
-            // of duplicate members only the first is written
+            // if a member occurs twice, only the first occurrence is written
             self.in_member = !self.has_member;
         }
         if self.secret_depth.is_some() {

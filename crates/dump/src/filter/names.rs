@@ -18,7 +18,6 @@ static SECRET_NAME: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&format!("(?i){pattern}")).expect("the pattern is valid")
 });
 
-/// Returns whether a member with this name is secret.
 pub(super) fn is_secret(name: &[u8]) -> bool {
     SECRET_NAME.is_match(name)
 }
@@ -28,7 +27,7 @@ pub(super) fn holds_credentials(name: &[u8]) -> bool {
     segments(name).any(|segment| matches!(segment, b".license" | b"Users" | b"authData"))
 }
 
-/// Returns whether a member is secret within such a holder. Elsewhere these are ordinary names, such as of a database.
+/// Returns whether a member is secret within the licence or a user. Elsewhere, it could be a database name.
 pub(super) fn is_credential(name: &[u8]) -> bool {
     segments(name)
         .next_back()

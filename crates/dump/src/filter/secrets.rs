@@ -4,10 +4,9 @@ use agencysh_client::{ClientAuth, ClientError};
 use aho_corasick::{AhoCorasick, Input, MatchKind};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
-/// Replaces secrets.
 pub(super) const MASK: &[u8] = b"***";
 
-/// Shorter secrets are not masked: they occur by chance.
+/// Shorter secrets are not masked, because they would also occur by chance.
 const MIN_SECRET_BYTES: usize = 4;
 
 /// Masks secrets in a dump, in all their JSON encodings.
@@ -101,7 +100,7 @@ impl SecretMasker {
     }
 }
 
-/// Finds the longest of the forms at a position.
+/// Builds a searcher that prefers the longest of the forms that match at a position.
 fn finder(forms: &[Vec<u8>]) -> AhoCorasick {
     let builder = AhoCorasick::builder()
         .match_kind(MatchKind::LeftmostLongest)

@@ -1,4 +1,4 @@
-//! Reads and parses one file of a dump, within a size limit and until a cancellation.
+//! Reads and parses one file of a dump. Reading has a size limit and can be cancelled.
 
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
@@ -39,7 +39,7 @@ pub(super) fn read_all(path: &Path, mut from: impl Read, cancel: CancelCheck<'_>
 
 fn read_error(path: &Path, source: io::Error) -> DumpError {
     match source.kind() {
-        // how decompressors report corrupt input
+        // decompressors use these kinds to report corrupt input
         ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => not_a_dump(path)(source),
         _ => unreadable(path)(source),
     }

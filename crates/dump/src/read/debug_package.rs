@@ -25,10 +25,10 @@ const TAR_MAGIC_OFFSET: usize = 257;
 /// Maximum size of the headers of a file. They are kept in memory, and can declare a name of any length.
 const MAX_HEADER_BYTES: u64 = 1 << 20;
 
-/// The contents of [`FILES`], by the folder of their deployment.
+/// The contents of [`FILES`], by the directory of their deployment.
 type Deployments = BTreeMap<String, [Option<Vec<u8>>; 2]>;
 
-/// Reads no more than it is allowed to, and ends at a cancellation, also while a large file is skipped.
+/// A reader with a byte limit that stops when it is cancelled, even while a large file is being skipped.
 struct LimitedReader<'a> {
     inner: Box<dyn Read + 'a>,
     allowance: &'a Cell<u64>,

@@ -27,7 +27,7 @@ use super::manifest::{self, AgentRecord, FileRecord, Manifest};
 use super::replay::RecordedLog;
 use super::{DumpError, Result};
 
-/// Returns whether a file or folder may be read.
+/// Returns whether a file or directory may be read.
 type PathCheck = Arc<dyn Fn(&Path) -> bool + Send + Sync>;
 
 /// An opened dump; its files are read on demand.
@@ -36,12 +36,12 @@ pub struct Dump {
     source: DumpSource,
     manifest: Option<Manifest>,
     agents: Vec<AgentRecord>,
-    /// By the name of an agent; only known if there is no leader to read.
+    /// The commit index of each agent, by name. These are only read if the dump has no leader to read from.
     commit_indexes: HashMap<String, u64>,
 }
 
 impl Dump {
-    /// Opens a zip archive, a debug package, a JSON file with or without gzip, or a folder; `-` is the standard input.
+    /// Opens a zip archive, a debug package, a JSON file with or without gzip, or a directory. `-` means stdin.
     ///
     /// # Errors
     /// [`DumpError::Unreadable`], [`DumpError::NotADump`], [`DumpError::Malformed`].
@@ -49,7 +49,7 @@ impl Dump {
         Self::open_restricted(path, Arc::new(|_| true), cancel)
     }
 
-    /// Like [`Dump::open`], but now and later reads only the files and folders that `may_read` accepts.
+    /// Like [`Dump::open`], but now and later reads only the files and directories that `may_read` accepts.
     ///
     /// # Errors
     /// Those of [`Dump::open`]; [`DumpError::Forbidden`].
@@ -89,7 +89,7 @@ impl Dump {
         self.manifest.as_ref()
     }
 
-    /// The file or folder.
+    /// The file or directory.
     pub fn path(&self) -> &Path {
         &self.source.path
     }
@@ -121,7 +121,7 @@ impl Dump {
         })
     }
 
-    /// Returns whether the data of an agent are the leader's; `None` if the dump does not say.
+    /// Returns whether an agent's data comes from the leader, or `None` if the dump does not say.
     pub(crate) fn is_leader(&self, agent: Option<&str>) -> Option<bool> {
         let agent = self.agent(agent).ok()?;
         if agent.is_coordinator() {
@@ -131,7 +131,7 @@ impl Dump {
         }
     }
 
-    /// The tree of an agent. That of a follower is built from its log, as the one that it serves is out of date.
+    /// The tree of an agent. A follower's tree is rebuilt from its log, because the tree that it serves is out of date.
     ///
     /// # Errors
     /// [`DumpError`], also if the log of a follower cannot be replayed.
@@ -142,7 +142,7 @@ impl Dump {
         }
     }
 
-    /// As [`Self::tree`], but for a follower without a usable log, returns the tree that it has served with a gap.
+    /// Like [`Self::tree`], but if a follower has no usable log, returns the tree that it served, along with a gap.
     pub(crate) fn best_tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<(Value, Option<Gap>)> {
         let served = || self.find("tree", agent, &["Plan", "State"], extract_tree, cancel);
         let is_leader = self.is_leader(agent);

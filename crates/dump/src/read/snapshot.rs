@@ -10,7 +10,7 @@ use agencysh_model::{AgentState, Agents, Gap, Snapshot};
 use super::{Dump, DumpError, Result};
 use crate::entry::RecordedEntry;
 
-/// Responses that people save in place of a dump: the route, and the members by which it is recognized.
+/// Responses that people save instead of a dump. Each has its route and the members by which it is recognized.
 const OTHER_RESPONSES: [(&str, &[&str]); 6] = [
     ("/_admin/cluster/health", &["Health"]),
     ("/_admin/status", &["serverInfo"]),
@@ -21,8 +21,8 @@ const OTHER_RESPONSES: [(&str, &[&str]); 6] = [
 ];
 
 impl Dump {
-    /// The tree of the dump with its agents. The present is the time at which the dump was taken: according to its
-    /// manifest, to the last entry of its log, or else to the latest event in its tree.
+    /// The tree of the dump with its agents. The snapshot's time is when the dump was taken. It comes from the
+    /// manifest, or else from the last log entry, or else from the latest event in the tree.
     ///
     /// # Errors
     /// The dump has no tree, or one of its files is malformed.
@@ -80,7 +80,7 @@ impl Dump {
     }
 }
 
-/// Says what a file has in place of the tree of a cluster, and how to get one.
+/// Explains what a file contains instead of a cluster's tree, and how to get the tree.
 fn explain_missing_tree(content: &Value, log_gap: Option<Gap>) -> String {
     let response = OTHER_RESPONSES
         .iter()

@@ -19,14 +19,13 @@ const NO_DUMP_FILES: &str = "it contains no dump files";
 /// The first bytes of a zip archive with files, and of an empty one.
 const ZIP_MAGICS: [&[u8]; 2] = [b"PK\x03\x04", b"PK\x05\x06"];
 
-/// An opened dump.
 #[derive(derive_more::Debug, Clone)]
 pub(super) struct DumpSource {
     pub(super) path: PathBuf,
     /// File names; empty for a recorded response.
     pub(super) names: Vec<String>,
     content: SourceContent,
-    /// Asked before each access: the files of a folder are read on demand, and may have become links by then.
+    /// Called before each access, because a directory's files are read on demand and may have become links by then.
     #[debug(skip)]
     may_read: PathCheck,
 }
@@ -36,7 +35,7 @@ type Archive = ZipArchive<Cursor<Arc<[u8]>>>;
 
 #[derive(Debug, Clone)]
 enum SourceContent {
-    /// An archive, and the folder in it that has the dump, such as `dump/`.
+    /// An archive, and the directory in it that has the dump, such as `dump/`.
     Zip(Archive, String),
     Folder,
     /// A JSON object with a member for each file.
@@ -144,7 +143,7 @@ impl DumpSource {
     }
 }
 
-/// Parses a file that is no archive; if it is not JSON either, it is not a dump.
+/// Parses a file that is not an archive. If it is not JSON either, it is not a dump.
 fn parse_whole_file(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result<Value> {
     match parse(path, "content", decode(path, content, cancel)?, cancel) {
         Err(DumpError::Malformed {
@@ -178,7 +177,7 @@ fn zip_content(path: &Path, content: Vec<u8>, cancel: CancelCheck<'_>) -> Result
     }
 }
 
-/// The name of a member of an archive without its folder.
+/// The name of a member of an archive without its directory.
 fn file_name(member: &str) -> &str {
     member.rsplit('/').next().unwrap_or_default()
 }
@@ -188,13 +187,13 @@ fn is_json_file(name: &str) -> bool {
     !name.starts_with("._") && [".json", ".json.gz"].iter().any(|suffix| name.ends_with(suffix))
 }
 
-/// Returns whether a folder with this file is itself a dump.
+/// Returns whether a directory with this file is itself a dump.
 fn is_dump_file(name: &str) -> bool {
     let kinds = ["agencyConfig_", "agencyState_", "agencyPlan_"];
     name == manifest::MANIFEST_FILE || kinds.iter().any(|kind| name.starts_with(kind))
 }
 
-/// The dumps in a folder such as the one of `dump --output`.
+/// The dumps in a directory such as the one of `dump --output`.
 fn find_dumps<'a>(folder: &Path, names: &'a [String]) -> Vec<&'a str> {
     names
         .iter()

@@ -1,7 +1,7 @@
 //! The tree of a follower.
 //!
-//! A follower of ArangoDB keeps its log up to date, but not its tree. With the current commit index it serves the tree
-//! that it had at its start or when it last led, which may be empty (agency-protocol.md §8.1).
+//! A follower of ArangoDB keeps its log up to date, but not its tree. It reports the current commit index, but serves
+//! the tree that it had when it started or last led, which may be empty (agency-protocol.md §8.1).
 
 use std::ops::ControlFlow;
 
@@ -10,7 +10,7 @@ use agencysh_agency::{Object, Store, TreeChange, Value, diff_trees};
 use super::{RecordedLog, ReplayError};
 
 impl RecordedLog {
-    /// The tree at the commit index: the recorded one, unless it is missing or a follower's.
+    /// The tree at the commit index. This is the recorded tree, unless that is missing or comes from a follower.
     ///
     /// # Errors
     /// The log is needed, and cannot be replayed.
@@ -21,13 +21,13 @@ impl RecordedLog {
         }
     }
 
-    /// A response alone does not say who has sent it; then only a tree that lags shows a follower.
+    /// A bare response does not say who sent it. In that case, a lagging tree is the only sign of a follower.
     pub(crate) fn is_of_follower(&self) -> bool {
         self.is_of_leader == Some(false) || self.lagging_tree_index().is_some()
     }
 
-    /// The index of the recorded tree if it is an earlier one than that at the commit index, as at a follower. It is
-    /// `None` for a leader, and for a tree that the log has never produced.
+    /// The index of the recorded tree if it lags behind the commit index, as it does on a follower. Returns `None` for
+    /// a leader, and for a tree that the log has never produced.
     pub fn lagging_tree_index(&self) -> Option<u64> {
         let recorded = self.tree.as_ref().filter(|_| self.is_of_leader != Some(true))?;
         if self.replay_committed().ok()? == *recorded {
@@ -36,7 +36,7 @@ impl RecordedLog {
         if recorded.as_object().is_some_and(Object::is_empty) {
             return Some(0);
         }
-        // The recorded snapshot is the oldest one, so that the tree may be that of any later index.
+        // The recorded snapshot is the oldest one, so the tree may belong to any later index.
         self.find_tree(recorded)
     }
 

@@ -39,7 +39,7 @@ pub struct RecordedSnapshot {
 }
 
 impl RecordedLog {
-    /// Reads a dump or a recorded state; of dumps with several agents that of `agent`, by default the leader.
+    /// Reads a dump or a recorded state. If a dump has several agents, it reads `agent`, by default the leader.
     ///
     /// # Errors
     /// The file cannot be read, is not a dump, or has no valid log.

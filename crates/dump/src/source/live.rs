@@ -28,7 +28,7 @@ pub(super) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot
     let (agents, route) = client.survey()?;
     let mut gaps: Vec<_> = route.gap().cloned().into_iter().collect();
     let (root, index) = match (tree_by(client, &route, paths), gaps.first_mut()) {
-        // The agents alone still tell what is wrong.
+        // Even without the tree, the state of the agents shows what is wrong.
         (Err(error), Some(gap)) if !matches!(error, ClientError::Stopped(_)) => {
             gap.reason = format!("{}, and cannot be read either: {error}", gap.reason);
             (Value::Null, None)
@@ -57,8 +57,8 @@ pub(super) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot
     })
 }
 
-/// Reads at the leader, and waits for an election. If it has no result, or the leader is out of reach, returns an
-/// agent's own copy with a gap.
+/// Reads from the leader, waiting for an election if necessary. If no leader is elected or it is unreachable, returns
+/// an agent's own copy with a gap.
 pub(super) fn read(client: &AgencyClient, paths: &[&str]) -> Result<(Value, Option<Gap>), ClientError> {
     let error = match client.read_value(paths) {
         Err(
@@ -148,7 +148,7 @@ pub(super) fn follow(
             Err(error) => (Vec::new(), Some(connection_gap(&error))),
         };
 
-        // gaps are compared by their next step: reasons have durations in them, and would be reported again and again
+        // gaps are compared by their next step, because reasons contain durations and would be reported over and over
         let next_step = gap.as_ref().map(|gap| gap.next_step.clone());
         if let Some(gap) = gap.filter(|_| next_step != reported)
             && visit(Err(&gap)).is_break()
@@ -199,7 +199,7 @@ fn connection_gap(error: &ClientError) -> Gap {
     }
 }
 
-/// Waits for entries of the leader's log. They have no times, so they get that of their arrival.
+/// Waits for entries of the leader's log. They have no timestamps, so they get the time of their arrival.
 fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientError> {
     // a poll from index 0 returns a snapshot
     let next = if last.index == 0 {
@@ -243,7 +243,7 @@ fn polled_revision(index: u64, tree: Value, last: &Revision, time: Option<System
     }
 }
 
-/// Reads the whole state where there is no poll: at a coordinator or a follower.
+/// Reads the whole state from a server that cannot be polled, which is a coordinator or a follower.
 fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<Vec<Revision>, ClientError> {
     let log = log_by(client, route)?;
 

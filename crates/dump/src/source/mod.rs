@@ -25,7 +25,7 @@ use crate::{Dump, DumpError};
 /// A source that cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum SourceError {
-    /// The servers cannot be read, or the run must end.
+    /// The servers cannot be read, or the run was stopped.
     #[error(transparent)]
     Client(#[from] ClientError),
     /// The dump cannot be read.
@@ -46,7 +46,7 @@ impl From<Stop> for SourceError {
 }
 
 impl SourceError {
-    /// Reports cancelled reading as the stop of the run that has caused it.
+    /// Converts a dump error. If reading was cancelled, the error becomes the stop of the run that caused it.
     fn of_dump(error: DumpError, control: &RunControl) -> Self {
         match (&error, control.check()) {
             (
@@ -84,12 +84,12 @@ impl Source {
     /// The tree with the agents. If the leader cannot be read, it is an agent's own copy, and a gap says so.
     ///
     /// # Errors
-    /// No server responds; the dump has no tree, or not the moment.
+    /// No server responds, or the dump has no tree or does not cover the moment.
     pub fn snapshot(&self) -> Result<Snapshot, SourceError> {
         self.snapshot_of(&[])
     }
 
-    /// As [`Self::snapshot`], but of a running cluster only `paths` need to be read, unless there are none.
+    /// Like [`Self::snapshot`], but a running cluster only has to supply `paths`. An empty list means everything.
     ///
     /// # Errors
     /// As for [`Self::snapshot`].
@@ -112,7 +112,7 @@ impl Source {
         Ok(snapshot)
     }
 
-    /// A tree with at least these paths; it need not be that of a cluster. The gap is as for [`Self::snapshot`].
+    /// A tree with at least these paths, which need not be a cluster's tree. The gap is as for [`Self::snapshot`].
     ///
     /// # Errors
     /// As for [`Self::snapshot`].
@@ -136,11 +136,11 @@ impl Source {
         }
     }
 
-    /// Calls `visit` for each revision after `last`, until it breaks. It gets a gap when the leader cannot be read any
-    /// more; the revisions continue when it can. After a default `last`, the first revision is the present one.
+    /// Calls `visit` for each revision after `last`, until `visit` breaks. It is passed a gap when the leader is lost,
+    /// and revisions resume when there is one again. If `last` is the default, the current revision comes first.
     ///
     /// # Errors
-    /// The deadline has stopped the run, the credentials are rejected, or this is a dump.
+    /// The run was stopped, the credentials are rejected, or this is a dump.
     pub fn follow(
         &self,
         last: Revision,

@@ -8,10 +8,10 @@ use agencysh_model::timestamp::parse_timestamp;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// The rest of a second that has begun. Times are printed in whole seconds, and such a time means all of its second.
+/// The remainder of a second. Times are printed in whole seconds, so such a time stands for that entire second.
 const REST_OF_SECOND: Duration = Duration::from_millis(999);
 
-/// A text that is no [`Moment`].
+/// A string that is not a valid [`Moment`].
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "expected a log index, a time in UTC such as `15:09:23` or `2026-11-28T15:09:23Z`, \
@@ -32,7 +32,7 @@ pub enum Moment {
     Ago(Duration),
 }
 
-/// A [`Moment`] in a certain log.
+/// A [`Moment`] resolved for a particular log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogPosition {
     /// An index of the log.
@@ -84,9 +84,9 @@ fn parse_age(text: &str) -> Option<Duration> {
 }
 
 impl Moment {
-    /// The position in a log that has begun at `start` and ends `now`.
+    /// The position in a log that runs from `start` to `now`.
     ///
-    /// A time of day is on the last day, unless it is still to come then and the log has it on the day before.
+    /// A time of day refers to the last day, or to the day before if it would be after `now` and the log covers it.
     pub fn position(self, start: Option<SystemTime>, now: SystemTime) -> LogPosition {
         let since_epoch = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         LogPosition::Time(match self {
@@ -105,8 +105,8 @@ impl Moment {
 }
 
 impl LogPosition {
-    /// Returns whether an entry is before (`Less`), at or after this position; `None` if that takes a time that the
-    /// entry does not have. All entries of a second are at a time without a fraction.
+    /// Returns whether an entry is before (`Less`), at or after this position, or `None` if the entry lacks the time
+    /// that is needed. A time without a fraction matches all entries of that second.
     pub fn compare_entry(self, index: u64, time: Option<SystemTime>) -> Option<Ordering> {
         match self {
             Self::Index(position) => Some(index.cmp(&position)),

@@ -49,7 +49,7 @@ impl DumpAt {
         })
     }
 
-    /// After the last entry, the silence of a log means that nothing has happened only if it is a leader's.
+    /// After the last entry, only a leader's log proves that nothing more has happened.
     fn gaps_at(&self, index: u64, time: Option<SystemTime>) -> Result<Vec<Gap>, SourceError> {
         let last = self.log()?.entries.last();
         if !last.is_some_and(|last| last.index == index && last.time() < time) {
@@ -97,7 +97,7 @@ impl DumpAt {
         }
     }
 
-    /// Calls `read` with a cancellation at the deadline.
+    /// Calls `read` with a callback that cancels it when the run is stopped.
     fn read<T>(&self, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T, SourceError> {
         let cancel = || {
             if self.control.check_run().is_err() {
@@ -122,7 +122,7 @@ impl DumpAt {
         Ok(RecordedLog::from_value(self.dump.path(), &state)?)
     }
 
-    /// The index of the last entry up to a moment, and the time then.
+    /// The index of the last entry up to a moment, and the time of that moment.
     fn locate(&self, log: &RecordedLog, moment: Moment) -> Result<(u64, Option<SystemTime>), SourceError> {
         if let Moment::Index(index) = moment {
             return Ok((index, log.entry(index).and_then(RecordedEntry::time)));
