@@ -18,7 +18,7 @@ use crate::{
     Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, Topology,
 };
 
-/// Running servers and the way to them. No file that it names has been read yet, so that a caller can check them.
+/// Running servers and how to reach them. The files that it names are not read yet, so a caller can check them first.
 #[derive(Debug, Clone)]
 pub struct Attachment {
     /// The servers.
@@ -241,7 +241,7 @@ impl Backend for Attached {
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
         let server = server.to_owned();
         let request = match action.clone() {
-            // `cluster up` would wait without end for a server that survives its signal
+            // `cluster up` would wait forever for a server that survives its signal
             Action::Kill(_) if *action != Action::KILL => {
                 return Err(ClusterError::Unsupported("`cluster up` supports only signal 9"));
             }

@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 
 use crate::{Action, ClusterError, Crash, Fault, LostResponse, Result, Role, Server};
 
-/// The place where the servers of a cluster run.
+/// Where the servers of a cluster run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum BackendKind {
@@ -73,7 +73,7 @@ pub struct ServerAccess {
 }
 
 /// Runs the servers of one cluster. They are started on first use, and are GOOD when that call returns. Servers are
-/// given by their own names, such as `dbserver1`; all methods with a deadline end when it passes.
+/// given by their own names, such as `dbserver1`; methods that take a `RunControl` return when it stops.
 ///
 /// The default methods are those of running servers that belong to another process.
 #[allow(clippy::missing_errors_doc, reason = "see the methods of `Cluster`")]
@@ -127,7 +127,7 @@ pub trait Backend: Send + Sync {
     /// All servers: agents, DB-servers, coordinators, each in start order.
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>>;
 
-    /// A server as it was listed last, for a backend that needs the agency to list them.
+    /// A server as it was last listed, for backends that need the agency to list their servers.
     fn cached_server(&self, _name: &str) -> Option<Server> {
         None
     }
@@ -147,10 +147,10 @@ pub trait Backend: Send + Sync {
         Ok(agent_urls(&self.servers(control)?))
     }
 
-    /// Changes the state of a server, for which the action is possible.
+    /// Changes the state of a server. The caller has checked that the action is possible.
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()>;
 
-    /// Changes the network.
+    /// Injects a fault into the network.
     fn inject(&self, _fault: &Fault, _deadline: &RunControl) -> Result<()> {
         Err(no_faults())
     }
@@ -167,7 +167,7 @@ pub trait Backend: Send + Sync {
         ))
     }
 
-    /// Passes the trace of Raft to the log of a host. Only agents in this process do; others have log files.
+    /// Forwards the Raft trace to the log of a host. Only agents in this process do so, as the others have log files.
     fn add_host_log(&self, _log: Weak<ServerLog>) {}
 
     /// Servers that have crashed so far.
@@ -175,7 +175,7 @@ pub trait Backend: Send + Sync {
         Ok(Vec::new())
     }
 
-    /// Its servers' records of unsupported features. Neither starts them nor sends a request.
+    /// The unsupported features that its servers have recorded. Does not start the servers or send a request.
     fn unsupported(&self) -> Vec<UnsupportedRecord> {
         self.root().as_deref().map(unsupported_below).unwrap_or_default()
     }
@@ -197,14 +197,14 @@ pub(crate) fn agent_urls(servers: &[Server]) -> Vec<String> {
         .collect()
 }
 
-/// Value of the environment variable `AGENCYSH_PROGRAM`, the program of servers without the option `program`.
+/// The value of `AGENCYSH_PROGRAM`, which names the binary of the servers if the option `program` is not set.
 pub fn program_from_environment() -> Option<PathBuf> {
     std::env::var_os("AGENCYSH_PROGRAM")
         .filter(|program| !program.is_empty())
         .map(PathBuf::from)
 }
 
-/// Reads the records of the servers that have their folders in `root`.
+/// Reads the records of the servers that have their directories in `root`.
 pub(crate) fn unsupported_below(root: &Path) -> Vec<UnsupportedRecord> {
     let folders = std::fs::read_dir(root).into_iter().flatten().flatten();
     folders

@@ -38,10 +38,10 @@ fn short_name<'a>(names: &'a Value, server: &Server) -> Option<&'a str> {
     names[server.id.as_deref()?]["ShortName"].as_str()
 }
 
-/// A cluster: simulated, in this process, in other processes, or one that is already running. Clones refer to the same
-/// one, whose servers end with the last of them.
+/// A cluster that is simulated, runs in this process or in child processes, or was started elsewhere. Clones refer to
+/// the same cluster, whose servers stop when the last clone is dropped.
 ///
-/// A server is given by any of its names, see [`Cluster::find`]. All waits end with [`Cluster::deadline`]. A cluster
+/// A server is given by any of its names, see [`Cluster::find`]. [`Cluster::control`] limits all waits. A cluster
 /// belongs to the process that created it: in a forked child every method that returns a `Result` fails with
 /// [`ClusterError::Forked`], and dropping the cluster has no effect.
 ///
@@ -76,7 +76,7 @@ pub struct Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         if !self.owner.is_current() {
-            // the servers are those of the parent process: a reference that is never dropped keeps them
+            // the servers belong to the parent process, so leak a reference to keep them from being stopped
             std::mem::forget(Arc::clone(&self.backend));
         }
     }
@@ -107,8 +107,8 @@ impl Cluster {
         }
     }
 
-    /// The same cluster with another deadline, which must have the same environment as [`Self::deadline`]. It has an
-    /// agency client of its own.
+    /// The same cluster with another `RunControl`, which must have the same environment as [`Self::control`]. The new
+    /// handle has its own agency client.
     #[must_use]
     pub fn with_control(&self, control: RunControl) -> Self {
         let mut handle = self.clone();
@@ -208,7 +208,7 @@ impl Cluster {
     /// The URLs of all agents, whatever their states.
     ///
     /// # Errors
-    /// [`ClusterError::Forked`]; the servers do not start; whoever runs them does not respond; the deadline passes.
+    /// [`ClusterError::Forked`], the servers do not start, their owner does not respond, or the deadline passes.
     pub fn agent_urls(&self) -> Result<Vec<String>> {
         self.check_owner()?;
         self.backend.agent_urls(&self.control)
@@ -217,7 +217,7 @@ impl Cluster {
     /// All servers: agents, DB-servers and coordinators, each in start order.
     ///
     /// # Errors
-    /// [`ClusterError::Forked`]; the servers do not start; whoever runs them does not respond; the deadline passes.
+    /// [`ClusterError::Forked`], the servers do not start, their owner does not respond, or the deadline passes.
     pub fn servers(&self) -> Result<Vec<Server>> {
         self.check_owner()?;
         self.backend.servers(&self.control)
@@ -247,7 +247,7 @@ impl Cluster {
         first.ok_or(ClusterError::Unsupported("the cluster has no servers"))
     }
 
-    /// Omits the servers that are down and have been removed from the Plan. All stay while the agency does not respond.
+    /// Omits the servers that are down and were removed from the Plan. If the agency does not respond, it omits none.
     pub fn without_removed(&self, mut servers: Vec<Server>) -> Vec<Server> {
         let is_down = |server: &Server| server.role != Role::Agent && !server.state.is_alive();
         if servers.iter().any(is_down)
@@ -262,7 +262,7 @@ impl Cluster {
 
     /// The [labels](Server::label) of servers; only their names while the agency does not respond.
     pub fn labels(&self, servers: &[Server]) -> Vec<String> {
-        // Servers in this process register in order, and showing one must not let the time of a simulation pass.
+        // Servers in this process register in order, and displaying one must not advance the time of a simulation.
         let has_members = servers.iter().any(|server| server.role != Role::Agent);
         let may_differ = has_members && !self.backend.kind().is_in_process();
         let tree = may_differ.then(|| self.look_up(&[paths::SHORT_IDS])).flatten();
@@ -299,7 +299,7 @@ impl Cluster {
                 || url.as_ref() == Some(&server.url)
         });
 
-        // short names come after those, as they cost a request to the agency
+        // short names are tried last, because they cost a request to the agency
         if position.is_none() && is_short_name(name) && servers.iter().any(|server| server.role != Role::Agent) {
             let names = self.agency()?.get(paths::SHORT_IDS)?.unwrap_or_default();
             position = servers
@@ -401,7 +401,7 @@ impl Cluster {
         self.act(server, &Action::Restart(Vec::new()))
     }
 
-    /// Gives the network a fault. Partitions and cuts apply between servers: this program still reaches all of them.
+    /// Injects a network fault. Partitions and cuts apply between servers, so this process still reaches all of them.
     ///
     /// ```
     /// # use agencysh_cluster::{Cluster, Fault};
@@ -527,8 +527,8 @@ impl Cluster {
         })
     }
 
-    /// Ends the faults of the network, and returns whether another run can use the cluster: all its servers run, and it
-    /// is not simulated, since a seed determines a run only from the start of its simulation.
+    /// Heals the network, and returns whether another run can use the cluster. That requires all servers to be running.
+    /// A simulated cluster is never reused, because a seed only determines a run from the start of the simulation.
     pub fn prepare_reuse(&self) -> bool {
         if !self.backend.is_started() || self.seed().is_some() {
             return false;
@@ -552,8 +552,8 @@ impl Cluster {
         self.backend.crashes(&self.control)
     }
 
-    /// The unsupported features that any client has requested from its servers since `start`, such as
-    /// `POST /_api/view`, with the options and failure points without effect that they still have.
+    /// The unsupported features, such as `POST /_api/view`, that clients have requested from the servers since `start`.
+    /// Also lists the options and failure points that are still set but have no effect.
     ///
     /// Sends no request. It is empty for real servers, and for those of which only the endpoints are known.
     pub fn unsupported_since(&self, start: SystemTime) -> BTreeSet<String> {
@@ -582,12 +582,12 @@ impl Cluster {
         self.backend.check_shutdown_allowed()?;
         self.backend.shutdown(timeout, &self.control)?;
 
-        // closes the connections, which a run would keep until its end otherwise
+        // closes the connections, which would otherwise stay open until the run ends
         *lock(&self.agency) = None;
         Ok(())
     }
 
-    /// [`Self::shutdown_within`] ten seconds.
+    /// Calls [`Self::shutdown_within`] with a timeout of ten seconds.
     ///
     /// # Errors
     /// As [`Self::shutdown_within`].

@@ -23,7 +23,7 @@ const SERVER_PATHS: [&str; 5] = [
     paths::SHORT_IDS,
 ];
 
-/// Time for the agents behind a coordinator to respond. In Docker and Kubernetes their addresses often lead nowhere.
+/// Time for the agents behind a coordinator to respond. In Docker and Kubernetes their addresses are often unreachable.
 const AGENT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Cluster {
@@ -55,7 +55,7 @@ struct Discovered {
     agency: AgencyClient,
     /// The servers according to a coordinator or a single server, which is asked only once.
     listed: Option<Vec<Server>>,
-    /// Every server that the agency has listed so far, so that a name never passes to another one.
+    /// Every server that the agency has listed so far, so that a name is never reused for another server.
     seen: Mutex<Servers>,
 }
 
@@ -106,7 +106,7 @@ fn servers_of_coordinator(client: &AgencyClient, url: &str) -> Result<Vec<Server
     Ok(servers)
 }
 
-/// Records a server as running. A new one gets the first free number from that of its short name on.
+/// Records a server as running. A new one gets the first free number, starting at the number in its short name.
 fn record(seen: &mut Servers, role: Role, id: &str, endpoint: Option<&str>, short_name: Option<&str>) {
     let mut number = short_name.and_then(number_in).unwrap_or(1);
     while seen.contains_key(&(role, number)) {
@@ -177,7 +177,7 @@ impl Backend for Discovered {
             (Role::Coordinator, MemberRole::Coordinator),
         ] {
             let mut members: Vec<_> = tree.planned_servers(member_role).collect();
-            // One without a short name must not take the number of another.
+            // A server without a short name must not take the number of one that has a short name.
             members.sort_by_key(|member| member.short_name().is_none());
             for member in members {
                 record(&mut seen, role, member.id, member.endpoint(), member.short_name());

@@ -10,7 +10,7 @@ impl Cluster {
     /// Writes a dump of all reachable agents to a zip archive in `folder` and returns its path.
     ///
     /// # Errors
-    /// The archive cannot be written. Agents that do not respond are no error.
+    /// The archive cannot be written. It is not an error if agents do not respond.
     pub fn dump(&self, folder: impl Into<PathBuf>) -> Result<PathBuf> {
         let number = u64::try_from(self.number()).ok();
         let stem = cluster_dump_stem(number.unwrap_or(1));

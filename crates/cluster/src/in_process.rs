@@ -79,7 +79,6 @@ impl Default for EmulatorSettings {
     }
 }
 
-/// A cluster of servers inside this process.
 pub(crate) struct InProcess {
     options: LaunchOptions,
     settings: EmulatorSettings,
@@ -90,7 +89,7 @@ pub(crate) struct InProcess {
     host_logs: HostLogs,
     /// In the order in which they were noticed.
     crashes: Mutex<Vec<Crash>>,
-    /// By role and number; they outlast the servers.
+    /// The records of unsupported features, by role and number. They outlive the servers.
     unsupported: Mutex<BTreeMap<(Role, usize), UnsupportedRecorder>>,
 }
 
@@ -107,18 +106,18 @@ struct Running {
     driver: Driver,
     /// By role and number.
     slots: Mutex<BTreeMap<(Role, usize), Slot>>,
-    /// The environment of requests, without a deadline.
+    /// A `RunControl` without a deadline, which provides the environment for requests.
     unlimited: RunControl,
-    /// The first start of the supervision.
+    /// Ensures that the supervision is started only once.
     supervision: Once,
 }
 
-/// A server with what it keeps over restarts.
+/// A server, and the data that is kept across its restarts.
 #[derive(Clone)]
 struct Slot {
     address: Address,
     config: ServerConfig,
-    /// Its latest start.
+    /// The most recently started instance.
     server: InProcessServer,
     /// Stands in for a process id; each start gets a new one.
     pid: i64,
@@ -127,7 +126,7 @@ struct Slot {
 }
 
 impl Slot {
-    /// The exit status and the reason, if the server has ended although the cluster has not stopped or killed it.
+    /// The exit status and the reason, if the server has ended without being stopped or killed by the cluster.
     fn crash(&self) -> Option<(Exit, String)> {
         if let Some(message) = self.server.panic() {
             return Some((PANIC_EXIT, format!("panicked: {message}")));
@@ -201,7 +200,7 @@ impl Running {
         let environment = self.driver.environment().clone();
         let (own_address, own_config) = (address.clone(), config.clone());
 
-        // after an interrupt nobody would record the server, so its start ends with this call
+        // after an interrupt nobody would record the server, so its start is abandoned when this call returns
         let (_waiting, abandoned) = tokio::sync::oneshot::channel::<()>();
         let starting = async move {
             tokio::select! {
@@ -225,7 +224,7 @@ impl Running {
         Ok(())
     }
 
-    /// Waits until `problem` finds none.
+    /// Waits until `problem` returns `None`.
     fn wait_ready(&self, control: &RunControl, problem: impl Fn(&AgencyClient) -> Option<String>) -> Result<()> {
         let urls = agent_urls(&self.servers());
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
@@ -253,7 +252,7 @@ impl Drop for Running {
     fn drop(&mut self) {
         let slots = std::mem::take(&mut *lock(&self.slots));
         let end_all = async move {
-            // members need not unregister, as the agency ends, too
+            // members need not unregister, because the agency is stopped too
             for ((role, _), slot) in slots.into_iter().rev() {
                 if role == Role::Agent {
                     let _ = tokio::time::timeout(STOP_TIMEOUT, slot.server.stop()).await;
@@ -307,7 +306,7 @@ impl InProcess {
         }
     }
 
-    /// The servers, which are started now unless they run.
+    /// The servers. They are started first if they are not running yet.
     fn running(&self, control: &RunControl) -> Result<Arc<Running>> {
         let mut phase = lock(&self.phase);
         match &*phase {
@@ -363,7 +362,7 @@ impl InProcess {
         missing.retain(|member| !lock(&running.slots).contains_key(member));
         self.start_members(running, &missing, control)?;
 
-        // only now, so that its first round finds the heartbeats of all members
+        // the supervision starts only now, so that its first round finds the heartbeats of all members
         let supervise = || running.agents().iter().for_each(InProcessServer::supervise);
         running.supervision.call_once(supervise);
         self.wait_good(running, &members, control)?;
@@ -446,7 +445,7 @@ impl InProcess {
             })
     }
 
-    /// Starts one after the other, so that `dbserver2` gets the short name `DBServer0002`.
+    /// Starts the members one after the other, so that `dbserver2` gets the short name `DBServer0002`.
     fn start_members(&self, running: &Running, members: &[(Role, usize)], control: &RunControl) -> Result<()> {
         let agents = agent_urls(&running.servers());
         for &(role, number) in members {
@@ -615,7 +614,7 @@ impl Backend for InProcess {
             Fault::Heal => Box::new(move || network.heal()),
         };
 
-        // as a task, so that the requests that have waited continue in an order that can be repeated
+        // runs as a task, so that waiting requests resume in a reproducible order
         Ok(running.driver.run(async { change() }, control)?)
     }
 

@@ -29,7 +29,7 @@ impl LaunchOptions {
 impl Cluster {
     /// Starts a cluster. Returns when the agency has a leader, and all servers are registered and GOOD.
     ///
-    /// Servers in other processes need the program `agencysh`. If this program is another one, set
+    /// Servers in other processes need the `agencysh` binary. If you call this from another binary, set
     /// [`LaunchOptions::program`] or the environment variable `AGENCYSH_PROGRAM`.
     ///
     /// # Errors

@@ -12,12 +12,12 @@ use std::ffi::{OsStr, OsString};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-/// Folders of arangod in packages, which are not on the `PATH` of most users.
+/// Directories of arangod in packages, which are not on the `PATH` of most users.
 const SYSTEM_FOLDERS: [&str; 2] = ["/usr/sbin", "/usr/local/sbin"];
 
-/// Folders of shared files, relative to that of a program.
+/// Directories of shared files, relative to that of a program.
 const SHARE_FOLDERS: [&str; 2] = ["../share", "../usr/share"];
-/// Names of ArangoDB's folder there; not every package has the major version in it.
+/// Names of ArangoDB's directory there; not every package has the major version in it.
 const PACKAGE_NAMES: [&str; 3] = ["arangodb3", "arangodb4", "arangodb"];
 
 /// Absolute path of a program. A name without a slash is looked up in `search_path`, then where packages put arangod.
@@ -39,7 +39,7 @@ pub(crate) fn is_executable(path: &Path) -> bool {
         .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }
 
-/// Folder of a program. For a symbolic link, that of its target comes first.
+/// Directory of a program. For a symbolic link, that of its target comes first.
 pub(crate) fn program_folders(program: &Path) -> Vec<PathBuf> {
     let paths = program.canonicalize().into_iter().chain([program.to_owned()]);
     let mut folders: Vec<PathBuf> = paths.filter_map(|path| Some(path.parent()?.into())).collect();
@@ -47,7 +47,7 @@ pub(crate) fn program_folders(program: &Path) -> Vec<PathBuf> {
     folders
 }
 
-/// Existing folders with the shared files of the package or archive that a program belongs to.
+/// Existing directories with the shared files of the package or archive that a program belongs to.
 pub(crate) fn package_folders(program: &Path) -> Vec<PathBuf> {
     let mut packages = Vec::new();
     for folder in program_folders(program) {
@@ -59,8 +59,8 @@ pub(crate) fn package_folders(program: &Path) -> Vec<PathBuf> {
     packages
 }
 
-/// Environment variables that lead a program to its ICU and timezone data. Without them, it finds these only in the
-/// place for which it was built, or relative to the working directory.
+/// Environment variables that point a binary to its ICU and timezone data. Without them, it looks only in the location
+/// for which it was built, or relative to the working directory.
 pub(crate) fn data_variables(program: &Path) -> Vec<(&'static str, OsString)> {
     let folders = [program_folders(program), package_folders(program)].concat();
     let folder_with = |name: &str| folders.iter().find(|folder| folder.join(name).exists());

@@ -1,5 +1,5 @@
-//! ArangoDB clusters for tests. Begin with [`Cluster`]: it has [`Server`]s, each with a [`Role`] and a [`State`], and
-//! is the same whichever [`Backend`] runs them:
+//! ArangoDB clusters for tests. Start with [`Cluster`]. It has [`Server`]s, each with a [`Role`] and a [`State`], and
+//! works the same whichever [`Backend`] runs them:
 //!
 //! | Backend | Servers | Clock, network | File |
 //! |---|---|---|---|

@@ -50,7 +50,7 @@ impl FromStr for ServerOption {
     }
 }
 
-/// The file in the root folder to which the option `jwt_secret` is written.
+/// The file in the root directory to which the option `jwt_secret` is written.
 pub(crate) const SECRET_FILE: &str = "jwt-secret";
 
 /// The keys of the option `arguments`.
@@ -59,7 +59,7 @@ const MAX_AGENTS: usize = 99;
 const MAX_MEMBERS_PER_ROLE: usize = 100;
 /// An unknown option that is at most this many edits away from a known one counts as a typo.
 const MAX_TYPO_DISTANCE: usize = 3;
-/// Maximum length of the option `name` in the name of a folder.
+/// Maximum length of the option `name` in the name of a directory.
 const MAX_FOLDER_NAME_CHARS: usize = 64;
 
 /// Describes a cluster to start. The fields are the options of `cluster::launch` in scripts.
@@ -76,11 +76,11 @@ pub struct LaunchOptions {
     pub backend: BackendKind,
     /// Seed of a new simulation; by default a random one.
     pub seed: Option<u64>,
-    /// Program to start instead of the emulator, such as a real arangod.
+    /// The binary to start instead of the emulator, such as a real arangod.
     pub arangod: Option<PathBuf>,
-    /// Program `agencysh` that runs the emulator, if this process is another program.
+    /// The `agencysh` binary that runs the emulator, if this process is a different binary.
     pub program: Option<PathBuf>,
-    /// True if the agency begins without the tree of a new cluster, as a real one does until a member registers.
+    /// True if the agency starts without the tree of a new cluster, as a real one does until a member registers.
     pub empty_agency: bool,
     /// True if the agents supervise the cluster.
     pub supervision: bool,
@@ -101,19 +101,19 @@ pub struct LaunchOptions {
     pub jwt_secret_file: Option<PathBuf>,
     /// True if the servers use TLS.
     pub tls: bool,
-    /// Folder of all files of the cluster; by default a temporary one.
+    /// Directory of all files of the cluster; by default a temporary one.
     pub root: Option<PathBuf>,
-    /// Name of a test or purpose, used in the name of the temporary folder.
+    /// Name of a test or purpose, used in the name of the temporary directory.
     pub name: Option<String>,
     /// Half-open range of ports; by default any free ports.
     pub ports: Option<(u16, u16)>,
-    /// Folder for files that outlive the cluster, such as dumps and core files.
+    /// Directory for files that outlive the cluster, such as dumps and core files.
     pub output_directory: PathBuf,
     /// True if the agency is dumped after errors.
     pub dump_agency_on_error: bool,
     /// True if the agency is dumped before a shutdown.
     pub dump_agency_on_shutdown: bool,
-    /// True if the temporary folder is removed if no server has crashed.
+    /// True if the temporary directory is removed if no server has crashed.
     pub cleanup: bool,
     /// Reaction to a crashed server.
     pub on_crash: OnCrash,
@@ -220,7 +220,7 @@ impl LaunchOptions {
         Self::new(BackendKind::Simulated, agents, dbservers, coordinators)
     }
 
-    /// Sets the seed, which repeats a simulation.
+    /// Sets the seed, which makes a simulation reproducible.
     #[must_use]
     pub fn with_seed(mut self, seed: u64) -> Self {
         self.seed = Some(seed);
@@ -370,10 +370,10 @@ impl LaunchOptions {
         }
     }
 
-    /// Creates the folder of all files, a temporary one unless the options name one. Returns its absolute path.
+    /// Creates the directory of all files, a temporary one unless the options name one. Returns its absolute path.
     ///
     /// # Errors
-    /// The folder cannot be created.
+    /// The directory cannot be created.
     pub fn create_root(&self) -> Result<(PathBuf, Option<tempfile::TempDir>), ProcessClusterError> {
         if let Some(root) = &self.root {
             std::fs::create_dir_all(root).map_err(file_error(root))?;
@@ -388,7 +388,7 @@ impl LaunchOptions {
     /// Options for a cluster of processes with all files below `root`.
     ///
     /// # Errors
-    /// The path of this program cannot be determined; the secret cannot be written.
+    /// The path of this binary cannot be determined; the secret cannot be written.
     pub fn cluster_options(&self, root: &Path) -> Result<ClusterOptions, ProcessClusterError> {
         let program = self.server_program().map_err(file_error("agencysh".as_ref()))?;
 
@@ -417,10 +417,10 @@ impl LaunchOptions {
         })
     }
 
-    /// Program of the servers, with arguments before the options.
+    /// Binary of the servers, with arguments before the options.
     ///
     /// # Errors
-    /// The path of this program cannot be determined.
+    /// The path of this binary cannot be determined.
     pub fn server_program(&self) -> std::io::Result<Vec<OsString>> {
         if let Some(arangod) = &self.arangod {
             return Ok(vec![arangod.into()]);
@@ -437,7 +437,7 @@ fn invalid_option(key: &str, problem: &str) -> LaunchError {
     LaunchError::Invalid(format!("option '{key}' {problem}"))
 }
 
-/// The error for an unknown option; it names the near miss, or else all known options.
+/// The error for an unknown option. It suggests a similar option, or else lists all known ones.
 fn unknown_option(key: &str, known: &[&str]) -> LaunchError {
     let nearest = known
         .iter()
@@ -454,7 +454,7 @@ fn is_positive_duration(seconds: f64) -> bool {
     Duration::try_from_secs_f64(seconds).is_ok_and(|duration| !duration.is_zero())
 }
 
-/// Replaces characters that are unusual in folder names, and appends `-`.
+/// Replaces characters that are unusual in directory names, and appends `-`.
 fn folder_name(text: &str) -> String {
     let replaced = text
         .chars()

@@ -1,4 +1,4 @@
-//! The condition under which every backend hands a cluster over.
+//! The condition that a cluster must meet before any backend hands it to the caller.
 
 use agencysh_client::AgencyClient;
 use agencysh_model::{MAINTENANCE, STATUS_SERVING, paths};

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ClusterError, Result};
 
-/// Servers inside this process have process ids from here on, which no process of the system has.
+/// The first pseudo process id for servers inside this process. No real process has an id this high.
 pub(crate) const FIRST_PSEUDO_PID: i64 = 1 << 31;
 
 /// Role of a server. Its name is also the prefix of the names of servers, as in `dbserver1`.
@@ -22,7 +22,7 @@ pub enum Role {
     DbServer,
     /// Handles client requests.
     Coordinator,
-    /// Does all the work of a deployment that is no cluster. Only a real arangod can have this role.
+    /// Does all the work in a deployment without a cluster. Only a real arangod can have this role.
     Single,
 }
 
@@ -57,7 +57,7 @@ impl FromStr for Role {
     }
 }
 
-/// State of a server, as its owner sees it; the supervision has its own idea of its health.
+/// The state of a server as its owner sees it. This is independent of the health that the supervision records.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum State {
@@ -166,7 +166,7 @@ impl Server {
         }
     }
 
-    /// Its name, followed by its short name if that has another number: `dbserver1/DBServer0003`.
+    /// Its name, followed by its short name if their numbers differ, as in `dbserver1/DBServer0003`.
     pub fn label(&self, short_name: Option<&str>) -> String {
         match short_name.filter(|short_name| number_in(short_name) != number_in(&self.name)) {
             Some(short_name) => format!("{}/{short_name}", self.name),
@@ -235,11 +235,11 @@ impl Action {
 #[derive(Debug, Clone, PartialEq)]
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum Fault {
-    /// Groups of servers cannot reach each other; those in no group form one. Replaces an earlier partition.
+    /// Groups of servers cannot reach each other. Unlisted servers form one more group. Replaces an earlier partition.
     Partition(Vec<Vec<String>>),
     /// The requests and responses of one server do not reach another; the opposite direction works.
     Cut { from: String, to: String },
-    /// Every request and response of a server is delayed; zero ends that.
+    /// Every request and response of a server is delayed. A delay of zero ends the fault.
     Delay { server: String, delay: Duration },
     /// With this probability, a server executes a request and closes the connection without a response.
     LoseResponses { server: String, probability: f64 },

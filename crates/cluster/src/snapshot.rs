@@ -22,7 +22,6 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The servers of a snapshot.
 struct SnapshotCluster {
     snapshot: ClusterSnapshot,
     access: ServerAccess,

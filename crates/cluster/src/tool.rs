@@ -23,13 +23,13 @@ const TOOLS: [(&str, bool); 5] = [
     ("arangorestore", true),
 ];
 
-/// Folders of the tools, relative to that of arangod.
+/// Directories of the tools, relative to that of arangod.
 const TOOL_FOLDERS: [&str; 2] = [".", "../bin"];
 
-/// The tools replace `@NAME@` in an option by this variable, which keeps the password out of the list of processes.
+/// The tools expand `@NAME@` in an option to this variable, which keeps the password out of the process list.
 const PASSWORD_VARIABLE: &str = "AGENCYSH_TOOL_PASSWORD";
 
-/// Of a longer output, only the end is returned.
+/// If the output is longer than this, only its end is returned.
 const MAX_OUTPUT_BYTES: u64 = 16 << 20;
 
 /// A call of a client tool.
@@ -154,7 +154,7 @@ impl ToolCall {
     fn connection_options(&self, server: &Server, secret_file: Option<PathBuf>) -> Vec<(&'static str, OsString)> {
         let mut options = vec![("--server.endpoint", OsString::from(&server.endpoint))];
         if !self.has_argument("-c") {
-            // the files of this machine may have the credentials of another deployment
+            // this machine's configuration files may have the credentials of another deployment
             options.push(("--configuration", "none".into()));
         }
 
@@ -179,7 +179,7 @@ impl ToolCall {
             None | Some("") => String::new(),
             Some(_) => format!("@{PASSWORD_VARIABLE}@"),
         };
-        // a single `@` would begin the name of a variable
+        // a single `@` would start the name of a variable
         let username = self.username.as_deref().unwrap_or("root").replace('@', "@@");
         options.push(("--server.username", username.into()));
         options.push(("--server.password", password.into()));

@@ -8,12 +8,12 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::Role;
 
-/// Some editors begin a file with it.
+/// Some editors write this at the start of a file.
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
 /// Content of a topology file.
 ///
-/// `S` is what the reader needs to know of a server: all that `cluster up` writes, or only the [`TopologyEndpoint`].
+/// `S` is what the reader needs to know about a server: all that `cluster up` writes, or just a [`TopologyEndpoint`].
 #[derive(Debug, Clone, Serialize, Deserialize, PartialEq, Eq)]
 pub struct Topology<S = TopologyServer> {
     /// Version of the format; 0 in a file that does not state it.
@@ -27,7 +27,7 @@ pub struct Topology<S = TopologyServer> {
     /// Coordinators.
     #[serde(default = "Vec::new")]
     pub coordinators: Vec<S>,
-    /// The server of a deployment that is no cluster; the lists are empty then.
+    /// The server of a single-server deployment. The lists are empty in that case.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub single: Option<S>,
     /// JWT secret file.
@@ -61,7 +61,7 @@ pub struct TopologyServer {
     pub log: PathBuf,
 }
 
-/// A server in a topology file, as far as a client needs it. A file that is written by hand may have no more.
+/// A server in a topology file, with only what a client needs. A hand-written file may contain nothing else.
 #[derive(Debug, Clone, Deserialize)]
 pub struct TopologyEndpoint {
     /// Endpoint on which the server listens.
@@ -77,7 +77,7 @@ impl<S> Topology<S> {
     /// Parses the content of a topology file.
     ///
     /// # Errors
-    /// It is no JSON, or lacks something that is required.
+    /// The content is not JSON, or lacks a required field.
     pub fn parse(text: &[u8]) -> serde_json::Result<Self>
     where
         S: DeserializeOwned,

@@ -45,9 +45,9 @@ pub(crate) fn dumps_core(signal: i32) -> bool {
     .any(|known| *known as i32 == signal)
 }
 
-/// The core file of a crashed server whose working directory was `home`. One that systemd has is copied to `output`.
+/// Finds the core file of a crashed server that ran in `home`. A core held by systemd is copied to `output`.
 pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'_>) -> Result<PathBuf, AnalysisError> {
-    // a core in the server's folder was moved when it ended
+    // a core in the server's directory was moved when it ended
     let prefix = format!("{}_{}_core", crash.server, crash.pid);
     if let Some(moved) = crash.files.iter().find(|file| file_name(file).starts_with(&prefix)) {
         return Ok(moved.clone());
@@ -129,7 +129,7 @@ fn newest_match(pattern: &str, root: &Path, pids: Pids) -> Option<PathBuf> {
     files.max().map(|(_, path)| path)
 }
 
-/// The entries of a folder that match one part of a pattern.
+/// The entries of a directory that match one part of a pattern.
 fn entries(folder: &Path, pattern: &str, pids: Pids) -> Vec<PathBuf> {
     if !pattern.contains('%') {
         return vec![folder.join(pattern)];
@@ -142,7 +142,7 @@ fn entries(folder: &Path, pattern: &str, pids: Pids) -> Vec<PathBuf> {
     paths.filter(|path| matches(pattern, &file_name(path), pids)).collect()
 }
 
-/// Returns whether the kernel can have made `name` of `pattern` for a process.
+/// Returns whether the kernel could have expanded `pattern` to `name` for this process.
 fn matches(pattern: &str, name: &str, pids: Pids) -> bool {
     let Some((literal, field)) = pattern.split_once('%') else {
         return pattern == name;
@@ -277,7 +277,7 @@ mod tests {
         let missing = from_systemd(&program, 17, &core, limit).unwrap_err().to_string();
         assert!(missing.contains("coredumpctl is not installed"), "{missing}");
 
-        // written by another process: a file that this one has had open may be busy after a concurrent fork
+        // another process writes the script, because a concurrent fork could keep a file that we opened busy
         let script = "#!/bin/sh\n[ -e $0.asked ] || { : >$0.asked; exit 1; }\necho $5 $6 >$4";
         let mut write = Command::new("sh");
         write

@@ -16,7 +16,7 @@ pub(super) enum AnalysisError {
     #[error("cannot start {program}: {error}")]
     Start { program: &'static str, error: io::Error },
 
-    // the core file
+    // finding the core file
     #[error("cannot read {}, which says where core files go: {error}", .path.display())]
     UnreadablePattern { path: PathBuf, error: io::Error },
     #[error("the system passes core files to {handler}; {PATTERN_REMEDY}")]
@@ -44,7 +44,7 @@ pub(super) enum AnalysisError {
     )]
     OtherProcess { core: PathBuf },
 
-    // the debugger
+    // running the debugger
     #[error("neither gdb nor lldb is in the PATH; install one of them")]
     NoDebugger,
     #[error(

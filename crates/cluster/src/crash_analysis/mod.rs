@@ -1,4 +1,4 @@
-//! Crash analysis: the stacks of server processes that have crashed or hang, and the reports of sanitizers. Begin with
+//! Crash analysis: the stacks of server processes that have crashed or hang, and the reports of sanitizers. Start with
 //! [`IncidentMonitor`].
 //!
 //! * `monitor`: finds the incidents of clusters

@@ -27,11 +27,11 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The kind of an [`Incident`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IncidentKind {
-    /// It has crashed.
+    /// The server has crashed.
     Crash,
-    /// It does not respond, or has threads that are busy or blocked.
+    /// The server does not respond, or has threads that are busy or blocked.
     Hang,
-    /// It responds, and no thread is known to be busy or blocked. This is no failure.
+    /// The server responds, and no thread is known to be busy or blocked. This is not a failure.
     Idle,
     /// A sanitizer has reported an error.
     Sanitizer,
@@ -69,14 +69,14 @@ pub struct Incident {
 #[derive(Debug)]
 pub struct IncidentMonitor {
     output: PathBuf,
-    /// Number of the cluster, name and pid of the crashes that have been reported.
+    /// The cluster number, server name and pid of each crash that has been reported.
     crashes: BTreeSet<(i64, String, i64)>,
-    /// By number of the cluster and name of the server.
+    /// The report readers, by cluster number and server name.
     readers: BTreeMap<(i64, String), ReportReader>,
 }
 
 impl IncidentMonitor {
-    /// A monitor that writes to the folder `output`, which is created when it is needed.
+    /// A monitor that writes to the directory `output`, which is created when it is needed.
     pub fn new(output: PathBuf) -> Self {
         Self {
             output,
@@ -85,7 +85,7 @@ impl IncidentMonitor {
         }
     }
 
-    /// Ignores all that has happened so far, in clusters that others have used before.
+    /// Ignores everything that has happened so far. This is for clusters that earlier runs have used.
     pub fn ignore_past(&mut self, clusters: &[Cluster]) {
         for cluster in clusters {
             self.new_crashes(cluster);
@@ -104,7 +104,7 @@ impl IncidentMonitor {
 
             for crash in crashes {
                 let server = servers.iter().find(|server| server.name == crash.server);
-                // the report of a server that has crashed is a part of its crash, and no incident of its own
+                // the sanitizer report of a crashed server is part of the crash, not a separate incident
                 let report = reports.remove(&crash.server);
                 incidents.push(self.crash(&crash, server, report.as_deref(), limit));
             }
@@ -129,7 +129,7 @@ impl IncidentMonitor {
     /// The stacks of running server processes, after a timeout. Suspended servers are left alone.
     ///
     /// A deadlocked arangod may still respond to simple requests, so all real servers that this process has started are
-    /// analysed. Others are only if they do not respond, as the debugger pauses them.
+    /// analysed. Other servers are analysed only if they do not respond, as the debugger pauses them.
     pub fn hangs(&self, clusters: &[Cluster], interrupted: &dyn Fn() -> bool) -> Vec<Incident> {
         let limit = TimeLimit::new(ANALYSIS_TIMEOUT, interrupted);
         let mut suspects = Vec::new();
@@ -256,7 +256,7 @@ impl IncidentMonitor {
         }
     }
 
-    /// Appends a report to the server's file in the output directory, as its own folder may be removed.
+    /// Appends a report to the server's file in the output directory, as its own directory may be removed.
     fn report_details(&self, server: &str, pid: i64, report: &str) -> Vec<(&'static str, String)> {
         let path = self.file(server, pid, "sanitizer");
         let written = std::fs::create_dir_all(&self.output)
@@ -274,13 +274,12 @@ impl IncidentMonitor {
     }
 }
 
-/// The details of an incident whose analysis has failed.
 fn no_stacks(error: &AnalysisError) -> Vec<(&'static str, String)> {
     vec![("no stacks", error.to_string())]
 }
 
-/// The cluster takes a long pause for a failure, which then appears in the events and the dump of the test. Maintenance
-/// mode would not prevent an election among the agents, and cannot be turned on if it is the agency that hangs.
+/// The cluster mistakes a long pause for a failure, which then appears in the test's events and dump. Maintenance mode
+/// would not prevent an election among the agents, and cannot be turned on if it is the agency that hangs.
 fn pause_detail(duration: Duration) -> (&'static str, String) {
     let seconds = duration.as_secs() + 1;
     let text =
@@ -298,7 +297,7 @@ fn is_other_process(threads: &[Thread], pid: i64) -> bool {
     cfg!(target_os = "linux") && threads.iter().all(|thread| thread.id.is_some_and(|id| id != pid))
 }
 
-/// The servers of a cluster if they are processes of this machine. None is started for this.
+/// The servers of a cluster, if they are processes on this machine. Does not start any.
 fn processes(cluster: &Cluster) -> Vec<Server> {
     let backend = cluster.backend();
     let has_run = backend.is_started() || backend.is_shut_down();
@@ -321,7 +320,7 @@ fn settled_processes(cluster: &Cluster, limit: TimeLimit<'_>) -> Vec<Server> {
     }
 }
 
-/// The cluster under a new deadline, as that of the test may have passed.
+/// The cluster with a new `RunControl`, because the deadline of the test may have passed.
 fn with_own_deadline(cluster: &Cluster) -> Cluster {
     cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT * 2))
 }
@@ -332,7 +331,7 @@ fn responds(cluster: &Cluster, server: &Server) -> bool {
         .is_ok()
 }
 
-/// A field of `/proc/PID/status`; `None` on other systems than Linux.
+/// A field of `/proc/PID/status`; `None` on systems other than Linux.
 fn process_status(pid: u32, field: &str) -> Option<String> {
     let status = tool::read_output(Path::new(&format!("/proc/{pid}/status")));
     status
@@ -340,12 +339,12 @@ fn process_status(pid: u32, field: &str) -> Option<String> {
         .find_map(|line| Some(line.strip_prefix(field)?.trim().to_owned()))
 }
 
-/// Also true if another process than the cluster's owner has sent SIGSTOP.
+/// Also true if a process other than the cluster's owner has sent SIGSTOP.
 fn is_suspended(pid: u32) -> bool {
     process_status(pid, "State:").is_some_and(|state| state.starts_with('T'))
 }
 
-/// Returns whether a process writes its core file, or has released its memory, which it does before its sockets.
+/// Returns whether a process is writing its core file or has released its memory, which precedes closing its sockets.
 fn is_ending(pid: u32) -> bool {
     // a zombie waits for its parent, which may be another process
     let is_alive = process_status(pid, "State:").is_some_and(|state| !state.starts_with('Z'));

@@ -1,4 +1,4 @@
-//! Parses the backtraces of gdb and lldb. Lines that are no part of one, such as warnings, are ignored.
+//! Parses the backtraces of gdb and lldb. Lines that are not part of one, such as warnings, are ignored.
 
 use super::stacks::{Frame, Thread};
 

@@ -16,7 +16,7 @@ const MAX_READ_BYTES: u64 = 64 << 20;
 const MAX_EXCERPT_LINES: usize = 60;
 const MAX_LINE_CHARS: usize = 240;
 
-/// A report of UBSan has this between the place and the problem.
+/// In a UBSan report, this separates the source location from the problem.
 const UBSAN_MARKER: &str = ": runtime error: ";
 
 /// Without one of these, a file has only notices, such as the suppressions that were used.
@@ -30,7 +30,7 @@ const ERROR_MARKERS: [&str; 7] = [
     "CHECK failed",
 ];
 
-/// Variables that make the sanitizers of a server write to its folder, with the options that this process has got.
+/// Variables that make a server's sanitizers write to its directory. They keep the options that this process has.
 #[cfg(feature = "emulator")]
 pub(crate) fn environment(home: &Path) -> [(&'static str, std::ffi::OsString); 4] {
     [
@@ -45,7 +45,7 @@ pub(crate) fn environment(home: &Path) -> [(&'static str, std::ffi::OsString); 4
     })
 }
 
-/// Of several options with one name, the last one counts.
+/// If an option occurs several times, the last occurrence counts.
 #[cfg(feature = "emulator")]
 fn options(defaults: &str, given: &str, log: &Path) -> String {
     // the server has another working directory

@@ -32,7 +32,7 @@ const IDLE_WAITS: [&str; 14] = [
     "sem_wait",
 ];
 
-/// Beginnings of the names of functions of the C library and of the runtimes of C++ and Rust.
+/// Prefixes of the function names of the C library and of the C++ and Rust runtimes.
 const RUNTIME_PREFIXES: [&str; 14] = [
     "_",
     "??",
@@ -70,12 +70,11 @@ const RUNTIME_FUNCTIONS: [&str; 16] = [
     "usleep",
 ];
 
-/// One call on a stack.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Frame {
     /// `??` without symbols.
     pub(super) function: String,
-    /// File and line, or the library; without folders.
+    /// File and line, or the library; without directories.
     pub(super) location: Option<String>,
 }
 
@@ -105,7 +104,6 @@ impl fmt::Display for Frame {
     }
 }
 
-/// A thread with its stack.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Thread {
     /// Its number in the debugger.
@@ -126,7 +124,7 @@ impl Thread {
         !self.handles_signal() && runtime.any(|frame| IDLE_WAITS.iter().any(|wait| frame.function.contains(wait)))
     }
 
-    /// A crash handler may let the thread with the fault wait, while another one ends the process.
+    /// A crash handler may suspend the faulting thread while another thread ends the process.
     fn handles_signal(&self) -> bool {
         let handlers = ["<signal handler called>", "__restore_rt", "_sigtramp"];
         self.frames
@@ -160,14 +158,14 @@ pub(super) fn summary(threads: &[Thread], origin: Origin) -> String {
 
     let busy = group_by(busy, |thread| thread.frames.clone());
     for (frames, threads) in busy.iter().take(MAX_STACKS) {
-        // of the runtime's innermost frames, only the one that the server has called is of interest
+        // of the innermost runtime frames, only the one that the server called is of interest
         let own = frames.iter().position(|frame| !frame.is_runtime());
         lines.push(format!("{}:", title(threads)));
         lines.extend(frame_lines(frames, own.unwrap_or_default().saturating_sub(1)));
     }
     lines.extend(omitted(&busy, MAX_STACKS, "other"));
 
-    // a thread that waits for ever on a condition variable looks idle: rare stacks come first
+    // a thread that is stuck on a condition variable looks idle, so rare stacks are listed first
     let mut idle = group_by(idle, idle_place);
     idle.sort_by_key(|(_, threads)| threads.len());
     for (place, threads) in idle.iter().take(MAX_IDLE_LINES) {
@@ -177,7 +175,7 @@ pub(super) fn summary(threads: &[Thread], origin: Origin) -> String {
     lines.join("\n")
 }
 
-/// Threads with equal keys, in the order of the first of each.
+/// Groups threads with equal keys. The groups are in the order of their first threads.
 fn group_by<K: PartialEq>(threads: Vec<&Thread>, key: impl Fn(&Thread) -> K) -> Vec<(K, Vec<&Thread>)> {
     let mut groups: Vec<(K, Vec<&Thread>)> = Vec::new();
     for thread in threads {

@@ -18,7 +18,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// A tool that writes more is killed.
 const MAX_OUTPUT_BYTES: u64 = 32 << 20;
 
-/// The time that an analysis may take.
 #[derive(Clone, Copy)]
 pub(super) struct TimeLimit<'a> {
     end: Instant,
@@ -33,7 +32,7 @@ impl<'a> TimeLimit<'a> {
         }
     }
 
-    /// A limit that ends after `timeout`, or with this one.
+    /// A limit that expires after `timeout`, or when this limit does if that is earlier.
     pub(super) fn at_most(self, timeout: Duration) -> Self {
         Self {
             end: self.end.min(Instant::now() + timeout),
@@ -78,7 +77,6 @@ pub(super) fn read_output(path: &Path) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// Creates a file and its folder.
 pub(super) fn create_output(path: &Path) -> Result<File, AnalysisError> {
     let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     let file = folder.and_then(|()| atomic_file::open_output(path));

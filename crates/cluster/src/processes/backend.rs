@@ -18,7 +18,6 @@ use crate::{
     ServerAccess,
 };
 
-/// A cluster of processes.
 pub(crate) struct Processes {
     options: LaunchOptions,
     state: Mutex<LaunchState>,
@@ -26,7 +25,7 @@ pub(crate) struct Processes {
 
 #[derive(Default)]
 struct LaunchState {
-    /// Declared before the folder, so that the servers are stopped first.
+    /// Declared before the directory, so that the servers are stopped first.
     running: Option<Arc<WatchedCluster>>,
     /// Last status and crashes of a cluster that has been shut down.
     ended: Option<(Vec<Server>, Vec<Crash>)>,
@@ -42,7 +41,7 @@ impl Processes {
         }
     }
 
-    /// The servers, which are started now unless they run.
+    /// The servers. They are started first if they are not running yet.
     fn start(&self, control: &RunControl) -> Result<Arc<WatchedCluster>> {
         let mut state = lock(&self.state);
         if let Some(running) = &state.running {
@@ -66,7 +65,7 @@ impl Processes {
         let started = WatchedCluster::start(options, &|| control.check().is_err(), on_exit);
 
         if let Err(ProcessClusterError::Interrupted) = started {
-            // the next start would take the incomplete data for that of an initialized cluster
+            // the next start would mistake the incomplete data for an initialized cluster
             if state.temporary.take().is_some() {
                 state.root = None;
             }

@@ -15,7 +15,6 @@ const SERVER_NAMES: [&str; 3] = ["127.0.0.1", "localhost", "::1"];
 
 const CA_FILE: &str = "ca.pem";
 
-/// Paths of the certificate files.
 #[derive(Debug)]
 pub(super) struct Certificates {
     /// Certificate of the authority, for clients.
@@ -44,7 +43,7 @@ impl Certificates {
         Ok(certificates)
     }
 
-    /// Returns whether the servers of this folder use TLS.
+    /// Returns whether the servers of this directory use TLS.
     pub(super) fn exist_in(folder: &Path) -> bool {
         folder.join(CA_FILE).exists()
     }
@@ -79,7 +78,7 @@ fn generate() -> Result<GeneratedPem, rcgen::Error> {
     })
 }
 
-/// Valid from yesterday on, because clocks differ.
+/// The certificate is valid from yesterday, because clocks may differ.
 fn valid_for_a_year(mut params: CertificateParams, name: &str) -> CertificateParams {
     let now = OffsetDateTime::now_utc();
     params.not_before = now - Duration::days(1);

@@ -127,7 +127,7 @@ pub(super) enum ControlResponse {
     Refused(String),
 }
 
-/// A request that waits for its response.
+/// A request that is waiting for its response.
 pub(super) struct PendingRequest {
     pub(super) request: ControlRequest,
     pub(super) response: Sender<ControlResponse>,
@@ -135,7 +135,7 @@ pub(super) struct PendingRequest {
     pub(super) written: Receiver<()>,
 }
 
-/// The socket for control requests, in a temporary folder. Its thread ends when it is dropped.
+/// The socket for control requests, in a temporary directory. Its thread ends when it is dropped.
 #[derive(Debug)]
 pub(super) struct ControlSocket {
     pub(super) path: PathBuf,
@@ -190,7 +190,7 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
         return;
     }
 
-    // the sender is dropped at the end of this function, which tells that the response has been written
+    // the sender is dropped at the end of this function, which signals that the response has been written
     let (_written, written) = mpsc::channel();
     let response = match serde_json::from_str(&line) {
         Err(error) => ControlResponse::Refused(format!("invalid request: {error}")),
@@ -280,7 +280,7 @@ impl WatchedState {
     fn watch(&self, queue: &Receiver<PendingRequest>) {
         loop {
             let request = queue.recv_timeout(POLL_INTERVAL);
-            // also without a request, so that crashes are noticed
+            // also runs without a request, so that crashes are noticed
             let mut cluster = self.cluster();
             if request.is_ok_and(|request| cluster.handle_request(&request)) {
                 return;
@@ -323,7 +323,7 @@ impl WatchedCluster {
         })
     }
 
-    /// Locks the cluster, whose monitoring waits until the guard is dropped.
+    /// Locks the cluster. Monitoring pauses until the guard is dropped.
     pub fn cluster(&self) -> MutexGuard<'_, ProcessCluster> {
         self.shared.cluster()
     }

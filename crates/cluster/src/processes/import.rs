@@ -72,7 +72,7 @@ fn collect_values<'a>(path: String, value: &'a Value, max_bytes: usize, values: 
     }
 }
 
-/// Returns whether each member has its own path. Other keys are left to the agency, which rejects them.
+/// Returns whether every key can be written as a path. Other keys are left for the agency to reject.
 fn can_be_split(members: &Map<String, Value>) -> bool {
     members.keys().all(|key| !key.is_empty() && !key.contains('/'))
 }

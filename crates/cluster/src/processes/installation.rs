@@ -1,4 +1,4 @@
-//! The version of a real arangod and its folders, on which its command line depends.
+//! The version of a real arangod and its directories, on which its command line depends.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use crate::tool::ToolProcess;
 /// Time limit for `arangod --version`; a debug build has several gigabytes to load.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Levels between the sources and the folder of a built program: `build/bin`, or `build-presets/NAME/bin`.
+/// Levels between the sources and the directory of a built program: `build/bin`, or `build-presets/NAME/bin`.
 const MAX_BUILD_DEPTH: usize = 3;
 
 /// Properties of the servers' program. The default is that of the emulator.
@@ -22,9 +22,9 @@ pub struct Installation {
     pub version: (u32, u32),
     /// True if the program contains V8, and so has the options `--javascript.*` and `--foxx.*`.
     pub has_javascript: bool,
-    /// Folder `js` with the server's own scripts.
+    /// Directory `js` with the server's own scripts.
     pub startup_directory: Option<PathBuf>,
-    /// Folder `enterprise/js` of a build tree; packages have its files in the startup directory.
+    /// Directory `enterprise/js` of a build tree; packages have its files in the startup directory.
     pub module_directory: Option<PathBuf>,
     /// Environment variables that name the ICU and timezone data.
     pub variables: Vec<(&'static str, OsString)>,
@@ -43,7 +43,7 @@ impl Default for Installation {
 }
 
 impl Installation {
-    /// Asks `program`, an absolute path, for its version, and finds its folders.
+    /// Asks `program`, an absolute path, for its version, and finds its directories.
     pub(super) fn inspect(program: &Path, launch: &LaunchOptions, interrupted: &dyn Fn() -> bool) -> Result<Self> {
         // the user's own variables take precedence
         let mut variables = layout::data_variables(program);
@@ -94,7 +94,7 @@ impl Installation {
             return;
         }
 
-        // the starter expects a build to be run from the top of its sources, which covers builds outside of them
+        // the starter expects a build to be run from the top of its sources, which also covers out-of-tree builds
         let folders = layout::program_folders(program);
         let above = folders
             .iter()
@@ -118,7 +118,7 @@ fn has_server_scripts(folder: &Path) -> bool {
     folder.join("js/server").is_dir()
 }
 
-/// Only coordinators run JavaScript by default, and their own arguments may name the folder.
+/// Only coordinators run JavaScript by default, and their own arguments may name the directory.
 fn needs_startup_directory(launch: &LaunchOptions) -> bool {
     let options = [
         "--javascript.startup-directory",

@@ -2,7 +2,7 @@
 //!
 //! * `backend`: these clusters as a [`Backend`](crate::Backend)
 //! * `options`: all settings of a cluster, and command lines of its servers
-//! * `installation`: version and folders of a real arangod
+//! * `installation`: version and directories of a real arangod
 //! * `parent_lock`: lets the servers notice the end of their parent process
 //! * `certificates`, `ports`: TLS certificates and ports
 //! * `server`: one process, with its core files and sanitizer reports
@@ -11,8 +11,8 @@
 //! * `control`: a cluster with a monitoring thread, and requests of other programs to it; `topology`: the file that
 //!   leads to it
 //!
-//! Begin with [`ProcessCluster`]. `startup` and `readiness` continue its `impl`; it serves the requests of `control`,
-//! which in turn runs it on a thread.
+//! Start with [`ProcessCluster`], whose `impl` continues in `startup` and `readiness`. It serves the requests from
+//! `control`, which in turn runs it on a thread.
 
 mod backend;
 mod certificates;
@@ -56,7 +56,7 @@ fn with_or_without(tls: bool) -> &'static str {
 /// Result of this module's functions, by default with [`ProcessClusterError`].
 type Result<T, E = ProcessClusterError> = std::result::Result<T, E>;
 
-/// Converts an I/O error of a file or folder, for `map_err`.
+/// Converts an I/O error of a file or directory, for `map_err`.
 pub(crate) fn file_error(path: &Path) -> impl FnOnce(std::io::Error) -> ProcessClusterError {
     let path = path.to_owned();
     move |source| ProcessClusterError::File { path, source }
@@ -67,7 +67,7 @@ pub(crate) fn file_error(path: &Path) -> impl FnOnce(std::io::Error) -> ProcessC
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ProcessClusterError {
-    /// A file or folder of the cluster cannot be read or written.
+    /// A file or directory of the cluster cannot be read or written.
     #[error("cannot use '{}'", .path.display())]
     File { path: PathBuf, source: std::io::Error },
     /// The topology file is invalid.
@@ -76,14 +76,14 @@ pub enum ProcessClusterError {
     /// The topology file does not exist.
     #[error("no topology file '{}': `cluster up --topology FILE` writes it and removes it at its end", .path.display())]
     NoTopology { path: PathBuf },
-    /// The folder of the topology file does not exist.
-    #[error("the directory of the topology file '{}' does not exist", .path.display())]
+    /// The directory of the topology file does not exist.
+    #[error("the folder of the topology file '{}' does not exist", .path.display())]
     NoFolder { path: PathBuf },
     /// The topology file belongs to a running cluster.
     #[error("'{}' belongs to a running cluster: stop it with `cluster down`, or use another file", .path.display())]
     TopologyInUse { path: PathBuf },
-    /// The data folder belongs to a running cluster.
-    #[error("'{}' is used by a running cluster: stop it, or use another directory", .data.display())]
+    /// The data directory belongs to a running cluster.
+    #[error("'{}' is used by a running cluster: stop it, or use another folder", .data.display())]
     InUse { data: PathBuf },
     /// The persisted agents have other ports, or their number differs.
     #[error(
@@ -104,10 +104,10 @@ pub enum ProcessClusterError {
     /// The start was interrupted.
     #[error("interrupted while the cluster was starting")]
     Interrupted,
-    /// The program of the servers cannot be started.
+    /// The binary of the servers cannot be started.
     #[error("cannot start '{program}'")]
     Start { program: String, source: std::io::Error },
-    /// The program of the servers does not tell its version.
+    /// The binary of the servers does not report its version.
     #[error("'{} --version' fails, so this is no working arangod: {problem}", .program.display())]
     NoVersion { program: PathBuf, problem: String },
     /// The scripts that a coordinator with V8 needs are missing.

@@ -24,13 +24,13 @@ const REAL_ELECTION_TIMEOUT: (Duration, Duration) = (Duration::from_secs(1), Dur
 pub struct ClusterOptions {
     /// Number of servers and their settings.
     pub launch: LaunchOptions,
-    /// Program of the servers, with arguments before the options.
+    /// Binary of the servers, with arguments before the options.
     pub program: Vec<OsString>,
-    /// Folder of all data directories and logs.
+    /// Directory of all data directories and logs.
     pub data: PathBuf,
     /// First of consecutive ports; without it free ports are used.
     pub port_base: Option<u16>,
-    /// Destination of core files and sanitizer reports; without it they stay in the server's folder.
+    /// Destination of core files and sanitizer reports; without it they stay in the server's directory.
     pub output: Option<PathBuf>,
     /// Path of the topology file.
     pub topology: PathBuf,
@@ -39,18 +39,16 @@ pub struct ClusterOptions {
 }
 
 impl ClusterOptions {
-    /// Number of DB-servers and coordinators.
     pub(super) fn member_count(&self) -> usize {
         self.launch.dbservers + self.launch.coordinators
     }
 
-    /// Role and number of each member; numbers begin with 1.
+    /// Role and number of each member; numbers start at 1.
     pub(super) fn members(&self) -> impl Iterator<Item = (Role, usize)> + use<> {
         let dbservers = (1..=self.launch.dbservers).map(|number| (Role::DbServer, number));
         dbservers.chain((1..=self.launch.coordinators).map(|number| (Role::Coordinator, number)))
     }
 
-    /// Data directory of a server.
     pub(super) fn data_directory(&self, role: Role, number: usize) -> PathBuf {
         self.home_directory(role, number).join("data")
     }
@@ -158,7 +156,7 @@ impl ClusterOptions {
     }
 }
 
-/// Server name such as `agent1`; numbers begin with 1.
+/// Server name such as `agent1`; numbers start at 1.
 pub(super) fn server_name(role: Role, number: usize) -> String {
     format!("{role}{number}")
 }
@@ -172,7 +170,6 @@ fn absolute_program(program: OsString) -> OsString {
     }
 }
 
-/// Environment variables of a server.
 fn environment(root: &Path, home: &Path, memory: Option<u64>) -> Vec<(&'static str, OsString)> {
     let mut environment: Vec<(&'static str, OsString)> = vec![
         ("TMPDIR", home.join("tmp").into()),
@@ -191,7 +188,7 @@ fn environment(root: &Path, home: &Path, memory: Option<u64>) -> Vec<(&'static s
 /// Settings of a server on its command line.
 #[derive(Debug, Clone)]
 pub struct ServerSettings {
-    /// Version and folders of the program.
+    /// Version and directories of the program.
     pub installation: Installation,
     /// Role of the server.
     pub role: Role,
@@ -199,7 +196,7 @@ pub struct ServerSettings {
     pub endpoint: String,
     /// Endpoints of all agents.
     pub agents: Vec<String>,
-    /// Folder of all files: `data`, `log`, `tmp` and `apps`.
+    /// Directory of all files: `data`, `log`, `tmp` and `apps`.
     pub home: PathBuf,
     /// JWT secret file; without it the server accepts all requests.
     pub jwt_secret_file: Option<PathBuf>,
@@ -242,7 +239,7 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
         None => line.add("server.authentication", "false"),
     }
 
-    // the file of a package has the folders and the user of the system service
+    // a package's configuration file would set the directories and the user of the system service
     line.add("configuration", "none");
     line.add("database.directory", settings.home.join("data"));
     line.add("temp.path", settings.home.join("tmp"));
@@ -322,7 +319,7 @@ pub(crate) fn replace_options<T: AsRef<OsStr> + Clone>(old: &[T], new: &[T]) -> 
     let mut arguments = Vec::new();
     let mut is_replaced = false;
     for argument in old {
-        // a value has no name, and shares the fate of the option before it
+        // a value has no name, and is kept or removed together with the option before it
         if let Some(name) = option_name(argument) {
             is_replaced = new_names.contains(&name);
         }

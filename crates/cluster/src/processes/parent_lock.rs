@@ -18,7 +18,6 @@ pub(super) const PROCESS_VARIABLE: &str = "AGENCYSH_OWNER_PROCESS";
 /// Environment variable of the servers with the path of the lock file.
 pub(super) const ENV_VARIABLE: &str = "AGENCYSH_OWNER_LOCK";
 
-/// Lock file of the cluster in this folder.
 pub(super) fn lock_file(root: &Path) -> PathBuf {
     root.join(LOCK_FILE)
 }
@@ -30,8 +29,8 @@ pub fn from_environment() -> Option<PathBuf> {
         .map(PathBuf::from)
 }
 
-/// Returns when the parent process has ended. Unless a forked child holds the lock, the returned file holds a shared
-/// one, so that the folder is not reused before this process has ended.
+/// Returns when the parent process has ended. Unless a forked child still holds the lock, the returned file holds a
+/// shared lock, so that the directory is not reused before this process has ended.
 ///
 /// # Errors
 /// The lock file cannot be opened or locked.

@@ -13,7 +13,7 @@ fn ports_file(data: &Path) -> PathBuf {
     data.join("ports.json")
 }
 
-/// Returns whether agents have run in this folder before.
+/// Returns whether agents have run in this directory before.
 pub(super) fn are_saved(data: &Path) -> bool {
     ports_file(data).exists()
 }
@@ -57,8 +57,8 @@ pub(super) fn consecutive_ports(base: u16, offset: usize, count: usize) -> Vec<u
         .collect()
 }
 
-/// Reserves a port for each of the servers, which are given by role and number: the `fixed` ones, else free ones.
-/// No server starts before all ports are reserved, so that none takes another cluster's server for its peer.
+/// Reserves a port for each of the servers, which are given by role and number: the `fixed` ones, else free ones. No
+/// server starts before all ports are reserved, so that none mistakes another cluster's server for its peer.
 pub(super) fn reserve(
     options: &ClusterOptions,
     servers: &[(Role, usize)],

@@ -69,7 +69,7 @@ impl ProcessCluster {
             self.shutdown(STOP_TIMEOUT);
             // the client may have disconnected, so that sending fails
             let _ = response.send(ControlResponse::Done(self.status()));
-            // this process may end now, and must have written the response before
+            // this process may exit now, so the response must be written first
             let _ = written.recv_timeout(RESPONSE_TIMEOUT);
             return true;
         }
@@ -106,7 +106,7 @@ impl ProcessCluster {
         for role in Role::ALL.into_iter().rev() {
             let processes = self.processes.iter_mut().rev();
             let processes = processes.filter(|process| process.status.server.role == role);
-            // each role has some time, even if the one before has used up the timeout
+            // each role gets some time, even if the previous role has used up the timeout
             let remaining = timeout.saturating_sub(begin.elapsed()).max(STOP_TIMEOUT.min(timeout));
             stop(processes.collect(), remaining);
         }
@@ -134,7 +134,6 @@ impl ProcessCluster {
         self.processes.iter().map(|process| process.status.clone()).collect()
     }
 
-    /// Index of the process with this name.
     pub(super) fn index_of(&self, server: &str) -> Result<usize> {
         let index = self.processes.iter().position(|process| process.name() == server);
         index.ok_or_else(|| ProcessClusterError::UnknownServer {
@@ -158,7 +157,7 @@ impl ProcessCluster {
             Action::Kill(number) => {
                 let is_suspended = process.status.state == State::Suspended;
                 process.signal(parse_signal(*number)?);
-                // a suspended process handles most signals only after SIGCONT; see `stop` for why no other gets it
+                // a suspended process handles most signals only after SIGCONT; see `stop` for why others get none
                 if is_suspended {
                     process.signal(Signal::SIGCONT);
                 }

@@ -17,7 +17,6 @@ use crate::readiness::member_problem;
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_PROBE_BYTES: u64 = 1 << 20;
 
-/// Clients for the checks.
 pub(super) struct ReadinessProbe {
     http: HttpClient,
     auth: ClientAuth,
@@ -60,7 +59,7 @@ impl ReadinessProbe {
             Err(error) => return Some(error.to_string()),
         };
 
-        // a dump may have planned them on a server that does not run, and so never reports them
+        // a dump may have planned them on a server that is not running and so will never report them
         let is_leader_missing = system_collections_leader(&tree)
             .is_some_and(|leader| processes.iter().all(|process| process.status.server.id != *leader));
         let is_pending = !is_bootstrapped(&tree) && !is_leader_missing;

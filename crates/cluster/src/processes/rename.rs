@@ -78,7 +78,7 @@ pub fn rename_servers(tree: Map<String, Value>, renames: &[ServerRename]) -> Res
         if !seen.contains(*old) {
             return Err(RenameError::Unknown { old: (*old).to_owned() });
         }
-        // the id of a server that is renamed itself is free
+        // an id is free if the server that has it is renamed too
         let is_taken = seen.contains(*new) && !new_ids.contains_key(new);
         if is_taken || !assigned.insert(new) {
             return Err(RenameError::Taken { new: (*new).to_owned() });

@@ -21,7 +21,7 @@ use crate::crash_analysis::{core_file, sanitizer};
 /// Length of the excerpt from the log of a crashed server.
 const LOG_TAIL_BYTES: u64 = 4096;
 
-/// Longest wait for a process to stop after SIGSTOP: a thread that waits for a disk stops only afterwards.
+/// Maximum wait for a process to stop after SIGSTOP. A thread that is blocked on disk I/O stops only after that.
 const SUSPEND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Time between two checks whether it has stopped.
@@ -39,14 +39,13 @@ pub struct UnexpectedExit {
     pub log: String,
 }
 
-/// Command that starts a server.
 #[derive(Debug)]
 pub(super) struct ServerCommand {
     /// Entry in the topology file, without id and pid.
     pub(super) server: TopologyServer,
     pub(super) program: OsString,
     pub(super) arguments: Vec<OsString>,
-    /// Folder of all files of the server, which is also its working directory.
+    /// Directory of all files of the server, which is also its working directory.
     pub(super) home: PathBuf,
     /// Additional environment variables.
     pub(super) environment: Vec<(&'static str, OsString)>,
@@ -62,7 +61,7 @@ impl ServerCommand {
         let file = OpenOptions::new().create(true).append(true).open(log);
         let file = file.map_err(file_error(log))?;
 
-        // with `Stdio::null`, a container without this device would seem to lack the program
+        // with `Stdio::null`, a missing `/dev/null` in a container would be reported as a missing binary
         let null_device = Path::new("/dev/null");
         let no_input = File::open(null_device).map_err(file_error(null_device))?;
 
@@ -198,7 +197,7 @@ impl Process {
     #[cfg(not(target_os = "linux"))]
     pub(super) fn detect_suspension(&mut self) {}
 
-    /// Returns a value once, when the process has ended without a request of ours.
+    /// Reports that the process has ended without being asked to. Each such exit is reported only once.
     pub(super) fn unexpected_exit(&mut self) -> Option<UnexpectedExit> {
         if !self.is_alive() {
             return None;
@@ -285,7 +284,7 @@ fn read_tail(log: &Path) -> io::Result<String> {
         return Ok(text.to_owned());
     }
 
-    // The first line has lost its beginning, so it is shown only if there is no other.
+    // The first line is cut off at its start, so it is shown only if there is no other.
     Ok(match text.split_once('\n') {
         Some((_, whole_lines)) => whole_lines.to_owned(),
         None => format!("…{text}"),
@@ -298,7 +297,7 @@ fn is_crash_file(name: &str, size: u64) -> bool {
     (is_report && size > MIN_REPORT_BYTES) || (is_core && size > 0)
 }
 
-/// Moves crash files from the folder of a server to `into`, which is created if needed. Returns their new paths.
+/// Moves crash files from the directory of a server to `into`, which is created if needed. Returns their new paths.
 fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<PathBuf> {
     let Ok(files) = std::fs::read_dir(home) else {
         return Vec::new();

@@ -57,7 +57,7 @@ impl ProcessCluster {
         Ok(cluster)
     }
 
-    /// Checks files and folders, and creates lock, control socket and certificates.
+    /// Checks files and directories, and creates lock, control socket and certificates.
     fn prepare(mut options: ClusterOptions, requests: Sender<PendingRequest>) -> Result<Self> {
         let folder = options
             .topology
@@ -104,13 +104,13 @@ impl ProcessCluster {
         })
     }
 
-    /// Finds the program, the version and the folders of a real arangod.
+    /// Finds the program, the version and the directories of a real arangod.
     fn inspect_arangod(&mut self, interrupted: &dyn Fn() -> bool) -> Result<()> {
         let Some(arangod) = &self.options.launch.arangod else {
             return Ok(());
         };
 
-        // for a program that is not found, the system gives the reason when it is started
+        // if the binary is not found, starting it anyway yields the system's error message
         let found = layout::find_program(arangod, std::env::var_os("PATH").as_deref());
         let program = found.unwrap_or_else(|| arangod.clone());
         self.installation = Installation::inspect(&program, &self.options.launch, interrupted)?;
@@ -365,7 +365,6 @@ impl ProcessCluster {
         ReadinessProbe::new(agency.transpose()?, self.auth()?, self.tls())
     }
 
-    /// Endpoints of the agents.
     pub(super) fn agents(&self) -> Vec<String> {
         let agents = self.processes.iter().filter(|process| process.is_agent());
         agents.map(|agent| agent.status.server.endpoint.clone()).collect()
