@@ -1,6 +1,6 @@
 //! Client for ArangoDB's agency, and for any other server over HTTP.
 //!
-//! Begin with [`AgencyClient`].
+//! Start with [`AgencyClient`].
 //!
 //! * [`client`]: the protocol of the agency, with redirects, retries and inquiries
 //! * [`connection`]: requests to one server of any role, as arangosh sends them

@@ -1,9 +1,9 @@
 //! The unsupported features that were requested from an emulated server, and how its clients learn of them.
 //!
-//! An entry is a noun phrase, such as `POST /_api/view` or `the failure point "x"`. Whoever has started a server reads
-//! its [`UnsupportedRecord`] from memory or from a file, so that it does not matter who has asked, nor whether the
-//! server still responds. Whoever knows only its endpoint finds the entries for a request in the [`HEADER`] of the
-//! response. Neither needs a request, which would cost time on real servers and change the course of a simulation.
+//! An entry is a noun phrase, such as `POST /_api/view` or `the failure point "x"`. The process that started a server
+//! reads its [`UnsupportedRecord`] from memory or from a file, which works whichever client has asked, and even if the
+//! server no longer responds. A client that knows only the endpoint finds the entries for a request in the response's
+//! [`HEADER`]. Neither needs an extra request, which would cost time and change the course of a simulation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,7 +19,7 @@ use ureq::http::{HeaderMap, HeaderValue};
 /// The response header with one percent-encoded entry; it may be repeated.
 pub const HEADER: &str = "x-agencysh-unsupported";
 
-/// The name of the record in the folder of a server process.
+/// The name of the record in the directory of a server process.
 pub const FILE_NAME: &str = "unsupported.json";
 
 /// Limits the memory that a client, or a server, can make the other side use.
@@ -30,11 +30,11 @@ const MAX_HEADERS: usize = 16;
 
 const ENCODED: &AsciiSet = &CONTROLS.add(b'%');
 
-/// The entries that a run has met so far.
+/// The entries that a run has encountered so far.
 #[derive(Default)]
 struct RunEntries(Mutex<BTreeSet<String>>);
 
-/// Notes that a run has met an unsupported feature.
+/// Records that a run has encountered an unsupported feature.
 pub fn add(control: &RunControl, entry: String) {
     let entries = control.extension::<RunEntries>();
     let mut entries = lock(&entries.0);
@@ -43,7 +43,7 @@ pub fn add(control: &RunControl, entry: String) {
     }
 }
 
-/// Takes the entries that a run has met since the last call.
+/// Takes the entries that a run has encountered since the last call.
 pub fn take(control: &RunControl) -> BTreeSet<String> {
     std::mem::take(&mut lock(&control.extension::<RunEntries>().0))
 }
@@ -51,19 +51,19 @@ pub fn take(control: &RunControl) -> BTreeSet<String> {
 /// The unsupported features that were requested from one server.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct UnsupportedRecord {
-    /// When each entry was last asked for. This is the system's time even in a simulation, which never reads it.
+    /// When each entry was last requested. This is system time even in a simulation, which never reads it.
     last_asked: BTreeMap<String, SystemTime>,
     /// The entries that apply until further notice: options, and failure points that are set.
     pub active: BTreeSet<String>,
 }
 
 impl UnsupportedRecord {
-    /// Reads the record in the folder of a server; `None` if it has none, as a real server never has.
+    /// Reads the record in a server's directory. Returns `None` if there is none, as with every real server.
     pub fn read(folder: &Path) -> Option<Self> {
         serde_json::from_slice(&std::fs::read(folder.join(FILE_NAME)).ok()?).ok()
     }
 
-    /// Notes that something is asked for now. A full record forgets its oldest entry.
+    /// Records that a feature is being requested now. If the record is full, its oldest entry is dropped.
     pub fn add(&mut self, entry: &str) {
         self.last_asked.insert(entry.to_owned(), SystemTime::now());
 

@@ -41,12 +41,12 @@ pub enum KeyError {
     TooShort,
 }
 
-/// Returns whether bytes look like PEM. They are never a shared secret: otherwise anybody with a public key could sign.
+/// Returns whether bytes look like PEM. PEM is never used as a shared secret, or anybody with a public key could sign.
 pub fn is_pem(bytes: &[u8]) -> bool {
     bytes.windows(PEM_MARKER.len()).any(|window| window == PEM_MARKER)
 }
 
-/// Returns whether bytes are a public key in DER, the binary form of PEM, which is no shared secret either.
+/// Returns whether bytes are a public key in DER, the binary form of PEM. That is never a shared secret either.
 pub fn is_der_public_key(bytes: &[u8]) -> bool {
     p256::PublicKey::from_public_key_der(bytes).is_ok()
         || RsaPublicKey::from_public_key_der(bytes).is_ok()

@@ -23,7 +23,7 @@ pub enum JwtSecretError {
     /// The file cannot be read.
     #[error("cannot read secrets from '{path}'")]
     Unreadable { path: PathBuf, source: std::io::Error },
-    /// The folder has no secrets, or only empty ones.
+    /// The directory has no secrets, or only empty ones.
     #[error(
         "the directory '{path}' holds no JWT secret; put a file with a random one there, \
          such as the output of `openssl rand -hex 32`"
@@ -68,7 +68,7 @@ impl JwtSecret {
     /// A shared secret, trimmed as servers trim their key files, or a PEM key.
     ///
     /// # Errors
-    /// [`JwtSecretError::Empty`], also for invisible characters and NUL bytes only: HMAC pads keys with the latter.
+    /// [`JwtSecretError::Empty`], also if there are only invisible characters or NUL bytes (HMAC pads keys with NULs).
     /// [`JwtSecretError::TooLong`] above 64 bytes. [`JwtSecretError::Key`].
     pub fn new(bytes: &[u8]) -> Result<Self, JwtSecretError> {
         if key::is_pem(bytes) {
@@ -105,8 +105,8 @@ impl JwtSecret {
         })
     }
 
-    /// Reads the key files of a folder, sorted by name: the first secret signs, all are accepted. Skips hidden files,
-    /// `*.tmp` and symbolic links, and empty secrets with a warning.
+    /// Reads the key files of a directory, sorted by name: the first secret signs, all are accepted. Skips hidden
+    /// files, `*.tmp` and symbolic links, and empty secrets with a warning.
     ///
     /// # Errors
     /// [`JwtSecretError`]; [`JwtSecretError::EmptyFolder`] without secrets.
@@ -150,7 +150,7 @@ impl JwtSecret {
     }
 }
 
-/// The key files of a folder, sorted by name.
+/// The key files of a directory, sorted by name.
 fn key_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(folder)? {

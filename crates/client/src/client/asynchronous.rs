@@ -82,7 +82,7 @@ impl AsyncAgencyClient {
         }))
     }
 
-    /// A client with another timeout of each operation, and with its own idea of the leader.
+    /// A client with a different timeout for each operation, which tracks the leader separately.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Self {
         Self(self.0.with_control(RunControl::default()).with_timeout(timeout))

@@ -48,9 +48,9 @@ impl ChangeSubscription {
     /// The first wait that gets a response returns true, because earlier changes are unknown.
     ///
     /// # Errors
-    /// When the run must end; the script's own deadline ends the wait without an error.
+    /// The run was stopped. The script's own deadline ends the wait without an error.
     pub fn wait(&mut self, timeout: Duration) -> Result<bool, Stop> {
-        // a clone, so that its deadline can be borrowed while `poll` changes `self`
+        // cloned so that its `RunControl` can be borrowed while `poll` changes `self`
         let client = self.client.clone();
         let control = client.control();
         control.check()?;

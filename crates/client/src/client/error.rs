@@ -60,7 +60,7 @@ pub enum ClientError {
     /// The path is reserved.
     #[error("'{path}' is reserved for the agency itself")]
     Forbidden { path: String },
-    /// The current value is no integer, or the new one would overflow.
+    /// The current value is not an integer, or the new one would overflow.
     #[error("the value of '{path}' is not an integer that can be incremented")]
     NotAnInteger { path: String },
     /// Other clients changed the value during each attempt until the timeout. `last` is the value before the last
@@ -130,7 +130,7 @@ pub enum ClientError {
     /// A token cannot be signed.
     #[error(transparent)]
     Token(#[from] TokenError),
-    /// The run must end.
+    /// The run was stopped.
     #[error(transparent)]
     Stopped(#[from] Stop),
     /// The client belongs to the parent process.

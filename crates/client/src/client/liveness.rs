@@ -19,21 +19,21 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Number of servers that are asked at a time, each from its own thread.
 const MAX_PARALLEL_PROBES: usize = 64;
 
-/// Number of missed heartbeats after which a server is down that does not respond while others do.
+/// Number of missed heartbeats after which a server counts as down if it does not respond while others do.
 const MISSED_HEARTBEATS: u32 = 3;
 
-/// The same where heartbeats are the only evidence. By default, the supervision tolerates as many.
+/// The same limit for when heartbeats are the only evidence. By default, the supervision tolerates as many.
 const MISSED_HEARTBEATS_ALONE: u32 = 5;
 
 /// The result of checking whether a server is alive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Liveness {
     Alive,
-    /// It is down, by this evidence.
+    /// The server is down. The string describes the evidence.
     Down(String),
-    /// It has not responded, which may be due to the network.
+    /// The server has not responded, which may be due to the network.
     Unresponsive,
-    /// It cannot be asked from here.
+    /// The server cannot be probed from this machine.
     Unknown,
 }
 
@@ -66,7 +66,7 @@ impl AgencyClient {
         };
         let budget = self.budget();
 
-        // Behind a forwarded port, the registered addresses lead nowhere, or to other servers.
+        // Behind a forwarded port, the registered addresses are unreachable or belong to other servers.
         if !(agents.is_indirect && has_asked_agents) {
             self.probe_servers(tree, &mut servers)?;
         }
@@ -115,7 +115,7 @@ impl AgencyClient {
         Ok(())
     }
 
-    /// The request has no credentials, as the endpoint comes from the tree; status 401 shows life, too.
+    /// The request has no credentials, because the endpoint comes from the tree. Status 401 also proves it is alive.
     fn probe_server(&self, server: &Server<'_>, has_cluster_started: bool) -> Result<Liveness> {
         let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = server.endpoint().map(Endpoint::parse) else {
             return Ok(Liveness::Unknown);
@@ -124,7 +124,7 @@ impl AgencyClient {
         let request = Request::new("GET", format!("{}/_api/version", endpoint.url())).timeout(PROBE_TIMEOUT);
         Ok(match self.http.send(request, self.control()) {
             Ok(response) if matches!(response.status, 200 | 401 | 403) => Liveness::Alive,
-            // A proxy has this status for an address that it cannot reach, but not ArangoDB's error object.
+            // A proxy returns this status for an unreachable address, but without ArangoDB's error object.
             Ok(response)
                 if response.status == 503 && has_cluster_started && response.error_object()["error"] == true =>
             {
@@ -132,13 +132,13 @@ impl AgencyClient {
             }
             Err(HttpError::Stopped(stop)) => return Err(stop.into()),
             Err(error) if !error.is_permanent() => Liveness::Unresponsive,
-            // An untrusted certificate, for example, is no sign of death.
+            // An untrusted certificate, for example, does not mean that the server is down.
             _ => Liveness::Unknown,
         })
     }
 
-    /// Decides about the servers in doubt, by whether they send a heartbeat after the `first` ones within `limit`.
-    /// They stay in doubt if the leader is lost meanwhile, or if the budget ends earlier.
+    /// Decides whether the doubtful servers are alive, by waiting up to `limit` for a heartbeat newer than the one in
+    /// `first`. They remain in doubt if the leader is lost meanwhile, or if the budget runs out first.
     fn watch_heartbeats(
         &self,
         first: &Json,
@@ -166,7 +166,7 @@ impl AgencyClient {
         Ok(())
     }
 
-    /// The latest heartbeat by the id of its server; `None` if they cannot be read, or if a new leader has none yet.
+    /// The latest heartbeat of each server, by id. `None` if they cannot be read, or if a new leader has none yet.
     fn heartbeats(&self) -> Result<Option<Json>> {
         let client = self.clone().with_timeout(self.timeout().min(PROBE_TIMEOUT));
         let results = match client.transient(&[json!([paths::HEARTBEATS])]) {

@@ -20,7 +20,7 @@
 //! * `route`: what can be read through a forwarded port or a coordinator
 //! * `status`: configuration, state and health of the agents
 //!
-//! Most files add methods to the one type [`AgencyClient`], and so call each other. Begin with `operations`.
+//! Most files add methods to the one type [`AgencyClient`], and so call each other. Start with `operations`.
 
 mod asynchronous;
 mod blocking;
@@ -83,7 +83,7 @@ type Result<T, E = ClientError> = std::result::Result<T, E>;
 #[debug("AgencyClient({})", self.endpoints().join(", "))]
 pub struct AgencyClient {
     http: HttpClient,
-    /// Replaces `http` and the deadline in an [`AsyncAgencyClient`].
+    /// Replaces `http` and the `RunControl` in an [`AsyncAgencyClient`].
     transport: Option<Arc<dyn AsyncTransport>>,
     inner: Arc<ClientInner>,
     read_only: bool,
@@ -222,8 +222,7 @@ impl AgencyClient {
             .position(|configured| *configured == endpoint)
     }
 
-    /// A read-only client for quick status checks: `timeout` limits each operation, this client's deadline does not
-    /// apply.
+    /// A read-only client for quick status checks. `timeout` limits each operation instead of this client's deadline.
     pub fn probe(&self, timeout: Duration) -> Self {
         let options = ClientOptions {
             timeout,
@@ -237,7 +236,7 @@ impl AgencyClient {
         }
     }
 
-    /// The same client under another deadline; shares the connections.
+    /// The same client with another `RunControl`. It shares the connections.
     #[must_use]
     pub fn with_control(&self, control: RunControl) -> Self {
         self.with_options(self.inner.options.clone(), self.inner.endpoints.all(), control)
@@ -305,7 +304,7 @@ impl AgencyClient {
         &self.inner.options.auth
     }
 
-    /// The deadline that ends all calls of this client.
+    /// The `RunControl` that can stop all calls of this client.
     pub fn control(&self) -> &RunControl {
         &self.inner.control
     }

@@ -25,10 +25,10 @@ const TERM_PATH: &str = "/.agency/term";
 /// Time for a late request to arrive, or for the term to change; then its outcome is unknown.
 const LATE_REQUEST_WAIT: Duration = Duration::from_secs(2);
 
-/// The latest knowledge of a client about the agency's log.
+/// What a client last learned about the agency's log.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Fence {
-    /// `None` if the agency does not tell its term.
+    /// The term, or `None` if the agency does not report it.
     term: Option<u64>,
     /// A committed index: all later writes of the client have higher ones.
     index: u64,
@@ -60,8 +60,8 @@ struct Sent<'a> {
 }
 
 impl Sent<'_> {
-    /// Replaces by 0 the results of an inquiry that belong to earlier requests. `None` if it cannot be told which
-    /// transaction an index belongs to.
+    /// Sets the results of an inquiry to 0 where they belong to earlier requests. Returns `None` if an index cannot be
+    /// attributed to one transaction.
     fn own_indices(&self, client_ids: &[String], mut indices: Vec<u64>) -> Option<Vec<u64>> {
         for (index, &earlier) in indices.iter_mut().zip(&self.earlier_indices) {
             if *index <= earlier {
@@ -235,7 +235,7 @@ impl AgencyClient {
         }
     }
 
-    /// Drops the results of writes that may have failed because of their fence alone.
+    /// Drops the results of writes that may have failed only because of their fence.
     async fn without_refused(
         &self,
         items: &[Value],
@@ -275,13 +275,13 @@ impl AgencyClient {
     ) -> Result<Option<Progress>> {
         let Sent { call, items, fence, .. } = *sent;
         let ids = client_ids(items);
-        // an error object comes from the agent itself, which is done with the request then
+        // an error object comes from the agent itself, so the agent has finished with the request
         let is_answered = matches!(
             cause,
             ClientError::NoLeader { .. } | ClientError::Rejected { error_num: Some(_), .. }
         );
 
-        // unless the agent was silent, also when the operation has no time left: its outcome would rarely be known
+        // the inquiry gets extra time if none is left, unless the agent was silent, when it would rarely help
         let is_silent = matches!(cause, ClientError::Timeout { .. });
         let min_timeout = if is_silent {
             Duration::ZERO
@@ -293,8 +293,8 @@ impl AgencyClient {
         let mut waits_since = None;
 
         loop {
-            // An inquiry is final only if the request could no longer apply when it was made, so the term comes first.
-            // The read also waits until a new leader has settled the entries of the old one, which an inquiry does not.
+            // An inquiry is final only if the request could no longer be applied by then, so the term is read first.
+            // This read also waits until a new leader has settled its predecessor's entries, unlike an inquiry.
             let term = if self.inner.options.fence_writes {
                 self.read_term(&budget).await?
             } else {
@@ -332,7 +332,7 @@ impl AgencyClient {
         }
     }
 
-    /// Returns whether the leader has its log from an index on: it knows the client ids of no earlier entries.
+    /// Returns whether the leader still has its log from an index on. It knows no client ids of earlier entries.
     async fn retains(&self, index: u64, budget: &RetryBudget<'_>) -> Result<bool> {
         let client = self.clone().with_timeout(budget.remaining());
         let poll = client

@@ -54,7 +54,7 @@ impl AgencyClient {
         finish(self.get_with_budget(&absolute_path(path), &self.budget()))
     }
 
-    /// Returns whether the key exists, also with the value `null`, `{}` or `[]`.
+    /// Returns whether the key exists, even if its value is `null`, `{}` or `[]`.
     ///
     /// # Errors
     /// [`ClientError`].
@@ -134,7 +134,7 @@ impl AgencyClient {
         self.apply_operation(path, json!({"op": "replace", "val": old_element, "new": new_element}))
     }
 
-    /// Sets `new` if the current value equals `old`, or if there is none for `None`; returns whether it did.
+    /// Sets `new` if the current value equals `old` (`None` stands for a missing key). Returns whether it did.
     ///
     /// # Errors
     /// [`ClientError`].
@@ -282,7 +282,7 @@ impl AgencyClient {
         })
     }
 
-    /// `step` returns old and new value, or `None` if the current one is no integer.
+    /// `step` returns the old and the new value, or `None` if the current value is not an integer.
     fn update_counter<N: Into<Value>>(&self, path: &str, step: impl Fn(Option<&Value>) -> Option<(N, N)>) -> Result<N> {
         self.swap_with_retries(path, |current| match step(current) {
             Some((old, new)) => Ok((old, Some(new.into()))),

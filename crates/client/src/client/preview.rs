@@ -11,10 +11,10 @@ use serde_json::{Value as Json, json};
 
 use super::{AgencyClient, Result, Transaction};
 
-/// Counters that servers compare, so that they must not go back.
+/// Counters that servers compare, and which therefore must never decrease.
 const VERSIONS: [&str; 2] = [paths::PLAN_VERSION, paths::CURRENT_VERSION];
 
-/// A query returns hidden keys only if one of its paths is hidden; this one need not exist.
+/// A query returns hidden keys only if one of its paths is hidden. This path has that effect, and need not exist.
 const HIDDEN_PATH: &str = "/.hidden";
 
 /// Preview of transactions against the current tree.
@@ -28,12 +28,13 @@ pub struct Preview {
     pub rejected: Vec<String>,
     /// Changes by all transactions together, sorted by path.
     pub changes: Vec<TreeChange>,
-    /// Paths of data that would be lost although no precondition states it: the contents of objects and arrays, values
-    /// on the way to a path, and values of another type than an operator needs.
+    /// Paths of data that would be lost although no precondition mentions it. This covers the contents of objects and
+    /// arrays, values on the way to a path, and values whose type does not fit the operator.
     pub lost: Vec<String>,
     /// The first transaction, with further preconditions that hold while the values that it replaces are unchanged.
     pub guarded: Option<Json>,
-    /// The transaction that restores the values, in this cluster and while they are unchanged; `None` without changes.
+    /// The transaction that restores the old values. It applies only to this cluster, and only while the new values are
+    /// unchanged. `None` if nothing changes.
     pub undo: Option<Json>,
 }
 
@@ -91,7 +92,7 @@ impl AgencyClient {
                 .collect();
             let store = Store::from_value(Value::from(self.read(&query)?));
 
-            // The agency returns `{}` for the last level that exists of a missing path, also for an array or a string.
+            // For a missing path, the agency returns `{}` at the last existing level, even for an array or a string.
             let mut unknown = Vec::new();
             for parent in written().flat_map(|(path, _)| parents(path)) {
                 let keys = store.get(parent).and_then(Value::as_object);
@@ -120,7 +121,7 @@ fn parents(path: &str) -> impl Iterator<Item = &str> {
         .filter(|parent| !parent.is_empty())
 }
 
-/// The node that a write to `path` replaces: the first on the way that is missing or no object, else its own.
+/// The node that a write to `path` replaces: the first ancestor that is missing or not an object, else `path` itself.
 fn replaced_node<'a>(store: &Store, path: &'a str) -> &'a str {
     parents(path)
         .find(|parent| store.get(parent).and_then(Value::as_object).is_none())
@@ -130,7 +131,7 @@ fn replaced_node<'a>(store: &Store, path: &'a str) -> &'a str {
 /// Unlike `diff_trees`, distinguishes `1` from `1.0`, and returns only paths that can be written to.
 fn exact_changes(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &mut Vec<TreeChange>) {
     match (before, after) {
-        // no path leads to an empty key
+        // an empty key cannot be addressed by a path
         (Some(Value::Object(before)), Some(Value::Object(after))) if before.get("") == after.get("") => {
             for (key, before, after) in before.diff(after) {
                 exact_changes(&format!("{path}/{key}"), before, after, changes);
@@ -174,7 +175,7 @@ fn states_old_value(transaction: &Transaction, path: &str) -> bool {
     condition.is_some_and(|condition| !condition.is_object() || condition.get("old").is_some())
 }
 
-/// Adds the keys and arrays whose contents `new` has no place for. A changed scalar is no loss.
+/// Adds the keys and arrays whose contents are missing from `new`. A changed scalar does not count as a loss.
 fn add_lost_contents(path: &str, old: &Value, new: Option<&Value>, lost: &mut BTreeSet<String>) {
     if let Some(children) = old.as_object() {
         for (key, child) in children.iter() {
@@ -188,7 +189,7 @@ fn add_lost_contents(path: &str, old: &Value, new: Option<&Value>, lost: &mut BT
         }
     } else if let Some(old) = old.as_array() {
         let new = new.and_then(Value::as_array).unwrap_or_default();
-        // an element that has only moved is no loss
+        // an element that has only moved is not lost
         let loses_element = old
             .iter()
             .zip(new)
@@ -207,7 +208,7 @@ fn loses_contents(old: &Value, new: &Value) -> bool {
 
 /// The precondition that a node has this value.
 fn unchanged(node: Option<&Value>) -> Json {
-    // The agency compares without hidden keys, as a query returns them, and finds a missing key equal to `{}`.
+    // The agency compares without hidden keys, as a query returns them, and treats a missing key as equal to `{}`.
     match node.map(|node| Store::from_value(node.clone()).read(&["/"])) {
         None => json!({ "oldEmpty": true }),
         Some(Value::Object(keys)) if keys.is_empty() => json!({ "old": {}, "oldEmpty": false }),
@@ -228,7 +229,7 @@ fn guarded(transaction: &Transaction, before: &Store) -> Json {
             continue;
         }
         let node = replaced_node(before, path);
-        // a condition that is no object states the value already
+        // a condition that is not an object already states the value
         if let Json::Object(condition) = preconditions.entry(node).or_insert_with(|| json!({})) {
             for (operator, argument) in members(&unchanged(before.get(node))) {
                 condition.entry(operator.clone()).or_insert_with(|| argument.clone());
@@ -252,7 +253,7 @@ fn is_raised_version(change: &TreeChange) -> bool {
 
 /// Builds [`Preview::undo`].
 fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
-    // a version that announces other changes has to announce their reversal as well
+    // if a version was raised to announce other changes, the undo has to raise it again
     let has_other_changes = !changes.iter().all(is_raised_version);
 
     let mut undo = Transaction::new();

@@ -29,7 +29,7 @@ impl AgencyClient {
     pub fn send(&self, request: &AgencyRequest<'_>) -> Result<Response> {
         let call = self.api_call(request)?;
         finish(self.request(&call, &self.budget())).map_err(|error| match error {
-            // there are no client ids to inquire with, so the cause says more
+            // there are no client ids to inquire with, so the underlying error is more useful
             ClientError::UnknownOutcome { source, .. } => *source,
             other => other,
         })
@@ -111,8 +111,8 @@ const READ_ONLY_POSTS: [&str; 5] = [
 
 /// Returns whether a request to an agent, DB-server or coordinator is read-only. `target` is a path or a URL.
 ///
-/// Paths of POST requests with dots, double slashes or escapes never are: servers and proxies normalise them
-/// differently.
+/// A POST request is never read-only if its path has dots, double slashes or escapes, because servers and proxies
+/// normalise those differently.
 pub fn is_read_only_request(method: &str, target: &str) -> bool {
     let path = target.split(['?', '#']).next().unwrap_or_default();
     let path = Endpoint::split_url(path).map_or(path, |(_, path)| path);

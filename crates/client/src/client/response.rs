@@ -23,7 +23,6 @@ const MAX_MESSAGE_CHARS: usize = 4096;
 /// Maximum length of a body that a message quotes.
 const MAX_EXCERPT_CHARS: usize = 80;
 
-/// Responses of agents.
 impl Response {
     /// The response that an agent with this tree gives to a read of absolute paths.
     pub(super) fn of_read(endpoint: Endpoint, tree: agencysh_agency::Value, paths: &[String]) -> Result<Self> {
@@ -39,7 +38,6 @@ impl Response {
         })
     }
 
-    /// The body as JSON.
     pub(super) fn json(&self) -> Result<Value> {
         self.check_value_count()?;
         parse(&self.body).map_err(|error| self.invalid(&error.to_string()))
@@ -98,7 +96,7 @@ impl Response {
         self.error_object().get(key).is_some()
     }
 
-    /// The parsed body; null when it is no JSON or too large for an error object.
+    /// The parsed body, or null if it is not JSON or is too large for an error object.
     pub(super) fn error_object(&self) -> Value {
         if self.body.len() > MAX_ERROR_BYTES {
             return Value::Null;

@@ -73,7 +73,6 @@ impl<'a> ApiCall<'a> {
     }
 }
 
-/// Result of one attempt.
 pub(super) enum Attempt {
     Done(Response),
     Redirected(Endpoint),
@@ -85,9 +84,8 @@ pub(super) enum Attempt {
     Rejected(ClientError),
 }
 
-/// Error of a single attempt.
 pub(super) enum AttemptError {
-    /// With the reason if the agents name a leader that cannot be reached.
+    /// There is no leader. The error is set if the agents name a leader that cannot be reached.
     NoLeader(Option<HttpError>),
     RedirectLoop,
     Http(HttpError),
@@ -242,7 +240,7 @@ impl AgencyClient {
         Err(no_response(error, &budget, endpoint.url()))
     }
 
-    /// One HTTP exchange; errors end the run, or there are no credentials to send.
+    /// Performs one HTTP exchange. Fails only if the run is stopped or there are no credentials to send.
     async fn attempt(&self, call: &ApiCall<'_>, endpoint: &Endpoint, budget: &RetryBudget<'_>) -> Result<Attempt> {
         self.inner.owner.check()?;
         if self.recorded.is_some() {
@@ -323,8 +321,8 @@ pub(super) fn to_json(value: &(impl Serialize + ?Sized)) -> Result<Vec<u8>> {
     })
 }
 
-/// Chooses the error to report after an attempt that the operation's timeout cut short: its timeout says less than an
-/// earlier error, unless this agent took the request and the earlier one refused the connection.
+/// Chooses the error to report when the operation's timeout has cut an attempt short. The earlier error is more
+/// informative, unless it was a refused connection and this agent did accept the request.
 fn more_specific(earlier: Option<AttemptError>, last: AttemptError) -> AttemptError {
     let is_timeout = matches!(
         last,
@@ -405,7 +403,7 @@ impl<'a> RetryBudget<'a> {
     /// Waits before the next attempt, with exponential backoff; returns false when the timeout has passed.
     ///
     /// # Errors
-    /// When the run must end.
+    /// The run was stopped.
     pub(super) async fn backoff(&self) -> Result<bool, Stop> {
         let retries = self.retries.fetch_add(1, Ordering::Relaxed);
         let delay = retry_delay(retries, self.runtime.random() as f64 / u64::MAX as f64);

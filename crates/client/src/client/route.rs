@@ -1,7 +1,7 @@
 //! Finds out where the tree can be read through the given endpoints.
 //!
-//! In Docker and Kubernetes they are forwarded ports: the addresses in the agency's pool, and so those in redirects,
-//! lead nowhere. Often only a coordinator is exposed.
+//! In Docker and Kubernetes, these endpoints are forwarded ports. The addresses in the agency's pool, and thus those in
+//! redirects, are unreachable. Often only a coordinator is exposed.
 //!
 //! An endpoint counts as a forwarded port if the agent behind it does not respond, with the same id, at its own address
 //! in the pool. No other address of the pool is tried in that case, and the other agents are known only from the
@@ -24,10 +24,10 @@ const ROLE_PATH: &str = "/_admin/server/role";
 const COORDINATOR_STATE_PATH: &str = "/_api/cluster/agency-dump";
 const COORDINATOR_HEALTH_PATH: &str = "/_admin/cluster/health";
 
-/// Time for an agent that has just responded to do so at its address in the pool, which may be a black hole.
+/// Timeout for probing an agent that has just responded at its pool address, where packets may be silently dropped.
 const POOL_PROBE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Time for a coordinator's report on the agents, which does not come while they have no leader.
+/// Timeout for a coordinator's report on the agents. The report never arrives while they have no leader.
 const COORDINATOR_HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A coordinator that reports no leader is asked again for this long, in case an election is about to end.
@@ -131,7 +131,7 @@ impl AgencyClient {
         Ok(contacts)
     }
 
-    /// The error for a redirect that leads nowhere, if that is because `follower` is a forwarded port.
+    /// The error for a redirect to an unreachable address, if the cause is that `follower` is a forwarded port.
     pub(super) async fn leader_out_of_reach(&self, follower: &Endpoint) -> Option<ClientError> {
         let call = ApiCall {
             attempt_timeout: Some(HEALTH_TIMEOUT),
@@ -187,7 +187,8 @@ impl AgencyClient {
         }
     }
 
-    /// How the agency is reached; asks other agents only if the first one does not lead, and waits for no election.
+    /// Finds the route to the agency without waiting for an election. Asks other agents only if the first one does not
+    /// lead.
     pub fn find_route(&self) -> Result<Route> {
         match self.first_contact() {
             Err(ClientError::NotAnAgent { .. }) => Ok(Route::Coordinator),
@@ -254,7 +255,7 @@ impl AgencyClient {
             Ok(response) => response.json()?,
             Err(ClientError::NotAnAgent { .. }) => return Err(not_an_agent),
             Err(error @ ClientError::Stopped(_)) => return Err(error),
-            // The tree may still be available, and otherwise its request tells why not.
+            // The tree may still be available. If it is not, the request for it will report why.
             Err(_) => Json::Null,
         };
 
@@ -294,7 +295,7 @@ impl AgencyClient {
         }
     }
 
-    /// Asks a coordinator for the state. The transfer may take the whole timeout, but the wait for a leader may not.
+    /// Asks a coordinator for the state. The transfer may use the whole timeout, but waiting for a leader may not.
     async fn request_state_unless_leaderless(&self) -> Result<Response> {
         let (budget, call) = (self.budget(), self.state_call(COORDINATOR_STATE_PATH));
         loop {
@@ -314,7 +315,7 @@ impl AgencyClient {
     async fn request_coordinator_state(&self, budget: &RetryBudget<'_>) -> Result<Response> {
         let result = self.request(&self.state_call(COORDINATOR_STATE_PATH), budget).await;
 
-        // A DB-server refuses with the status that a coordinator has for a user without rights.
+        // A DB-server refuses with the same status that a coordinator returns to a user without rights.
         if let Err(ClientError::Rejected { endpoint, status, .. }) = &result
             && let Ok(server) = self.get_json(ROLE_PATH, budget).await
             && server["role"] != "COORDINATOR"
@@ -344,16 +345,16 @@ impl AgencyClient {
     }
 }
 
-/// All members of the pool if it has more than these agents, which have all responded.
+/// All members of the pool, if these agents have all responded and the pool has further members.
 pub fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
     let contacts: Vec<Contact> = asked.iter().map(Contact::of_agent).collect::<Option<_>>()?;
     let members = parse_agents(&contacts.first()?.config);
     (members.len() > asked.len()).then(|| agents_behind(&contacts, members))
 }
 
-/// All members, from what those in contact know about the others.
+/// All members of the agency, based on what the reachable agents know about the others.
 fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
-    // Of an old and a new leader, the new one counts.
+    // If both an old and a new leader respond, the new one counts.
     let witness = contacts
         .iter()
         .max_by_key(|contact| (contact.number("term"), contact.is_leader()));
@@ -382,7 +383,7 @@ fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
     Agents::indirect(states.collect(), leader)
 }
 
-/// The evidence that the leader has lost a follower. The time alone is none: it also grows while nothing is written.
+/// Evidence that the leader has lost a follower. The time alone proves nothing, as it also grows in an idle agency.
 fn lost_contact(leader: &Contact, follower: &str) -> Option<String> {
     let acknowledged = &leader.config["lastAcked"][follower];
     let seconds = acknowledged["lastAckedTime"].as_f64()?;

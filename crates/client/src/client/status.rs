@@ -118,7 +118,7 @@ impl AgencyClient {
             let leader = parse_agents(&config).into_iter().find(|agent| agent.is_leader);
 
             if let Some(leader) = leader {
-                // An agent that leads is used where it has responded, which may be a forwarded port.
+                // If this agent is the leader, keep the endpoint at which it responded, which may be a forwarded port.
                 if config.pointer("/configuration/id").and_then(Value::as_str) == Some(&*leader.id) {
                     return Ok(leader);
                 }
@@ -141,11 +141,10 @@ impl AgencyClient {
         }
     }
 
-    /// Returns whether the agent at `endpoint` confirms that it is the leader: others may not know yet that it has
-    /// stopped.
+    /// Returns whether the agent at `endpoint` confirms that it leads. The others may not know yet that it has stopped.
     ///
     /// # Errors
-    /// The agent must not receive the credentials; any other failure means no.
+    /// The agent must not receive the credentials. Any other failure counts as `false`.
     fn is_leader(&self, endpoint: &Endpoint, id: &str, timeout: Duration) -> Result<bool> {
         match self.fetch_config(endpoint, timeout) {
             Err(error @ ClientError::Http(HttpError::PlaintextAuth { .. })) => Err(error),
@@ -231,7 +230,6 @@ impl AgencyClient {
         })
     }
 
-    /// Endpoint of the agent with this id.
     pub(super) fn agent_endpoint(&self, id: &str) -> Result<Endpoint> {
         let agents = self.agents()?;
         let agent = agents.iter().find(|agent| agent.id == id);

@@ -23,7 +23,7 @@ pub(super) const WATCH_GRACE: Duration = Duration::from_millis(20);
 /// Time between two reads where the log cannot be polled.
 pub const READ_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A poll with a faster response did not wait.
+/// A poll that returns faster than this did not wait.
 const IMMEDIATE_RESPONSE_TIME: Duration = Duration::from_millis(10);
 
 /// Maximum length of a value that a message quotes.
@@ -121,7 +121,7 @@ impl AgencyClient {
         // each request has its usual timeout, and ends with the watch
         let budget = |minimum: Duration| self.budget_for(total.remaining().max(minimum).min(max_timeout));
         let first_read = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
-        // the index comes before the value, so that no change between the two requests is missed
+        // the index is read before the value, so that no change between the two requests is missed
         let mut next = match self.commit_index(&budget(first_read)) {
             Err(ClientError::NotAnAgent { .. }) => {
                 return self.watch_by_reading(&path, &total, changed);

@@ -32,7 +32,7 @@ impl AgencyClient {
 
     pub(super) async fn send_write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
         self.check_writable()?;
-        // The last transaction merely fails if it is malformed.
+        // A malformed transaction in the last position merely fails, so that one is not checked.
         transactions.iter().rev().skip(1).try_for_each(check_syntax)?;
 
         let mut origin = IdOrigin::Client;
@@ -170,8 +170,8 @@ fn check_transact_write(item: &Value) -> Result<()> {
     }
 }
 
-/// An agent derives the status from the last chunk of a request alone. If there may have been several, a failed
-/// transaction with preconditions is taken to have failed because of them.
+/// An agent derives the status from the last chunk of a request alone. If the request may have had several chunks, a
+/// failed transaction that has preconditions is assumed to have failed because of them.
 fn status_of_all_chunks(status: u16, transactions: &[Transaction], indices: &[u64]) -> u16 {
     if transactions.len() <= MIN_CHUNK_SIZE {
         return status;
@@ -200,7 +200,6 @@ pub(super) fn log_indices(response: &Response, expected: usize) -> Result<Vec<u6
         .ok_or_else(|| response.rejected_or_invalid(WRONG_RESULT_COUNT))
 }
 
-/// The elements of a JSON array.
 pub(super) fn results(response: &Response, expected: usize) -> Result<Vec<Value>> {
     match response.json()? {
         Value::Array(items) if items.len() == expected => Ok(items),

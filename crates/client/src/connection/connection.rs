@@ -206,7 +206,7 @@ impl Connection {
 
         let response = self.http.send(request, control)?;
 
-        // the deadline may pass while a large body is parsed, so that happens on a thread that can be abandoned
+        // parsing a large body may outlast the deadline, so it runs on a thread that can be abandoned
         if response.body.len() < LARGE_BODY_BYTES {
             return ServerResponse::new(response);
         }
@@ -222,7 +222,7 @@ pub(super) fn with_database(database: &str, path: &str) -> String {
 
 /// Error of a request, or of the check of a new connection.
 ///
-/// Responses with an error status are no errors, except for that check.
+/// A response with an error status is not an error, except during that check.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]

@@ -19,7 +19,7 @@ pub(super) const LOGIN_PATH: &str = "/_open/auth";
 /// Tokens that expire earlier are renewed before a request.
 const RENEW_BEFORE: Duration = Duration::from_secs(300);
 
-/// Credentials that the last login has found: the server's token, or user and password.
+/// The credentials that resulted from the last login: the server's token, or user and password.
 #[derive(Default)]
 pub(super) struct Credentials(Mutex<Option<Auth>>);
 

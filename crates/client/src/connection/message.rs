@@ -85,7 +85,6 @@ impl ServerRequest {
     }
 }
 
-/// Adds a header unless the caller has set it.
 fn set_default_header(headers: &mut Vec<(String, String)>, name: &str, value: &str) {
     if !headers.iter().any(|(known, _)| known == name) {
         headers.push((name.to_owned(), value.to_owned()));

@@ -96,7 +96,7 @@ struct Progress {
 }
 
 impl Progress {
-    /// Returns false if no more writes may begin.
+    /// Returns false if no more writes may start.
     fn begin_write(&mut self) -> bool {
         self.is_writing = !self.is_stopped;
         self.is_writing
@@ -114,7 +114,7 @@ pub struct Writer {
     /// `DATABASE/COLLECTION`
     name: String,
     progress: Arc<Mutex<Progress>>,
-    /// The deadline of the thread's requests and sleeps.
+    /// Controls the thread's requests and sleeps.
     background: RunControl,
 }
 
@@ -178,7 +178,6 @@ impl Drop for Writer {
     }
 }
 
-/// The loop of a writer.
 struct Workload {
     url: String,
     auth: ClientAuth,
@@ -189,7 +188,7 @@ struct Workload {
 
 impl Workload {
     async fn run(self, transport: Arc<dyn AsyncTransport>) {
-        // The prefix keeps apart the keys of several writers in one collection.
+        // The prefix separates the keys of several writers in one collection.
         let prefix = transport.random() >> 32;
         let mut number = 0_u64;
 
@@ -237,7 +236,7 @@ impl AsyncTransport for BlockingTransport {
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            // Only a writer that has been dropped interrupts this, and then its loop ends.
+            // The sleep is only interrupted when the writer is dropped, and then the loop ends anyway.
             let _ = self.control.sleep(duration);
         })
     }

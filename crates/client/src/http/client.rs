@@ -328,7 +328,7 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
             source,
         })?;
 
-        // decompression can go on without a read from the socket, which would check the deadline
+        // decompression can go on without a read from the socket, which would check the `RunControl`
         current_request::remaining(HttpPhase::Read)?;
     }
 }
@@ -349,7 +349,7 @@ fn parse_uri(url: &str) -> Result<http::Uri> {
         reason,
     };
 
-    // `Uri` accepts other characters than ASCII, but would send them as they are
+    // `Uri` accepts non-ASCII characters, but would send them unescaped
     if url.is_ascii()
         && let Ok(uri) = http::Uri::try_from(url)
     {

@@ -1,4 +1,4 @@
-//! Resolves host names and connects; ends when the request must end.
+//! Resolves host names and connects, giving up when the request times out or is stopped.
 
 use std::io::{Error, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpStream, ToSocketAddrs};
@@ -105,7 +105,7 @@ fn connect(address: SocketAddr) -> Result<TcpStream> {
     }
 }
 
-/// Runs blocking `work` until it returns or the request must end.
+/// Runs blocking `work` until it returns, or until the request times out or is stopped.
 fn run_until_deadline<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
     run_detached(
         "http-connect",
@@ -115,7 +115,7 @@ fn run_until_deadline<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     )
 }
 
-/// The error of a failed connect; a timeout of the socket is reported as that of the request if its time is up.
+/// The error for a failed connect. A socket timeout is reported as a request timeout if the request's time is up.
 fn unreachable(source: Error) -> HttpError {
     if source.kind() == ErrorKind::TimedOut
         && let Err(timeout) = current_request::remaining(HttpPhase::Connect)

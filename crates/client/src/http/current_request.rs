@@ -68,7 +68,6 @@ pub(super) fn is_tls_only() -> bool {
     .unwrap_or_default()
 }
 
-/// The server of the request.
 pub(super) fn endpoint() -> Option<Endpoint> {
     current(|request| request.endpoint.clone())
 }
@@ -81,9 +80,9 @@ pub(super) fn endpoint_name() -> String {
 /// Time left for this phase of the request.
 ///
 /// # Errors
-/// [`HttpError::Timeout`]; [`HttpError::Stopped`] when the run must end.
+/// [`HttpError::Timeout`]; [`HttpError::Stopped`] if the run was stopped.
 pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
-    // cloned, because the deadline's hook may send a request on this thread
+    // cloned, because the wait hook of the `RunControl` may send a request on this thread
     let request = current(|request| {
         let end = match phase {
             HttpPhase::Connect => request.connect_end,
@@ -96,7 +95,7 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     };
 
     let now = control.environment().now();
-    // the script's deadline may have changed since the request began
+    // the script's deadline may have changed since the request started
     let remaining = control.clamp(end.saturating_duration_since(now));
 
     // checked last: a deadline that left no time must be reported as such

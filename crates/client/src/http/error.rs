@@ -36,7 +36,7 @@ pub enum HttpError {
     /// Credentials or a body for a server with TLS would go to one without; nothing was sent.
     #[error("credentials and bodies for an https:// server are not sent to '{endpoint}', which has no TLS")]
     PlaintextAuth { endpoint: String },
-    /// The run is simulated, and this is none of its servers; nothing was sent.
+    /// The run is simulated, and this is not one of its servers. Nothing was sent.
     #[error(
         "a simulated run cannot reach '{endpoint}': \
          choose the backend embedded or processes, or attach to running servers"
@@ -107,13 +107,13 @@ pub enum HttpError {
     /// The caller's writer failed to store the body.
     #[error("cannot store the response of '{endpoint}'")]
     Sink { endpoint: String, source: std::io::Error },
-    /// The run must end.
+    /// The run was stopped.
     #[error(transparent)]
     Stopped(Stop),
 }
 
 impl HttpError {
-    /// The kinds of errors that mean that there is no secure connection to a server that responds.
+    /// The error kinds which mean that a server responds, but no secure connection to it can be established.
     pub const TLS_KINDS: [&str; 5] = [
         "http.tls",
         "http.tls_client",

@@ -1,4 +1,4 @@
-//! What a listener learns about each request of a run. It gets no headers, query or body, as they may have secrets.
+//! What a listener learns about each request of a run. Headers, query and body are left out, as they may hold secrets.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::OnceLock;
@@ -43,7 +43,7 @@ pub struct RequestRecord {
     pub outcome: RequestOutcome,
 }
 
-/// The end of a request. Unless it was not sent, the server may have executed it.
+/// The outcome of a request. Unless it is `NotSent`, the server may have executed the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[serde(tag = "outcome", rename_all = "kebab-case")]
 pub enum RequestOutcome {
@@ -54,7 +54,7 @@ pub enum RequestOutcome {
         /// ArangoDB's error number, if the body has one.
         error_num: Option<i64>,
     },
-    /// The request has not reached the server, for example because that refused the connection.
+    /// The request did not reach the server, for example because the connection was refused.
     NotSent,
     /// The client has stopped waiting for the response.
     Timeout,

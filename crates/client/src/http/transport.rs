@@ -1,4 +1,4 @@
-//! One connection: sends buffered output in one write, and checks the deadline while it waits.
+//! One connection: sends buffered output in one write, and checks the `RunControl` while it waits.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -31,7 +31,7 @@ pub(super) struct PollingTransport {
 
 impl PollingTransport {
     pub(super) fn new(socket: TcpStream) -> std::io::Result<Self> {
-        // short timeouts, so that the deadline is checked between two system calls
+        // short timeouts, so that the `RunControl` is checked between two system calls
         socket.set_read_timeout(Some(POLL_INTERVAL))?;
         socket.set_write_timeout(Some(POLL_INTERVAL))?;
         let buffers = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);
@@ -54,7 +54,7 @@ impl PollingTransport {
         let output = std::mem::take(&mut self.output);
         let mut rest = &output[..];
         while !rest.is_empty() {
-            // a slow reader never makes a single write time out
+            // with a slow reader, no single write ever times out
             current_request::remaining(HttpPhase::Write).map_err(to_ureq_error)?;
             match self.socket.write(rest) {
                 Ok(0) => return Err(broken(HttpPhase::Write, ErrorKind::WriteZero.into())),
@@ -97,7 +97,7 @@ impl Transport for PollingTransport {
         }
 
         loop {
-            // a slow sender never makes a single read time out
+            // with a slow sender, no single read ever times out
             current_request::remaining(HttpPhase::Read).map_err(to_ureq_error)?;
             let buffer = self.buffers.input_append_buf();
             match self.socket.read(buffer) {
@@ -135,7 +135,6 @@ pub(super) fn broken(phase: HttpPhase, source: std::io::Error) -> ureq::Error {
     })
 }
 
-/// Passes our error through ureq.
 pub(super) fn to_ureq_error(error: HttpError) -> ureq::Error {
     ureq::Error::Other(Box::new(error))
 }

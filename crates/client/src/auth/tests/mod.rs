@@ -1,4 +1,4 @@
-//! PEM keys. The key files in this folder were generated for these tests.
+//! PEM keys. The key files in this directory were generated for these tests.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

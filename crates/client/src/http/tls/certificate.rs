@@ -1,6 +1,6 @@
 //! The fields of an X.509 certificate (RFC 5280 §4.1) that rustls does not expose.
 //!
-//! It also refuses certificates of version 1, which `openssl x509 -req` writes before OpenSSL 3.2.
+//! rustls also refuses version 1 certificates, which `openssl x509 -req` writes before OpenSSL 3.2.
 
 use p256::pkcs8::der::asn1::{AnyRef, BitStringRef, GeneralizedTime, ObjectIdentifier, UtcTime};
 use p256::pkcs8::der::{Decode, Encode, Reader, SliceReader, Tag, Tagged};
@@ -79,7 +79,6 @@ impl<'a> Certificate<'a> {
     }
 }
 
-/// The elements of a sequence or set.
 fn children(parent: AnyRef<'_>) -> Option<Vec<AnyRef<'_>>> {
     let mut reader = SliceReader::new(parent.value()).ok()?;
     let mut elements = Vec::new();

@@ -26,7 +26,7 @@ pub(super) const ALERT_RECORD_TYPE: u8 = 21;
 pub struct TlsOptions {
     /// Accept any certificate.
     pub insecure: bool,
-    /// PEM file that replaces the public certificate authorities: with other ones, or the servers' own certificates.
+    /// PEM file with the certificates to trust instead of the public authorities: other CAs, or the servers' own.
     pub ca_file: Option<PathBuf>,
     /// PEM file with the certificate for servers that ask for one, and its chain.
     pub client_cert: Option<PathBuf>,

@@ -1,4 +1,4 @@
-//! TLS on a connection of the pool. ureq's own connector takes no verifier of certificates.
+//! TLS for the connections of the pool. ureq's own connector does not accept a custom certificate verifier.
 
 use std::io::{Read, Write};
 use std::sync::Arc;

@@ -16,7 +16,7 @@ use super::TlsOptions;
 use super::certificate::Certificate;
 use crate::http::{HttpError, PemError};
 
-/// Trusts a certificate that a trusted authority has signed, or that is *pinned*: itself in the CA file.
+/// Trusts a certificate that is signed by a trusted authority or is *pinned*, that is, listed in the CA file.
 ///
 /// rustls alone refuses most self-signed certificates, because OpenSSL marks them as those of an authority.
 #[derive(Debug)]
