@@ -1,4 +1,4 @@
-//! The surroundings of a run: the clock, the randomness and the network of the system, or those of a simulation.
+//! The environment of a run: the clock, the randomness and the network of the system, or those of a simulation.
 
 use std::any::Any;
 use std::panic::resume_unwind;
@@ -84,8 +84,8 @@ impl Environment {
             .map_or_else(rand::random, |simulation| simulation.random())
     }
 
-    /// Calls `work` for all items, each on its own thread; in a simulation one after the other, because the order of
-    /// threads cannot be repeated.
+    /// Calls `work` for all items, each on its own thread. In a simulation the calls run one after the other, because
+    /// the order of threads is not reproducible.
     pub fn map_concurrently<T: Send, R: Send>(
         &self,
         items: impl IntoIterator<Item = T>,

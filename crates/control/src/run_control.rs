@@ -37,7 +37,7 @@ pub enum Stop {
     /// The run has reached its maximum output; scripts cannot catch this.
     #[error("the run has reached its limit of {max} bytes of output")]
     TooMuchOutput { max: u64 },
-    /// The run has gone on growing after it reached its memory limit; scripts cannot catch this.
+    /// The run has kept growing after it reached its memory limit; scripts cannot catch this.
     #[error("out of memory: the run has exceeded its limit of {max} bytes")]
     TooMuchMemory { max: u64 },
     /// The deadline that the script set for itself has passed; scripts can catch this. `reason` is that of
@@ -65,10 +65,10 @@ impl Stop {
     }
 }
 
-/// Reason when the script's deadline passed by time.
+/// The reason that is reported when the script's deadline has passed.
 pub const TIMEOUT_REASON: &str = "execution deadline reached";
 
-/// Reason when an interrupt expired the script's deadline.
+/// The reason that is reported when an interrupt has expired the script's deadline.
 pub const INTERRUPT_REASON: &str = "interrupted by a signal";
 
 #[derive(Debug, Default)]
@@ -191,18 +191,18 @@ impl RunControl {
         self.inner.max_operations.get_or_init(|| max);
     }
 
-    /// Ends all runs that start from now on at this time of the system, at the latest; a second limit is ignored. For
-    /// simulations, whose waits take no real time: it does not shorten a wait.
+    /// Ends all runs that start from now on by this system time at the latest. A second limit is ignored. This is meant
+    /// for simulations, whose waits take no real time, so it does not shorten a wait.
     pub fn limit_real_time(&self, end: Instant) {
         self.inner.real_limit.get_or_init(|| end);
     }
 
-    /// Limits the bytes that threads take while they check this control; a second limit is ignored.
+    /// Limits the bytes that threads allocate while they check this control; a second limit is ignored.
     pub fn limit_memory(&self, max: u64) {
         self.inner.memory.get_or_init(|| MemoryMeter::new(max));
     }
 
-    /// Counts the memory that this thread has taken. A thread that works for the run calls this before it ends.
+    /// Counts the memory that this thread has allocated. A thread that works for the run calls this before it ends.
     pub fn count_memory(&self) {
         self.measure_memory(MemoryMeter::measure);
     }
@@ -288,7 +288,7 @@ impl RunControl {
     pub fn set_run_timeout(&self, timeout: Option<Duration>) {
         self.update(|state| {
             (state.run_end, state.real_end) = (self.deadline_after(timeout), None);
-            // a new deadline lifts every reason to stop but an interrupt
+            // a new deadline clears every reason to stop except an interrupt
             state.stopped.take_if(|stop| *stop != Stop::Interrupted);
         });
     }
@@ -315,7 +315,7 @@ impl RunControl {
         let result = work();
 
         self.update(|state| {
-            // a deadline that was expired early meanwhile stays expired
+            // if the deadline was expired early during `work`, it stays expired
             if state.reason.is_none() || state.reason == reason {
                 state.script_end = end;
                 state.reason = reason;
@@ -354,7 +354,7 @@ impl RunControl {
         lock(&self.inner.state).interrupt_expires_script = enabled;
     }
 
-    /// Reason for the expiry of the script's deadline, past or future.
+    /// The reason that is reported for the expiry of the script's deadline, whether or not it has expired yet.
     pub fn reason(&self) -> String {
         lock(&self.inner.state).reason()
     }
@@ -454,8 +454,8 @@ impl RunControl {
         }
     }
 
-    /// Runs work that ignores the deadline on its own thread. After the deadline or an interrupt the thread is
-    /// detached and its result dropped.
+    /// Runs work that does not check this control on its own thread. After the deadline or an interrupt, the thread is
+    /// detached and its result is dropped.
     ///
     /// # Errors
     /// The reason for detaching it.
@@ -489,7 +489,6 @@ impl RunControl {
         result
     }
 
-    /// Changes the state and wakes sleeping threads.
     fn update<T>(&self, change: impl FnOnce(&mut RunState) -> T) -> T {
         let mut state = lock(&self.inner.state);
         let result = change(&mut state);
