@@ -1,4 +1,4 @@
-//! The one way to write a file: beside it, sync, rename. After a failure or a crash, it has its old content or its new.
+//! Atomic file writes: write a temporary file, sync it, rename it. After a crash, the content is either old or new.
 //!
 //! | The file | Function |
 //! |---|---|
@@ -26,7 +26,7 @@ pub const DEFAULT_MODE: u32 = 0o666;
 pub struct StagedFile(NamedTempFile);
 
 impl StagedFile {
-    /// Creates the file in the folder of its target, as a rename does not cross file systems. The umask applies.
+    /// Creates the file in the directory of its target, as a rename does not cross file systems. The umask applies.
     pub fn new_in(folder: &Path, mode: u32) -> io::Result<Self> {
         // The errors of `tempfile_in` would name the temporary file, which means nothing to the user.
         let open = |path: &Path| {
@@ -41,7 +41,7 @@ impl StagedFile {
         Ok(Self(file))
     }
 
-    /// Creates the file beside `target`, with its mode and owner if it exists. Fails unless that is a regular file.
+    /// Creates the file next to `target`. An existing `target` must be a regular file, whose mode and owner are kept.
     pub fn beside(target: &Path) -> io::Result<Self> {
         let folder = parent_folder(target);
         let Ok(existing) = fs::metadata(target) else {
@@ -53,7 +53,7 @@ impl StagedFile {
 
         let staged = Self::new_in(folder, 0o600)?;
         let file = staged.0.as_file();
-        // Only root may give a file away, and others may choose only among their own groups.
+        // Only root may change the owner, and other users may only choose one of their own groups.
         let _ = fchown(file, Some(existing.uid()), Some(existing.gid()))
             .or_else(|_| fchown(file, None, Some(existing.gid())));
         file.set_permissions(existing.permissions())?;
@@ -73,7 +73,7 @@ impl StagedFile {
         Ok(file)
     }
 
-    /// Like [`Self::commit`], but takes and returns the first of `targets` that does not exist, not even as a link.
+    /// Like [`Self::commit`], but uses and returns the first of `targets` that does not exist, not even as a link.
     ///
     /// # Errors
     /// `AlreadyExists` if all of them do.
@@ -103,7 +103,7 @@ impl StagedFile {
 /// Creates or replaces a file of the user, which keeps its mode and owner.
 ///
 /// # Errors
-/// Also if the path is a symbolic link, is no regular file, or is write-protected.
+/// Also fails if the path is a symbolic link, is not a regular file, or is write-protected.
 pub fn replace(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
     let mut staged = stage_replacement(path)?;
     staged.file().write_all(content.as_ref())?;
@@ -130,7 +130,7 @@ pub fn write_output(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
 
 /// Like [`write_output`], for output that others read while it grows: a file is replaced by an empty one at once.
 pub fn open_output(path: &Path) -> io::Result<File> {
-    // If these are redirected to a file, opening that again would give two writers that overwrite each other.
+    // If stdout or stderr is redirected to a file, reopening it would give two writers that overwrite each other.
     match descriptor_of(path) {
         Some(1) => io::stdout().as_fd().try_clone_to_owned().map(File::from),
         Some(2) => io::stderr().as_fd().try_clone_to_owned().map(File::from),
@@ -155,10 +155,10 @@ pub fn write_with(path: &Path, mode: u32, fill: impl FnOnce(&File) -> io::Result
     staged.commit(path)
 }
 
-/// Joins a folder that the user has named and a path that we have chosen.
+/// Joins a directory that the user has named and a path that we have chosen.
 ///
 /// # Errors
-/// A part of `relative` is a symbolic link, which could lead out of the folder.
+/// A part of `relative` is a symbolic link, which could lead out of the directory.
 pub fn path_below(folder: &Path, relative: &Path) -> io::Result<PathBuf> {
     let mut path = folder.to_owned();
     for name in relative {
@@ -168,17 +168,17 @@ pub fn path_below(folder: &Path, relative: &Path) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// The folder of a path; the working directory for a bare name.
+/// The directory of a path; the working directory for a bare name.
 pub fn parent_folder(path: &Path) -> &Path {
     path.parent()
         .filter(|parent| !parent.as_os_str().is_empty())
         .unwrap_or(Path::new("."))
 }
 
-/// Waits until the name of a file is on disk, which is a part of its folder.
+/// Syncs the directory of a file, so that the file's name is on disk.
 pub fn sync_parent(path: &Path) -> io::Result<()> {
     match File::open(parent_folder(path)).and_then(|folder| folder.sync_all()) {
-        // A folder may be writable but not readable, and some network file systems cannot sync one.
+        // A directory may be writable but not readable, and some network file systems cannot sync one.
         Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::InvalidInput) => Ok(()),
         result => result,
     }
@@ -186,7 +186,7 @@ pub fn sync_parent(path: &Path) -> io::Result<()> {
 
 fn stage_replacement(path: &Path) -> io::Result<StagedFile> {
     reject_link(path)?;
-    // A rename needs only the permission for the folder, so it would ignore a write protection.
+    // A rename needs only permission for the directory, so it would ignore the file's write protection.
     if path.exists() {
         access(path, AccessFlags::W_OK)?;
     }

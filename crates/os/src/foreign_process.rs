@@ -1,4 +1,4 @@
-//! Processes that are no children of this one.
+//! Processes that are not children of this one.
 
 use nix::unistd::Pid;
 
@@ -11,7 +11,7 @@ pub enum ForeignStatus {
     Stopped,
 }
 
-/// A process identified by pid and start time, so that a reused pid is not taken for it.
+/// A process identified by pid and start time, so that another process with the same pid is not mistaken for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ForeignProcess {
     /// Its process id.
@@ -33,7 +33,6 @@ impl ForeignProcess {
     }
 }
 
-/// Start time and state of a process.
 #[cfg(target_os = "linux")]
 fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
     let stat = crate::proc_stat::ProcessStat::of(pid.as_raw());

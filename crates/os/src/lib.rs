@@ -17,7 +17,7 @@ use std::time::Duration;
 pub use causes::{causes, with_causes};
 pub use owner::{ForkedError, OwnerProcess};
 
-/// Maximum time between two checks of the deadline in a blocking call.
+/// Maximum time between two checks of the `RunControl` in a blocking call.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Locks a mutex, also after a panic of a thread that held it.

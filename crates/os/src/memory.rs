@@ -1,8 +1,8 @@
-//! The memory that the scripts of one host take, in a process that may run others.
+//! Measures the memory that the scripts of one host use, in a process that may also run other hosts.
 //!
-//! A library cannot count in the allocator, so this asks the operating system. The resident size tells how much the
-//! process has grown, and the page faults of each thread tell who caused it. Nothing tells who returned memory:
-//! everybody is credited with that, so that no host is charged for another one.
+//! A library cannot hook the allocator, so this asks the operating system. The resident size shows how much the process
+//! has grown, and the page faults of each thread show which thread caused it. There is no way to know who freed memory,
+//! so every host is credited with it. That way, no host is charged for another's memory.
 
 use std::cell::Cell;
 use std::sync::Mutex;
@@ -16,7 +16,7 @@ use crate::lock;
 /// Minimum time between two measurements of a thread.
 const MEASURE_INTERVAL: Duration = Duration::from_millis(2);
 
-/// Used if the operating system does not tell.
+/// Used if the operating system does not report its page size.
 const DEFAULT_PAGE_BYTES: u64 = 4096;
 
 /// Page faults of a run before the resident size is read, which is much slower than counting them.
@@ -57,7 +57,7 @@ impl MemoryMeter {
         }
     }
 
-    /// Starts a run on this thread; the thread's earlier work is not the script's.
+    /// Starts a run on this thread. The thread's earlier work is not charged to the script.
     pub fn start_run(&self) {
         take_thread_faults();
         lock(&self.account).start_run();
@@ -73,7 +73,7 @@ impl MemoryMeter {
         self.measure()
     }
 
-    /// Adds the memory that this thread has taken. Fails with the limit if the run must end.
+    /// Adds the memory that this thread has allocated. Returns the limit as an error if the run must stop.
     pub fn measure(&self) -> Result<(), u64> {
         let mut account = lock(&self.account);
         account.new_faults += take_thread_faults();
@@ -130,7 +130,7 @@ impl Reading {
     }
 }
 
-/// Sizes are bytes.
+/// All sizes are in bytes.
 #[derive(Default)]
 struct MemoryAccount {
     limit: u64,
@@ -169,7 +169,7 @@ impl MemoryAccount {
         };
     }
 
-    /// Fails with the limit if the run has gone on growing after it exceeded the limit.
+    /// Returns the limit as an error if the run has kept growing after it exceeded the limit.
     fn add(&mut self, reading: Reading) -> Result<(), u64> {
         let last = std::mem::replace(&mut self.last, reading);
         let faults = reading.faults.saturating_sub(last.faults).max(1);

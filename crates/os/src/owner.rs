@@ -25,7 +25,7 @@ impl Default for OwnerProcess {
 }
 
 impl OwnerProcess {
-    /// Fails in every other process than the owner.
+    /// Fails in any process other than the owner.
     pub fn check(self) -> Result<(), ForkedError> {
         if self.is_current() {
             Ok(())
