@@ -30,7 +30,7 @@ const MAX_BODY_CHARS: usize = 60;
 /// Why the failure points of a server are unknown.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum FailurePointsError {
-    /// The server is out of reach or refuses the request, which tests on running servers may have to live with.
+    /// The server is unreachable or refuses the request. Tests on existing servers may have to accept that.
     #[error("the failure points of {server} are unknown: {reason}")]
     Unavailable { server: String, reason: String },
     #[error(
@@ -56,7 +56,6 @@ pub(crate) fn unmet_requirement(host: &TestHost, required: &ClusterRequirements)
     Ok(required.unmet_by(found))
 }
 
-/// Numbers of agents, DB-servers and coordinators.
 fn count_servers(agency: &AgencyClient) -> Result<[usize; 3], ClientError> {
     Ok([
         agency.agents()?.len(),
@@ -73,7 +72,7 @@ fn count_keys(agency: &AgencyClient, path: &str) -> Result<usize, ClientError> {
     })
 }
 
-/// Current state of agency and servers; `None` if the agency, or without one the frontend, does not respond.
+/// The current state of agency and servers. `None` if the agency (or the frontend, if there is none) does not respond.
 pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
     let mut snapshot = match (host.probe_agency(PROBE_TIMEOUT), host.deployment()) {
         (Some(agency), _) => StateSnapshot::of_agency(&agency).ok()?,
@@ -199,7 +198,7 @@ mod tests {
             let mut snapshot = StateSnapshot::default();
             snapshot.faults.unknown_points.insert("s".to_owned(), error);
 
-            // it is reported although it was the same before the file
+            // it is reported even though it has not changed since before the file ran
             let remaining = snapshot.added_since(&snapshot);
             let (failures, notes) = remaining.incomplete_checks(true);
             assert_eq!(

@@ -9,7 +9,7 @@ use agencysh_natives::with_causes;
 
 use crate::test_host::TestHost;
 
-/// Timeout for the position in the log, which each test has to wait for.
+/// Timeout for reading the current log position, which every test has to wait for.
 const POSITION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Timeout for the whole log.
@@ -17,7 +17,7 @@ const LOG_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The position of the agency's log at the start of a test.
 pub(crate) struct LogPosition {
-    /// The last committed entry. Times would do only if the clocks of the agents agreed with ours.
+    /// The last committed entry. Timestamps would only work if the agents' clocks agreed with ours.
     index: Option<u64>,
     pub(crate) time: SystemTime,
 }
@@ -42,7 +42,7 @@ impl LogPosition {
         };
 
         let mut recorder = EventRecorder::default();
-        // the recorder begins at the last earlier revision, so that it joins no event with one of an earlier test
+        // the recorder starts at the last revision before the test, so that it merges no events across tests
         let mut earlier = None;
         let mut has_begin = false;
         let read = Source::Live(agency).history(&mut |revision| {
@@ -72,8 +72,8 @@ impl LogPosition {
     }
 }
 
-/// A note with both names of the servers in these events: the agency numbers servers as they register, and the runner
-/// as it starts them.
+/// A note with both names of the servers in these events. They can differ, because the agency numbers servers as they
+/// register, and the runner numbers them as it starts them.
 pub(crate) fn server_names(host: &TestHost, events: &[Event]) -> Option<String> {
     let cluster = host.cluster().filter(|_| !events.is_empty())?;
     let cluster = cluster.with_control(cluster.control().independent_after(LOG_TIMEOUT));

@@ -12,7 +12,7 @@ pub(crate) const CRASHED_KIND: &str = "cluster.crashed";
 
 /// Time for the servers to stop at the end of a file; the search for leaks is slow.
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
-/// The same after a timeout or a crash, when a server may never stop.
+/// The time for the servers to stop after a timeout or a crash, when a server may never stop.
 const SHORT_STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The failure for a crash or for an error of a sanitizer.
@@ -34,7 +34,7 @@ pub(crate) fn failure(incident: Incident) -> Failure {
     }
 }
 
-/// The section of a timeout about one server. Of an idle one it has only the file with the stacks.
+/// The section about one server in a timeout report. For an idle server, it only names the file with the stacks.
 pub(crate) fn hang_section(incident: Incident) -> Section {
     let mut text = String::new();
     for (title, detail) in incident.details {
@@ -53,8 +53,8 @@ pub(crate) fn hang_section(incident: Incident) -> Section {
     }
 }
 
-/// Stops the server processes of a cluster, so that their sanitizers look for leaks. Returns notes about those that had
-/// to be killed, which do not.
+/// Stops the server processes of a cluster, so that their sanitizers look for leaks. Returns notes about the servers
+/// that had to be killed, because those skip the leak check.
 pub(crate) fn stop_servers(cluster: &Cluster, is_healthy: bool) -> Vec<String> {
     let backend = cluster.backend();
     if backend.kind() != BackendKind::Processes || !backend.is_started() {

@@ -94,13 +94,13 @@ pub(crate) struct Features {
 }
 
 impl Features {
-    /// Asks the frontend; `None` if it does not tell.
+    /// Asks the frontend for the features. Returns `None` if it does not report them.
     pub(crate) fn of(deployment: &Cluster) -> Option<Self> {
         let version = get_json(deployment, "/_api/version?details=true")?;
         let v8_version = version["details"]["v8-version"].as_str().unwrap_or_default();
         let database = get_json(deployment, "/_api/database/current")?;
 
-        // The emulator keeps `_system` at version 1, so only its command line tells.
+        // The emulator keeps `_system` at replication version 1, so only its command line shows the default.
         let arguments = deployment.frontend().ok()?.arguments.join("=");
         let has_option = arguments.contains("--database.default-replication-version=2");
         Some(Self {

@@ -21,10 +21,10 @@ const MOCHA_MODULE: &str = "arangosh/mocha";
 
 const FRAMEWORK_MODULES: [&str; 2] = [JSUNITY_MODULE, MOCHA_MODULE];
 
-/// Folders of built and installed files.
+/// Directories of built and installed files.
 const SKIPPED_FOLDERS: [&str; 2] = ["target", "node_modules"];
 
-/// A file or folder of tests does not exist or cannot be read.
+/// A file or directory of tests does not exist or cannot be read.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot read '{}'", .path.display())]
 pub struct DiscoveryError {
@@ -34,13 +34,13 @@ pub struct DiscoveryError {
     pub source: io::Error,
 }
 
-/// Finds test scripts: files as they are named, and all `*_test.rhai` and suites of jsunity below folders,
-/// sorted. Each file occurs once. Of a suite in JavaScript and its translation beside it, only the latter is taken,
-/// unless the JavaScript has changed since: then both are, as either may have tests that the other lacks.
-/// Folders whose names begin with a dot, `target` and `node_modules` are skipped.
+/// Finds test scripts and returns them sorted, each once. Files are taken as named, and directories are searched for
+/// `*_test.rhai` and jsunity suites. If a JavaScript suite has its translation next to it, only the translation is
+/// taken. If the JavaScript has changed since, both are taken, as either may have tests that the other lacks. Hidden
+/// directories, `target` and `node_modules` are skipped.
 ///
 /// # Errors
-/// A path does not exist, or a folder cannot be read.
+/// A path does not exist, or a directory cannot be read.
 pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
     let mut files = Vec::new();
     for path in paths {
@@ -66,7 +66,6 @@ pub fn find_files(paths: &[PathBuf]) -> Result<Vec<PathBuf>, DiscoveryError> {
     Ok(files)
 }
 
-/// Adds the test files below a folder.
 #[expect(clippy::disallowed_methods, reason = "the user names the tests")]
 fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError> {
     let unreadable = |source| DiscoveryError {
@@ -84,7 +83,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
             entry.path()
         };
 
-        // links to folders are not followed, because they may form a cycle
+        // links to directories are not followed, because they may form a cycle
         if entry.file_type().map_err(unreadable)?.is_dir() {
             if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
                 collect(&path, files)?;
@@ -122,18 +121,18 @@ pub(crate) fn newer_original(script: &Path) -> Option<PathBuf> {
     (modified(&original)? > modified(script)?).then_some(original)
 }
 
-/// Returns whether a file is a suite of jsunity or mocha, or the translation of one. Their names follow no rule.
+/// Returns whether a file is a jsunity or mocha suite, or a translation of one. The file name does not show that.
 pub fn is_ported_suite(path: &Path) -> bool {
     let is_script = has_extension(path, "rhai");
     if !is_script && !has_extension(path, "js") {
         return false;
     }
 
-    // a part that suites load, `NAME.inc`, may run tests too, but not by itself
+    // an include file (`NAME.inc`) may run tests too, but only when a suite loads it
     let is_loaded_part = is_script && has_extension(&path.with_extension(""), "inc");
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     match text_of(&path.with_extension("js")) {
-        // it is found so that it is refused, and not overlooked
+        // the file is included so that it is visibly refused instead of being overlooked
         Some(_) if name.starts_with(TEST_MODULE_PREFIX) => true,
         Some(source) if is_javascript_suite(&source) || is_mocha_spec(path, &source) => true,
         _ => is_script && !is_loaded_part && text_of(path).is_some_and(is_rhai_suite),
@@ -144,7 +143,7 @@ fn has_extension(path: &Path, extension: &str) -> bool {
     path.extension().is_some_and(|actual| actual == extension)
 }
 
-/// The text of a regular file: a device or a pipe may never end.
+/// Reads a file only if it is a regular one, because a device or a pipe may never end.
 fn text_of(path: &Path) -> Option<String> {
     if !path.is_file() {
         return None;
@@ -154,7 +153,7 @@ fn text_of(path: &Path) -> Option<String> {
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-/// Helper modules require jsunity too, for its assertions or to run the suites of others; but they have exports.
+/// Helper modules also require jsunity, for its assertions or to run other suites, but unlike suites they have exports.
 ///
 /// This looks at the text only, so that a suite with a syntax error is found and fails.
 fn is_javascript_suite(source: &str) -> bool {

@@ -15,7 +15,7 @@ use crate::{TestResult, Timeline};
 /// Timeout for the state of the servers.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Maximum length of the name of a file or test in that of a dump; titles of mocha are whole sentences.
+/// Maximum length of a file or test name within the name of a dump. Mocha titles can be whole sentences.
 const MAX_NAME_CHARS: usize = 80;
 
 /// Takes the place of `zip` in the name of the dump.
@@ -43,7 +43,7 @@ pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Du
     if let Some(client) = host.probe_agency(limit) {
         let note = match dump(host, &client, folder, stem, &result.name, limit) {
             Ok(archive) => {
-                // The name of the dump has a number if there is an earlier one.
+                // The name of the dump has a number appended if an earlier dump has the same name.
                 timeline_file = folder
                     .join(archive.file_name().unwrap_or_default())
                     .with_extension(TIMELINE_EXTENSION);

@@ -3,7 +3,7 @@
 use agencysh_runtime::script::ScriptError;
 use rhai::Dynamic;
 
-/// The error of a test that has returned `value`, if that is a mistake.
+/// The error for a test that has returned `value`, if returning such a value is a mistake.
 pub(crate) fn error_of(test: &str, value: &Dynamic) -> Option<ScriptError> {
     if value.as_bool() == Ok(false) {
         let error = ScriptError::new("test.returned_false", format!("{test} returned false"));

@@ -39,12 +39,11 @@ const NO_SUITE: &str = "the file runs no suite here";
 /// Skip reason of tests whose `jsunity.run` is not reached.
 const SUITE_NOT_RUN: &str = "the file ends without running their suite";
 
-/// The run of one file.
 pub(crate) struct FileRun<'a> {
     runner: &'a Runner<'a>,
     file: &'a TestFile,
     name: String,
-    /// For a simulated cluster.
+    /// The seed for a simulated cluster.
     seed: u64,
     observer: &'a dyn Observer,
     result: FileResult,
@@ -54,7 +53,7 @@ pub(crate) struct FileRun<'a> {
     unsupported: BTreeSet<String>,
     /// The result of the phase `getOptions`.
     options: FileOptions,
-    /// The host of that phase. The options may name its temporary files.
+    /// The host that ran `getOptions`. It is kept because the options may name its temporary files.
     options_host: Option<TestHost>,
 }
 
@@ -181,7 +180,7 @@ impl<'a> FileRun<'a> {
 
     /// Runs tests until the host can no longer be used. Returns the remaining ones.
     ///
-    /// `adds_tests`: also runs the selected tests of suites that the file adds.
+    /// With `adds_tests`, it also runs the selected tests of suites that the file adds.
     fn run_in_host(&mut self, script: &'a TestScript, mut tests: Vec<String>, adds_tests: bool) -> Vec<String> {
         let begin = Instant::now();
         self.unsupported.clear();
@@ -226,7 +225,7 @@ impl<'a> FileRun<'a> {
         }
 
         let remaining = self.run_suites(&mut host, &tests);
-        // a file is also loaded just to learn that it has none of the selected tests
+        // a file may have been loaded only to find out that it has none of the selected tests
         if remaining.is_empty() && !(self.file.is_filtered() && self.result.tests.is_empty()) {
             self.report_remaining_unsupported(Phase::Load, &BTreeSet::new());
         }
@@ -328,7 +327,7 @@ impl<'a> FileRun<'a> {
         }
 
         let mut is_needed = self.runner.hosts.shares_servers();
-        // a cluster that is as the file has found it can serve the next file
+        // a cluster that the file has left unchanged can be reused for the next file
         if host.tree_before.is_some()
             && !host.is_unusable
             && !self.is_kept
@@ -340,8 +339,8 @@ impl<'a> FileRun<'a> {
         self.stop_servers(host, is_needed);
     }
 
-    /// Stops the server processes of a file, and reports their leaks and crashes. `is_needed`: the cluster of the
-    /// target is needed for other files.
+    /// Stops the server processes of a file, and reports their leaks and crashes. `is_needed` says that other files
+    /// still need the target's cluster.
     fn stop_servers(&mut self, host: &mut FileHost<'_>, is_needed: bool) {
         if self.is_kept || self.runner.interruption().is_some() {
             return;
@@ -359,7 +358,7 @@ impl<'a> FileRun<'a> {
         self.result.failures.extend(host.new_incidents());
     }
 
-    /// Reason if no further test of this file begins.
+    /// The reason why no further test of this file may start, if there is one.
     fn skip_reason(&self) -> Option<String> {
         if self.is_kept {
             return Some(CLUSTER_KEPT.to_owned());
@@ -421,8 +420,8 @@ impl<'a> FileRun<'a> {
         Ok(())
     }
 
-    /// Ends the file, because its tests mean nothing on servers without its options. They are unsupported if the
-    /// backend of the emulator is the cause, and skipped otherwise.
+    /// Ends the file, because its tests are meaningless on servers without its options. They count as unsupported if
+    /// the emulator's backend is the cause, and as skipped otherwise.
     fn options_not_applied(&mut self, cause: &str) -> Box<Failure> {
         if self.options_host.as_ref().is_some_and(TestHost::has_servers_in_process) {
             let feature = "server options from getOptions with --simulated or --embedded";
@@ -433,7 +432,7 @@ impl<'a> FileRun<'a> {
         cluster_failure(ScriptError::new(SKIPPED_KIND, reason))
     }
 
-    /// Skips the file if it cannot have its phases with the servers of this host.
+    /// Skips the file if its phases cannot run on the servers of this host.
     fn check_phases(&mut self, script: &TestScript, host: &TestHost) -> Result<(), Box<Failure>> {
         if self.runner.hosts.shares_servers() {
             let cause = "running servers are left as they are; --arangod gives each file its own";
@@ -571,8 +570,7 @@ impl<'a> FileRun<'a> {
         is_healed && !result.timed_out()
     }
 
-    /// Failures for objects that the file has left behind. In its own cluster, which is stopped now, they are only
-    /// noted.
+    /// Failures for objects that the file has left behind. If it had its own cluster, they are only noted.
     fn left_behind(&mut self, host: &FileHost<'_>) -> Vec<Failure> {
         let skipped_checks = [
             host.settings.skipped_checks.as_slice(),
@@ -635,12 +633,12 @@ impl<'a> FileRun<'a> {
         }
     }
 
-    /// Notes what the emulator has lacked since the last test or hook.
+    /// Records the unsupported features that were requested since the last test or hook.
     fn note_unsupported(&mut self, host: &TestHost) {
         self.unsupported.extend(Clusters::take_unsupported(host.context()));
     }
 
-    /// Reports a phase as unsupported if it has needed something that is in no result, nor among the `earlier` needs.
+    /// Reports a phase as unsupported if it needed a feature that is neither in any result nor in `earlier`.
     fn report_remaining_unsupported(&mut self, phase: Phase, earlier: &BTreeSet<String>) {
         let is_reported = |feature| self.result.results().any(|result| result.unsupported.contains(feature));
         if !self.unsupported.difference(earlier).all(is_reported) {
@@ -743,7 +741,7 @@ impl sequence::Suite for SuiteRun<'_, '_> {
 }
 
 impl FileHost<'_> {
-    /// Runs the statements of the file. Whenever they wait for a suite, that is added and `run_suite` is called.
+    /// Runs the statements of the file. Whenever they wait for a suite, it is added and `run_suite` is called.
     fn load(&mut self, mut run_suite: impl FnMut(&mut Self) -> Option<SuiteCounts>) -> Result<(), Box<Failure>> {
         let host = self.host.clone();
         let loaded = host.load(None, self.path, self.script, self.settings, |suite| {
@@ -802,7 +800,6 @@ impl FileHost<'_> {
             .position(|suite| suite.tests.iter().any(|(name, _)| name == test))
     }
 
-    /// The suite that runs, if the file has added it.
     pub(crate) fn current_suite(&self) -> Option<&TestSuite> {
         self.suites.get(self.suite?)
     }

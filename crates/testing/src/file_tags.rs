@@ -37,8 +37,8 @@ impl FileTags {
     }
 }
 
-/// Reason why a file is not for this deployment. The functions, which may have to start or ask servers, are called only
-/// for a tag that needs them. If they cannot tell, the file runs, and so reports what is wrong with the servers.
+/// The reason why a file does not fit this deployment. The callbacks may have to start or query servers, so they are
+/// only called for a tag that needs them. If they have no answer, the file runs and reports what is wrong.
 pub(crate) fn unmet_tag(
     file: &Path,
     is_single: impl Fn() -> Option<bool>,

@@ -1,4 +1,4 @@
-//! Ends the faults that a failed test has left, so that they do not fail the next one.
+//! Undoes the faults that a failed test has left behind, so that they do not fail the next test.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,14 +13,14 @@ use crate::test_host::TestHost;
 /// Time for servers to start, and to become GOOD.
 const HEALING_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The faults that exist at one moment. Those of `set_up_all` are part of the fixture, and stay.
+/// The faults that exist at one moment. Faults from `set_up_all` are part of the fixture, and are kept.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Faults {
     /// Servers that do not run.
     pub(crate) down: BTreeSet<String>,
     /// Failure points by server.
     pub(crate) failure_points: BTreeMap<String, Vec<String>>,
-    /// Servers that run, but have not told their failure points.
+    /// Servers that are running, but have not reported their failure points.
     pub(crate) unknown_points: BTreeMap<String, FailurePointsError>,
 }
 
@@ -57,14 +57,14 @@ pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, Heal
     Ok(actions)
 }
 
-/// Returns the servers that are to run, and what was done to them.
+/// Returns the servers that should be running, and what was done to them.
 fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
     cluster.heal()?;
 
-    // a crash is reported by itself, and its traces stay
+    // a crash is reported separately, and its traces must be kept
     let mut servers = cluster.servers()?;
     servers.retain(|server| !before.down.contains(&server.name) && server.state != State::Crashed);
-    // the others need the agents to start, and any suspended server may hold up a start
+    // the other servers cannot start without the agents, and any suspended server may block a start
     servers.sort_by_key(|server| (server.state != State::Suspended, server.role != Role::Agent));
 
     let mut actions = Vec::new();
@@ -83,7 +83,7 @@ fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<St
     }
 
     for Server { name, .. } in &servers {
-        // the failure points of the test cannot be told from those of the fixture
+        // the test's failure points cannot be distinguished from the fixture's
         if before.unknown_points.contains_key(name) {
             actions.push(format!("could not check the failure points of {name}"));
             continue;

@@ -47,7 +47,7 @@ pub trait HostFactory: Sync {
 pub struct ServerRequest<'a> {
     /// The requirements of the file.
     pub requirements: &'a ClusterRequirements,
-    /// For a simulated cluster.
+    /// The seed for a simulated cluster.
     pub seed: u64,
     /// True if other programs must be able to reach the servers, so that they cannot be simulated.
     pub needs_network: bool,
@@ -60,7 +60,7 @@ pub enum Code<'a> {
     ///
     /// The callback is called whenever they wait in `test::await_suite`, and returns their next timeout.
     File(&'a Path, &'a str, &'a mut dyn FnMut() -> Duration),
-    /// Statements of the runner's own.
+    /// Statements that the runner supplies.
     Text(&'a str),
     /// A function of the suite that the file waits for, with arguments and the state of the file.
     Awaited(FnPtr, Vec<Dynamic>, &'a GlobalRuntimeState),
@@ -70,12 +70,12 @@ pub enum Code<'a> {
     Closure(FnPtr, Vec<Dynamic>),
 }
 
-/// The end of code without an error.
+/// How code has ended, if it did not fail.
 #[derive(Debug)]
 pub enum Completion {
-    /// With this value.
+    /// The code returned this value.
     Returned(Dynamic),
-    /// By `exit` with this code.
+    /// The script called `exit` with this code.
     Exited(i64),
 }
 
@@ -108,7 +108,7 @@ pub trait ScriptHost {
     /// Adds location, stack trace and hint to an error of the script with this name.
     fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError;
 
-    /// Replaces options of the command line in a hint by what users of this host know.
+    /// Replaces command-line options in a hint with the equivalent settings of this host.
     fn adapt_hint(&self, error: Box<ScriptError>) -> Box<ScriptError>;
 
     /// Returns output and log messages since the last call.
@@ -117,6 +117,6 @@ pub trait ScriptHost {
     /// As [`HostFactory::is_cancelled`].
     fn is_cancelled(&self) -> bool;
 
-    /// Lets other files use its cluster, which is as the file has found it.
+    /// Lets other files use the cluster, which this file has left unchanged.
     fn offer_cluster(&self);
 }

@@ -35,7 +35,7 @@ pub(crate) const LEFT_BEHIND_KIND: &str = "test.left_behind";
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum CheckNameError {
-    /// The function `unchecked` of a test file has returned something else than names.
+    /// The function `unchecked` of a test file has returned something other than names.
     #[error("unchecked() must return an array of names")]
     NotNames,
     /// The name is none of [`ISOLATION_CHECKS`].
@@ -89,7 +89,7 @@ impl StateSnapshot {
         Ok(Self::of_tree(&tree))
     }
 
-    /// Asks a single server or a coordinator for its databases and collections; `None` if it does not tell them.
+    /// Asks a single server or a coordinator for its databases and collections; `None` if it does not report them.
     pub(crate) fn of_frontend(deployment: &Cluster) -> Option<Self> {
         let mut snapshot = Self::default();
         let frontend = deployment.frontend().ok()?;
@@ -148,7 +148,7 @@ impl StateSnapshot {
             }
         }
 
-        // the markers of tests, whoever has written them, are meant to stay: they give a later dump its timeline
+        // test markers are meant to stay, whoever wrote them, because they give a later dump its timeline
         for (key, value) in members(at(paths::TEST_MARKERS)) {
             if value.get("Begin").is_none() && value.get("End").is_none() {
                 snapshot.add("marks", format!("the key Testing/{key}"));
@@ -192,7 +192,7 @@ impl StateSnapshot {
         Self { objects, faults }
     }
 
-    /// Failures and notes about what could not be checked. `is_strict`: an invalid response is a failure.
+    /// Failures and notes about what could not be checked. With `is_strict`, an invalid response is a failure.
     pub(crate) fn incomplete_checks(&self, is_strict: bool) -> (Vec<Failure>, Vec<String>) {
         let (mut failures, mut notes) = (Vec::new(), Vec::new());
         for error in self.faults.unknown_points.values() {

@@ -14,7 +14,7 @@
 //! * `timeline`, `cluster_events`, `failure_dump`, `crash_analysis`, `test_markers`: what explains a failure
 //! * `settings`, `results`, `results_json`, `reports`: input and output of a run
 //!
-//! Begin with `runner`. It calls `file_run`, which calls `test_execution`; each reads the state of its caller.
+//! Start with `runner`. It calls `file_run`, which calls `test_execution`; each reads the state of its caller.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 

@@ -15,12 +15,12 @@ use crate::script::TestScript;
 use crate::test_host::TestHost;
 use crate::{ClusterRequirements, TestSettings, cluster_checks, healing};
 
-/// The beginning of the name of a file that exports its suite, which ArangoDB's runner calls for each configuration.
+/// The file name prefix of a module that exports its suite, which ArangoDB's runner calls for each configuration.
 pub(crate) const TEST_MODULE_PREFIX: &str = "test-module-";
 
 const SERVER_SCRIPT: &str = "arangod itself calls main(argv), before and after a restart";
 
-/// Facts from ArangoDB's tree: folders whose files look like any suite, with the name and the steps of their runner.
+/// Directories of ArangoDB's tree whose files need a special runner, with the name and the steps of that runner.
 const FOLDER_PROTOCOLS: [(&str, &str, &str); 7] = [
     ("js/client/agency-restart", "agency-restart", SERVER_SCRIPT),
     (
@@ -52,7 +52,7 @@ const SERVER_COUNTS: [(&str, &str); 3] = [
 
 const AUTHENTICATION: &str = "server.authentication";
 
-/// Options that the servers have during `runSetup` already, as a restart of one after the other cannot change them.
+/// Options that already apply during `runSetup`, because a rolling restart cannot change them.
 const INITIAL_OPTIONS: [&str; 2] = [AUTHENTICATION, "database.password"];
 
 /// The secret for a file that turns authentication on without one. It protects nothing: `root` has no password.
@@ -73,7 +73,7 @@ pub(crate) fn check_path(path: &Path) -> HostResult<()> {
     protocol.map_or(Ok(()), |(_, name, steps)| Err(refusal(name, steps)))
 }
 
-/// Fails if a file that has run no suite leaves that to a function `main`, which it never calls.
+/// Fails if a file that has run no suite defines a function `main` for that purpose, but never calls it.
 pub(crate) fn check_entry_point(script: &TestScript) -> HostResult<()> {
     let index = ScriptIndex::new(script.text.clone());
     let is_declared = index.has_tokens(&["fn", "main"]) || index.has_tokens(&["main", "="]);
@@ -146,7 +146,7 @@ impl FileOptions {
         Ok(())
     }
 
-    /// For `cluster::launch` a secret means authentication. For ArangoDB's runner, each comes without the other.
+    /// For `cluster::launch`, a secret implies authentication. ArangoDB's runner allows either without the other.
     fn complete_authentication(&mut self) {
         let has_secret = self.launch.contains_key("jwt_secret") || self.launch.contains_key("jwt_secret_file");
         match self.arguments.iter().find(|(name, _)| name == AUTHENTICATION) {
@@ -191,7 +191,7 @@ pub(crate) fn run_setup(
     options: &FileOptions,
     settings: &TestSettings,
 ) -> HostResult<()> {
-    // A test of recovery returns an exit code, and its servers crash. One of options returns whether it has succeeded.
+    // A recovery test returns an exit code, and its servers crash. An options test returns whether it succeeded.
     let is_recovery = !script.phases.contains(&LoadPhase::GetOptions);
     let result = host.run_phase(LoadPhase::RunSetup, path, script, settings)?;
     if result.as_bool() == Ok(false) || is_recovery && result.as_int().is_ok_and(|code| code != 0) {
@@ -202,7 +202,7 @@ pub(crate) fn run_setup(
     let cluster = host
         .cluster()
         .ok_or_else(|| failed_restart("there are none".to_owned()))?;
-    // this begins a run, so that the restart has a time limit of its own
+    // this starts a new run, so that the restart has its own time limit
     host.connect(settings.time_limit_from_now().for_host(&host.context().control))?;
     restart(&cluster, options, is_recovery).map_err(|error| failed_restart(with_causes(&error)))?;
 

@@ -37,7 +37,7 @@ impl ClusterRequirements {
             ..Self::default()
         };
 
-        // as ArangoDB's own framework starts it
+        // the same cluster that ArangoDB's own framework starts
         if is_ported && requirements.dbservers() + requirements.coordinators() == 0 {
             requirements.options.entry("empty_agency").or_insert(true.into());
         }
@@ -110,7 +110,7 @@ impl ClusterRequirements {
         self.count("coordinators", 0)
     }
 
-    /// Reason why these numbers of agents, DB-servers and coordinators are too few. Only what the file states counts.
+    /// The reason why these server counts are too low, if they are. Only counts that the file specifies are checked.
     pub fn unmet_by(&self, found: [usize; 3]) -> Option<String> {
         let required = [
             ("agents", self.count("agents", 0)),

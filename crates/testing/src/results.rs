@@ -166,7 +166,7 @@ pub struct TestResult {
 }
 
 impl TestResult {
-    /// A result without failures, which begins now.
+    /// A result without failures, whose start time is now.
     pub fn new(name: &str, verdict: Verdict) -> Self {
         Self {
             name: name.to_owned(),
@@ -237,8 +237,8 @@ pub struct FileResult {
     pub tests: Vec<TestResult>,
     /// Failures outside of tests in order. A failure of `set_up_all` is also listed at each test.
     pub failures: Vec<Failure>,
-    /// The parts outside of tests that are unsupported, unless tests have that verdict in their place. Each has the
-    /// name of its [`Phase`], and the failure that it has ended with, if any.
+    /// The unsupported phases outside of tests, unless the tests already carry that verdict instead. Each has the name
+    /// of its [`Phase`] and the failure that it ended with, if any.
     pub unsupported_phases: Vec<TestResult>,
     /// True if it succeeds even with unsupported tests or phases.
     pub allows_unsupported: bool,
@@ -291,7 +291,7 @@ impl FileResult {
         self.tests.iter().filter(|test| test.verdict == verdict).count()
     }
 
-    /// Reason if it was skipped before any of its tests was known, so that no result of a test shows the skip.
+    /// The skip reason, if the file was skipped before its tests were known, so that no test result shows the skip.
     pub fn skip_reason_without_tests(&self) -> Option<&str> {
         self.skip_reason.as_deref().filter(|_| self.tests.is_empty())
     }
@@ -404,12 +404,12 @@ pub enum Event<'a> {
         /// Number of tests per round.
         tests: usize,
     },
-    /// A file begins.
+    /// A file starts.
     FileBegan {
         /// The file.
         file: &'a str,
     },
-    /// A test begins.
+    /// A test starts.
     TestBegan {
         /// Its file.
         file: &'a str,
@@ -435,7 +435,7 @@ pub trait Observer: Sync {
     /// Called for each event.
     fn on_event(&self, event: Event<'_>);
 
-    /// Returns whether the next test runs; otherwise it is skipped. The time limit of the test begins after this call.
+    /// Returns whether the next test runs; otherwise it is skipped. The time limit of the test starts after this call.
     fn should_run(&self, _file: &str, _test: &str) -> bool {
         true
     }

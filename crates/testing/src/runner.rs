@@ -28,11 +28,11 @@ pub struct Runner<'a> {
     has_failed: AtomicBool,
     /// Reason if the shared cluster can no longer be used.
     broken_cluster: Mutex<Option<String>>,
-    /// Set when the first file has a tag that depends on them.
+    /// The features of the deployment. They are determined when the first file has a tag that depends on them.
     features: OnceLock<Option<Features>>,
 }
 
-/// Asks an observer which tests to run, and tells it nothing.
+/// Asks an observer which tests to run, but sends it no events.
 struct Unreported<'a>(&'a dyn Observer);
 
 impl Observer for Unreported<'_> {
@@ -43,12 +43,10 @@ impl Observer for Unreported<'_> {
     }
 }
 
-/// A selected file.
 #[derive(Clone)]
 pub(crate) struct TestFile {
     pub(crate) path: PathBuf,
     pub(crate) script: Result<TestScript, Box<ScriptError>>,
-    /// Selected tests.
     pub(crate) tests: Vec<String>,
     selection: Selection,
     /// Set if the tags in its name exclude it.
@@ -90,8 +88,9 @@ impl<'a> Runner<'a> {
         Ok(TestScript::read(file, self.hosts, self.settings, self.seed)?.tests)
     }
 
-    /// The selected tests of these files, all as skipped. A file that may add suites is loaded, with its cluster; no
-    /// test and no hook runs. A file that cannot be loaded has a failure, one that a run would skip has the reason.
+    /// The selected tests of these files, all marked as skipped. A file that may add suites is loaded with its cluster,
+    /// but no test or hook runs. A file that cannot be loaded gets a failure, and one that a run would skip gets the
+    /// reason for the skip.
     pub fn list(self, files: &[PathBuf], selection: &Selection) -> Vec<FileResult> {
         let files = self.select(files, selection);
         files.iter().map(|file| self.list_file(file)).collect()
@@ -116,7 +115,7 @@ impl<'a> Runner<'a> {
 
         let files = self.run_rounds(&files, observer);
 
-        // a failure of the last test has not ended anything early
+        // if only the last test failed, the run did not end early
         let has_left_out = files.iter().any(has_fail_fast_skips);
         let stopped = self.interruption().or(has_left_out.then_some(StopReason::FailFast));
         TestRun {
@@ -159,7 +158,7 @@ impl<'a> Runner<'a> {
         results.into_iter().filter_map(OnceLock::into_inner).collect()
     }
 
-    /// Reason if running tests have been ended.
+    /// The reason why running tests were stopped, if they were.
     pub(crate) fn interruption(&self) -> Option<StopReason> {
         if self.hosts.is_cancelled() {
             return Some(StopReason::Interrupted);
@@ -167,7 +166,7 @@ impl<'a> Runner<'a> {
         self.settings.has_ended().then_some(StopReason::Deadline)
     }
 
-    /// Reason if no further test begins.
+    /// The reason why no further test may start, if there is one.
     pub(crate) fn skip_reason(&self) -> Option<String> {
         let fails_fast = self.settings.fail_fast && self.has_failed.load(Ordering::Relaxed);
         let stopped = self.interruption().or(fails_fast.then_some(StopReason::FailFast));
@@ -231,7 +230,7 @@ impl<'a> Runner<'a> {
             let result = self.run_with_seed(file, round, seed, &Unreported(observer));
             tried += 1;
 
-            // a file with another backend, or with a seed of its own, has only one schedule
+            // a file with another backend, or with its own seed, runs the same way with every seed
             if tried == count || result.seed != Some(seed) || ends_search(&result) || self.skip_reason().is_some() {
                 break result;
             }
@@ -244,7 +243,7 @@ impl<'a> Runner<'a> {
                 .push(format!("passed with {passed} of {tried} seeds from {first} on"));
         }
 
-        // the observer has not been told of these runs
+        // the observer has not been notified of these runs
         for test in &result.tests {
             let file = &*file.path.to_string_lossy();
             observer.on_event(Event::TestBegan { file, test: &test.name });
@@ -253,7 +252,7 @@ impl<'a> Runner<'a> {
         result
     }
 
-    /// Runs a file as a run with this first seed would, so that `--seed` repeats it.
+    /// Runs a file exactly as a run that starts with this seed would, so that `--seed` reproduces it.
     fn run_with_seed(&self, file: &TestFile, round: u32, seed: u64, observer: &dyn Observer) -> FileResult {
         if seed == self.seed || !file.script.as_ref().is_ok_and(TestScript::depends_on_seed) {
             return FileRun::new(self, file, round, seed, observer).run();

@@ -27,7 +27,6 @@ const ADDING_CALLS: [[&str; 3]; 3] = [
     ["jsunity", "::", "run"],
 ];
 
-/// A function of a test file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TestFunction {
     pub(crate) name: String,
@@ -35,7 +34,7 @@ pub(crate) struct TestFunction {
     pub(crate) location: Location,
 }
 
-/// The tests of a file in their order, each with its first line, counted from 1. Nothing of the file runs.
+/// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
 ///
 /// # Errors
 /// The file cannot be read or compiled, or a test has parameters.
@@ -82,7 +81,6 @@ impl TestFunction {
     }
 }
 
-/// A compiled test file.
 #[derive(Debug, Clone)]
 pub(crate) struct TestScript {
     pub(crate) text: String,
@@ -103,8 +101,8 @@ pub(crate) struct TestScript {
 }
 
 impl TestScript {
-    /// Reads and compiles a file, and calls its functions `cluster` and `unchecked`. Nothing else of it runs.
-    /// `seed` is that of their random numbers.
+    /// Reads and compiles a file, and calls its functions `cluster` and `unchecked`. No other code in it runs. `seed`
+    /// seeds their random numbers.
     ///
     /// # Errors
     /// The file cannot be read or compiled, a test has parameters, or these functions fail.
@@ -119,7 +117,7 @@ impl TestScript {
         let (text, functions) = compile(&*host, path)?;
         let call = |name: &str| host.call(name, Code::Function(name, Vec::new()), settings.time_limit_from_now());
 
-        // running servers were chosen for this run: a default is no reason to skip the file
+        // the user chose running servers for this run, so a default requirement is no reason to skip the file
         let mut requirements = if hosts.shares_servers() {
             ClusterRequirements::default()
         } else {
@@ -202,7 +200,6 @@ fn functions_of(ast: &AST, locate: impl Fn(usize) -> Location) -> Vec<TestFuncti
     functions.collect()
 }
 
-/// Error of an invalid function.
 fn error_at(location: Location, message: &str) -> Box<ScriptError> {
     let mut error = ScriptError::new("test.bad_function", message);
     error.location = Some(location);

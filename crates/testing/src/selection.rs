@@ -48,7 +48,7 @@ impl Glob {
         positions
     }
 
-    /// Returns `at` and the positions after the `*` that begin there, which can match nothing.
+    /// Returns `at` and the position after each `*` that follows it directly, since a `*` can match nothing.
     fn skip_stars(&self, at: usize) -> impl Iterator<Item = usize> {
         let stars = self.0[at..].iter().take_while(|letter| **letter == '*').count();
         at..=at + stars
@@ -64,7 +64,7 @@ pub struct TestShard {
     pub count: usize,
 }
 
-/// A text that is no [`TestShard`].
+/// A string that is not a valid [`TestShard`].
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
@@ -129,7 +129,7 @@ fn path_suffixes(path: &str) -> impl Iterator<Item = &str> {
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
     /// Patterns for `file::test` or the test name alone; tests must match one of them, if there are any. A plain
-    /// word matches any part of the name of the test, or of the name of its file without the folders.
+    /// word matches any part of the name of the test, or of the name of its file without the directories.
     pub filters: Vec<Glob>,
     /// Only these tests, as `file::test`, or `file` for all tests of a file.
     pub only: Option<BTreeSet<String>>,
@@ -137,12 +137,12 @@ pub struct Selection {
     pub shard: Option<TestShard>,
     /// Selection by tags in file names.
     pub file_tags: FileTags,
-    /// Files that were named explicitly and not found in a folder.
+    /// Files that were named explicitly and not found in a directory.
     pub named: BTreeSet<PathBuf>,
 }
 
 impl Selection {
-    /// Returns whether a test is selected. Filters also match the path without leading folders: `b_test.rhai::*`
+    /// Returns whether a test is selected. Filters also match the path without leading directories: `b_test.rhai::*`
     /// matches in `a/b_test.rhai`.
     pub fn selects(&self, file: &str, test: &str) -> bool {
         let name = format!("{file}::{test}");
@@ -174,7 +174,7 @@ impl Selection {
             .as_ref()
             .is_none_or(|only| only.iter().any(|name| name == file || name.starts_with(&file_prefix)));
 
-        // names of added tests may go on without an underscore
+        // in the names of added tests, `test` need not be followed by an underscore
         let prefix = TEST_PREFIX.trim_end_matches('_');
         let any_test = format!("{file_prefix}{prefix}");
         let names: Vec<&str> = path_suffixes(&any_test).chain([prefix, any_test.as_str()]).collect();

@@ -21,17 +21,17 @@ pub struct TestSettings {
     /// Number of seeds with which each file on a simulated cluster runs, until it fails; at least one. Only the last of
     /// these runs is reported.
     pub seeds: u32,
-    /// True if begin and end of each test are written to the agency.
+    /// True if the start and the end of each test are written to the agency.
     pub marks: bool,
-    /// True if files fail if they leave something behind in their own cluster, which is stopped afterwards.
+    /// True if a file fails for leaving something behind even in its own cluster, which is stopped afterwards.
     pub strict: bool,
     /// True if a run succeeds even with [unsupported](crate::Verdict::Unsupported) tests.
     pub allow_unsupported: bool,
     /// Checks of remaining objects to skip; see [`ISOLATION_CHECKS`](super::ISOLATION_CHECKS).
     pub skipped_checks: Vec<String>,
-    /// Folder for dumps of the agency after failed tests; `None` disables them.
+    /// Directory for dumps of the agency after failed tests; `None` disables them.
     pub dumps: Option<PathBuf>,
-    /// Folder for the stacks of servers and the reports of their sanitizers; `out` by default.
+    /// Directory for the stacks of servers and the reports of their sanitizers; `out` by default.
     pub output_directory: PathBuf,
     /// True if the first failure ends the run: tests that are running finish, and the others are skipped.
     pub fail_fast: bool,
@@ -80,7 +80,6 @@ impl TestSettings {
     }
 }
 
-/// Time limit of a function.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct TimeLimit {
     /// The shorter of the timeout and the time until the deadline of all tests.
@@ -90,8 +89,7 @@ pub(crate) struct TimeLimit {
 }
 
 impl TimeLimit {
-    /// The limit on the clock of a host. The deadline of all tests is in real time, so that it does not limit virtual
-    /// time.
+    /// The limit on a host's clock. The deadline of all tests is in real time, so it does not limit virtual time.
     pub(crate) fn for_host(self, control: &RunControl) -> Duration {
         if control.environment().simulation().is_none() {
             return self.duration;

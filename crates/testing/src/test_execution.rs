@@ -15,8 +15,8 @@ use crate::timeline::TestStart;
 use crate::{Failure, Phase, TestResult, Verdict, failure_dump, false_passes, healing, test_markers};
 
 impl FileHost<'_> {
-    /// Runs a test until it passes or there are no retries left. `inherited` is what the emulator has lacked in the
-    /// code that has prepared it.
+    /// Runs a test until it passes or there are no retries left. `inherited` lists the unsupported features that the
+    /// code before the test has requested.
     pub(crate) fn run_test(&mut self, name: &str, inherited: &BTreeSet<String>) -> TestResult {
         let mut result = TestResult::new(name, Verdict::Passed);
         loop {
@@ -27,7 +27,7 @@ impl FileHost<'_> {
             let passed = self.attempt(name, &begin, &mut result);
             unsupported.extend(Clusters::take_unsupported(self.host.context()));
 
-            // a skip stands unless the test itself has met a limit of the emulator
+            // a skip is kept unless the test itself has hit a limitation of the emulator
             if result.skip_reason.is_none() || unsupported != *inherited {
                 result.unsupported = unsupported.into_iter().collect();
             }
@@ -63,7 +63,7 @@ impl FileHost<'_> {
 
     /// Ends the faults that the last attempt has added, and notes it. Returns whether the cluster is healthy again.
     pub(crate) fn heal(&self, result: &mut TestResult) -> bool {
-        // without the earlier state, the faults of the test cannot be told from those of others
+        // without the earlier state, the test's faults cannot be distinguished from other faults
         if self.last.is_none() && self.host.cluster().is_some() {
             result
                 .notes
@@ -257,7 +257,7 @@ fn verdict(result: &TestResult, passed: bool) -> Verdict {
         Verdict::Failed
     };
 
-    // a retry follows a failure, which only a pass makes up for
+    // a retry means that an attempt has failed, and only a pass can make up for that
     match (result.attempts, of_attempt) {
         (1, verdict) => verdict,
         (_, Verdict::Passed) => Verdict::Flaky,

@@ -24,7 +24,6 @@ use crate::{Failure, KeptCluster, Phase, TestSettings, crash_analysis};
 /// Error kind of a function that has exceeded its own time limit.
 const TIMEOUT_KIND: &str = "test.timeout";
 
-/// A host with a test file.
 #[derive(Clone)]
 pub(crate) struct TestHost(pub(crate) Rc<dyn ScriptHost>);
 
@@ -125,7 +124,7 @@ impl TestHost {
             message += &format!(", waiting in {}", call.function);
         }
 
-        // after a `try` around the call, the error has the place at which the script went on
+        // after a `try` around the call, the error's location is where the script continued
         let location = call.and_then(|call| call.location);
         if let Some(location) = location.filter(|location| !location.source.starts_with(SOURCE_PREFIX)) {
             error.location = Some(location);
@@ -202,7 +201,7 @@ fn endpoints(cluster: &Cluster, role: Role) -> Option<Vec<String>> {
     Some(servers.into_iter().map(|server| server.endpoint).collect())
 }
 
-/// A handle that the deadline of the test, which may have passed, does not limit.
+/// A handle with its own `RunControl`, because the deadline of the test may have passed.
 fn detached(cluster: &Cluster) -> Cluster {
     cluster.with_control(cluster.control().independent())
 }

@@ -1,4 +1,4 @@
-//! Markers in the agency with begin and end of tests: `Testing/<name>/Begin` and `End`.
+//! Markers in the agency for the start and the end of tests: `Testing/<name>/Begin` and `End`.
 
 use std::time::Duration;
 
@@ -11,7 +11,6 @@ use crate::test_host::TestHost;
 
 const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Why a marker was not written.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MarkerError {
     #[error("cannot write the test marker to the agency: {}", .0.message)]
@@ -24,12 +23,11 @@ pub(crate) enum MarkerError {
     Timeout,
 }
 
-/// Key of a test below `Testing`.
 fn marker_key(test: &str) -> String {
     test.replace('/', "~")
 }
 
-/// Writes the begin of a test, and removes the end of an earlier run.
+/// Writes the start marker of a test, and removes the end marker of an earlier run.
 pub(crate) fn write_begin_marker(host: &TestHost, test: &str) -> Result<(), MarkerError> {
     let path = paths::test_marker(marker_key(test));
     let transaction = Transaction::new()
@@ -38,7 +36,6 @@ pub(crate) fn write_begin_marker(host: &TestHost, test: &str) -> Result<(), Mark
     write(host, &transaction)
 }
 
-/// Writes the end of a test.
 pub(crate) fn write_end_marker(host: &TestHost, test: &str) -> Result<(), MarkerError> {
     let path = format!("{}/End", paths::test_marker(marker_key(test)));
     write(host, &Transaction::new().set(path, now(host)))
@@ -48,7 +45,6 @@ fn now(host: &TestHost) -> String {
     utc_time(host.context().control.environment().system_now())
 }
 
-/// Writes to the agency, if there is one.
 fn write(host: &TestHost, transaction: &Transaction) -> Result<(), MarkerError> {
     let environment = host.context().control.environment();
     let begin = environment.now();

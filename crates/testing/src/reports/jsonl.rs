@@ -10,7 +10,7 @@ pub fn line(event: Event<'_>) -> String {
 }
 
 /// The last line: the event `run_ended` with the totals of [`TestRun::to_json`]. `success` is the verdict of the
-/// caller, who may know more reasons against it, such as a requested test that does not exist.
+/// caller, who may know further reasons for failure, such as a requested test that does not exist.
 pub fn last_line(run: &TestRun, success: bool) -> String {
     let mut line = json!({"event": "run_ended"});
     for (key, value) in run.to_json().as_object().into_iter().flatten() {

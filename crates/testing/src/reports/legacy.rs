@@ -23,8 +23,8 @@ pub fn initial_files(options: &str) -> [(&'static str, String); 3] {
     ]
 }
 
-/// Names and texts of the files about the whole run. `success` is the verdict of the caller, who may know more reasons
-/// against it, such as a requested test that does not exist.
+/// Names and texts of the files about the whole run. `success` is the verdict of the caller, who may know further
+/// reasons for failure, such as a requested test that does not exist.
 pub fn summary_files(run: &TestRun, success: bool, render: RenderError) -> [(&'static str, String); 4] {
     let tree = result_tree(run, success, render);
     [
@@ -273,7 +273,6 @@ fn failed_case(title: &str, time: f64, failure: &str) -> String {
     )
 }
 
-/// Escapes a string for an attribute.
 fn attribute(text: &str) -> String {
     let text = valid_chars(text)
         .replace('&', "&amp;")

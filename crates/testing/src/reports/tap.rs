@@ -53,7 +53,6 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
     text
 }
 
-/// A document with the test points so far.
 struct Document {
     text: String,
     count: usize,
@@ -64,7 +63,7 @@ impl Document {
     fn add_point(&mut self, passed: bool, name: &str, directive: &str) {
         self.count += 1;
         let status = if passed { "ok" } else { "not ok" };
-        // ' # ' begins a directive
+        // ' # ' starts a directive
         let name = name.replace('\\', "\\\\").replace('#', "\\#");
 
         let _ = writeln!(self.text, "{status} {} - {name}{directive}", self.count);

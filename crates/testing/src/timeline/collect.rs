@@ -14,7 +14,7 @@ use crate::cluster_checks::PROBE_TIMEOUT;
 use crate::cluster_events::{self, LogPosition};
 use crate::test_host::TestHost;
 
-/// The moment at which a timeline begins.
+/// The moment at which a timeline starts.
 pub(crate) struct TestStart(LogPosition);
 
 impl TestStart {
@@ -24,9 +24,9 @@ impl TestStart {
         Self(position)
     }
 
-    /// The timeline of a test that has just failed, if known at `failure`, and the notes that belong to it.
+    /// The timeline of a test that has just failed, with its notes. `failure` is the failure's location, if known.
     pub(crate) fn timeline(&self, host: &TestHost, failure: Option<&Location>) -> (Timeline, Vec<String>) {
-        // These come first, because time passes while the agency is asked.
+        // The script's entries are collected first, because time passes while the agency is queried.
         let (start, end) = (self.0.time, host.context().control.environment().system_now());
         let recording = host.context().extension::<Activity>().recording();
         let clusters = host.clusters();
@@ -74,7 +74,7 @@ impl TestStart {
         }
         steps.sort_by_key(|(number, _)| *number);
 
-        // Within one instant, the cluster has done something before a response tells of it.
+        // At equal times, cluster events come first, because they happen before a response reports them.
         let events = events
             .into_iter()
             .map(|event| entry(event.time, None, EntryKind::Event(event)));
@@ -132,7 +132,7 @@ fn original_line(sources: &Sources, line: &ScriptLine) -> Option<SourceLine> {
     Some(SourceLine::from(&sources.original_location(location)))
 }
 
-/// Describes a request that has ended at `end`. If its response is among the `lost` ones, it is taken from there.
+/// Describes a request that has ended at `end`. If its response is in `lost`, this moves it into the result.
 fn test_request(
     request: NotableRequest,
     end: SystemTime,
@@ -157,7 +157,7 @@ fn test_request(
     };
     let lost_status = lost.iter().rposition(is_own).map(|index| lost.remove(index).status);
 
-    // Other services than ArangoDB may have a token in their paths, as webhooks do.
+    // Services other than ArangoDB may have a token in their paths, as webhooks do.
     let path = if path.starts_with("/_") {
         path
     } else {

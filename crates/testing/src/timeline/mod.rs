@@ -41,7 +41,7 @@ pub struct TimelineEntry {
     pub kind: EntryKind,
 }
 
-/// A line in a file of Rhai or JavaScript. It is displayed with the name of the file, without its folder.
+/// A line in a file of Rhai or JavaScript. It is displayed with the name of the file, without its directory.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct SourceLine {
     /// The file as it was named or found.
@@ -61,7 +61,7 @@ impl fmt::Display for SourceLine {
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub enum EntryKind {
-    /// The test has begun to change a server or the network.
+    /// The test has started to change a server or the network.
     Change(ClusterChange),
     /// A request of the test has ended.
     Request(TestRequest),
@@ -93,7 +93,7 @@ pub struct TestRequest {
     pub path: String,
     /// The time from its start to its end.
     pub duration: Duration,
-    /// Its end, as the test has seen it.
+    /// The outcome as the test saw it.
     pub outcome: RequestOutcome,
     /// True if the same request has failed before.
     pub is_repeat: bool,

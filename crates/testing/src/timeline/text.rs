@@ -18,7 +18,7 @@ const SCREEN_LINES: usize = 24;
 /// Lines of a summary that are reserved for the latest of the test's changes, and for the latest of its requests.
 const RESERVED_LINES: usize = 8;
 
-/// A summary has one line for so many entries, or more, that say the same.
+/// Minimum number of equal entries that a summary collapses into one line.
 const MIN_COLLAPSED: usize = 3;
 
 /// A request that took this long is shown with its duration.
@@ -57,7 +57,7 @@ impl fmt::Display for Timeline {
     }
 }
 
-/// A line of a summary: an entry, and those after it that say the same.
+/// A line of a summary: an entry, and the equal entries that follow it.
 struct Row<'a> {
     first: &'a TimelineEntry,
     count: usize,
@@ -75,7 +75,7 @@ impl fmt::Display for Row<'_> {
     }
 }
 
-/// Joins the requests and lost responses that say the same, unless the test has changed something between them.
+/// Merges equal requests and lost responses, unless the test has changed something between them.
 fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
     let mut rows = Vec::new();
     for phase in entries.split_inclusive(|entry| matches!(entry.kind, EntryKind::Change(_))) {
@@ -150,7 +150,7 @@ fn select<'r, 'a>(rows: &'r [Row<'a>]) -> Vec<&'r Row<'a>> {
             EntryKind::Failure => 0,
             EntryKind::Change(_) if changes <= RESERVED_LINES => 0,
             EntryKind::Request(_) if requests <= RESERVED_LINES => 0,
-            // Servers repeat most of their requests, so these explain the least.
+            // Servers retry most of their requests, so these entries are the least informative.
             EntryKind::LostResponse { .. } => 2,
             _ => 1,
         };
