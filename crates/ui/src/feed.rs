@@ -18,7 +18,7 @@ use crate::report::Report;
 /// Minimum time between two diagnoses of a running agency.
 const DIAGNOSIS_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The pause after a diagnosis is at least this many times its duration, so that a large cluster takes no whole core.
+/// The pause after a diagnosis is at least this many times its duration, which limits the CPU use on a large cluster.
 const DIAGNOSIS_PAUSE_FACTOR: u32 = 4;
 
 /// Minimum time between two messages with log entries: a browser gets several changes at once.
@@ -39,18 +39,15 @@ pub(crate) struct Subscription {
     index: u64,
     diagnoses: u64,
     events: Option<Arc<Vec<Event>>>,
-    /// `None` until it has been sent, also if there is no outage.
+    /// The outage that was last sent. The outer `None` means that nothing has been sent yet.
     outage: Option<Option<Gap>>,
 }
 
-/// A message to a browser.
 #[derive(Debug)]
 pub(crate) enum Update {
-    /// New log entries.
     Entries(Vec<Arc<Change>>),
-    /// All events.
     Events(Arc<Vec<Event>>),
-    /// The number of a new diagnosis, of which the browser requests what it shows.
+    /// The number of a new diagnosis. The browser then requests the parts that it shows.
     Diagnosis(u64),
     /// The agency cannot be read, or can be read again.
     Outage(Option<Gap>),
@@ -71,7 +68,7 @@ impl Feed {
     pub fn follow(&self, source: &Source, control: &RunControl) -> Stop {
         std::thread::scope(|scope| {
             scope.spawn(|| {
-                // A source gives up if its credentials are rejected, which may pass, as during a rotation of secrets.
+                // A source gives up on rejected credentials. That may be temporary, as during a secret rotation.
                 while control.check().is_ok() {
                     self.append_revisions(source);
                     // the condition of the loop notices a stop
@@ -102,7 +99,7 @@ impl Feed {
         let followed = source.follow(last, &mut |read| {
             self.update(|model| match read {
                 Ok(revision) => model.append(revision),
-                // The page shows the gaps of the diagnosis already, such as that it reads a follower.
+                // The page already shows the gaps of the diagnosis, for example that it was read from a follower.
                 Err(gap) if model.gaps().iter().any(|known| known.next_step == gap.next_step) => {}
                 Err(gap) => model.outage = Some(gap.clone()),
             });
@@ -143,7 +140,6 @@ impl Feed {
         self.changed.send_replace(());
     }
 
-    /// The current model.
     pub(crate) fn model(&self) -> Model {
         lock(&self.model).clone()
     }
@@ -171,7 +167,7 @@ impl Feed {
         }
     }
 
-    /// Entries come last: in a busy agency there are always new ones.
+    /// Log entries have the lowest priority, because a busy agency always has new ones.
     fn pending(&self, subscription: &mut Subscription) -> Option<Update> {
         let model = lock(&self.model);
 

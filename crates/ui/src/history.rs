@@ -18,7 +18,7 @@ const MAX_ENTRIES: usize = 20_000;
 pub(crate) struct History {
     /// Index of the last entry, or else of `oldest`.
     pub(crate) index: u64,
-    /// The tree after it.
+    /// The tree after that entry.
     pub(crate) tree: Value,
     /// Sorted by index.
     pub(crate) entries: VecDeque<Arc<Change>>,
@@ -52,7 +52,7 @@ impl History {
         }
     }
 
-    /// A history whose first revision is this one. That of a complete log is a change of the empty tree.
+    /// A history that starts with this revision. In a complete log, the first revision is a change to the empty tree.
     pub(crate) fn starting_with(first: &Revision) -> Self {
         if first.index != 1 {
             return Self::new(first.clone());
@@ -67,7 +67,7 @@ impl History {
         history
     }
 
-    /// Adds a revision if it changes something. One that is not newer, as after the agency was replaced, gets the next
+    /// Adds a revision if it changes something. If it is not newer, say after the agency was replaced, it gets the next
     /// index.
     pub(crate) fn append(&mut self, revision: &Revision) {
         // an error is impossible, as nothing cancels the comparison

@@ -1,4 +1,4 @@
-//! A web page that shows an agency: what is harmed, events, servers, shards, jobs, the tree and its history.
+//! A web page that shows an agency: problems, events, servers, shards, jobs, the tree and its history.
 //!
 //! The page judges nothing itself: it shows the [`Overview`](agencysh_doctor::Overview) and the events of the doctor.
 //!

@@ -23,7 +23,7 @@ pub struct Model {
     history_gap: Option<Gap>,
     /// Has seen all revisions up to `last_read`.
     recorder: Arc<Mutex<EventRecorder>>,
-    /// The latest revision of the source, also if it has changed nothing.
+    /// The latest revision of the source, even if it has changed nothing.
     pub(crate) last_read: Revision,
     /// The events at the time of `report`.
     pub(crate) events: Arc<Vec<Event>>,
@@ -47,7 +47,7 @@ pub(crate) struct Timeline<'a> {
     events: &'a [Event],
     history_gap: Option<&'a Gap>,
     outage: Option<&'a Gap>,
-    /// The log indexes for which a file has reports, sorted; a server has them for all.
+    /// The sorted log indexes for which a standalone file has reports. A server has reports for all indexes.
     pub(crate) moments: Option<Vec<u64>>,
 }
 
@@ -174,7 +174,7 @@ impl Model {
     }
 }
 
-/// The replayed tree with the top-level members of the recorded one, which lacks the agency's own, such as `.agency`.
+/// The replayed tree, overlaid with the top-level members of the recorded tree, which lacks keys such as `.agency`.
 fn overlaid(replayed: &Value, recorded: &Value) -> Value {
     let (Some(replayed), Some(members)) = (replayed.as_object(), recorded.as_object()) else {
         return recorded.clone();
@@ -187,7 +187,7 @@ fn overlaid(replayed: &Value, recorded: &Value) -> Value {
     Value::Object(root)
 }
 
-/// The log does not tell the state of the agents.
+/// The snapshot has no agents, because the log does not record their state.
 fn snapshot_of(revision: &Revision) -> Snapshot {
     let snapshot = Snapshot::of_dump(revision.tree.clone(), revision.time, Agents::default());
     Snapshot {

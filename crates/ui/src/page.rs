@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 const DOCUMENT: &str = include_str!("../page/index.html");
 const STYLE: &str = include_str!("../page/app.css");
 
-/// The modules; each imports only previous ones.
+/// The modules, ordered so that each imports only earlier ones.
 const MODULES: [&str; 23] = [
     include_str!("../page/dom.js"),
     include_str!("../page/tree.js"),

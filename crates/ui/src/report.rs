@@ -36,7 +36,7 @@ pub(crate) struct Report {
 pub(crate) struct Summary<'a> {
     index: Option<u64>,
     is_latest: bool,
-    /// False if only a part of the tree was read, so that what has no problem need not be healthy.
+    /// False if only part of the tree was read. Something without a problem is then not necessarily healthy.
     is_whole: bool,
     /// In Unix seconds.
     time: Option<u64>,
@@ -92,7 +92,7 @@ struct HarmedCollection<'a> {
 
 #[derive(Serialize)]
 struct ProblemRow<'a> {
-    /// With its first paths.
+    /// The problem, limited to its first paths.
     #[serde(flatten)]
     problem: Problem,
     path_count: usize,
@@ -187,7 +187,7 @@ pub(crate) fn unix_millis(time: Option<SystemTime>) -> Option<u64> {
 }
 
 fn harm_groups(collections: &[CollectionHealth]) -> Vec<HarmGroup<'_>> {
-    // They are sorted by harm, and then the users' own come first.
+    // The collections are sorted by harm, with user collections first for each harm.
     let groups = collections.chunk_by(|a, b| a.harm == b.harm).filter_map(|group| {
         let (own, system) = group.split_at(group.partition_point(|member| !member.is_system));
         Some(HarmGroup {
@@ -222,7 +222,7 @@ fn problem_rows(overview: &Overview, limit: usize) -> Vec<ProblemRow<'_>> {
     let known: HashSet<&str> = names.values().copied().collect();
 
     let rows = overview.problems.iter().take(limit).map(|problem| {
-        // Names with spaces are found only by the paths, those in the cause only as words.
+        // Names with spaces can only be found in the paths, and names in the cause only as separate words.
         let finding = &problem.finding;
         let by_path = finding
             .paths

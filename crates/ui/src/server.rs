@@ -136,7 +136,7 @@ fn is_this_machine(host: &HeaderValue) -> bool {
 }
 
 async fn page(State(state): State<Arc<ServerState>>) -> Response {
-    // browsers ignore `frame-ancestors` in a `<meta>` element, so that it is not part of the page's own policy
+    // browsers ignore `frame-ancestors` in a `<meta>` element, so it is not part of the page's own policy
     let policy = format!("{}; frame-ancestors 'none'", state.page.policy);
     let mut response = Html(state.page.html.clone()).into_response();
     if let Ok(policy) = HeaderValue::from_str(&policy) {

@@ -22,7 +22,7 @@ const MAX_MOMENTS_BYTES: usize = 2_000_000;
 /// # Errors
 /// The data cannot be written as JSON.
 pub fn standalone_page(model: &Model) -> io::Result<String> {
-    // The tree takes as long as all the rest.
+    // The history takes as long as all the other documents together.
     let (history, reports) = std::thread::scope(|scope| {
         let history = scope.spawn(|| document("history", &model.history));
         let reports = reports(model, MAX_MOMENTS_BYTES);
@@ -57,8 +57,8 @@ fn reports(model: &Model, max_moments_bytes: usize) -> io::Result<String> {
     Ok(documents)
 }
 
-/// The log indexes of the past moments, the most important first: those after events, then those before them; each by
-/// the severity of the event, then the latest.
+/// The log indexes of past moments, the most important first. Moments after events rank above moments before them, and
+/// within each group the more severe and then the later event comes first.
 fn wanted_moments(model: &Model) -> Vec<u64> {
     let history = &model.history;
     let mut events: Vec<_> = model.events.iter().collect();
@@ -68,7 +68,7 @@ fn wanted_moments(model: &Model) -> Vec<u64> {
     let before = events.iter().map(|event| event.index.saturating_sub(1));
     let indexes = after.chain(before).map(|index| history.revision_at(index).index);
 
-    // The beginning comes last, as it only stands for the moments before all others.
+    // The start of the log comes last, as it only stands in for the moments before all others.
     let indexes = indexes
         .filter(|index| *index > history.oldest.index)
         .chain([history.oldest.index]);
