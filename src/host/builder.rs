@@ -29,7 +29,7 @@ use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, hints
 #[derive(Clone)]
 pub(super) struct WarningSink {
     pub(super) report: Arc<dyn Fn(&ScriptError) + Send + Sync>,
-    /// Source texts whose warnings have been reported, by name: each test runs its file.
+    /// The source texts whose warnings were reported, by name. Without this, each test of a file would repeat them.
     reported: Arc<Mutex<HashMap<String, String>>>,
 }
 
@@ -67,7 +67,7 @@ pub struct HostBuilder {
     pub(super) cancel: TestRunCancelHandle,
     /// Whether messages name options of the command line.
     pub(super) uses_cli_option_names: bool,
-    /// Whether variables of scripts are left to the end of the process, which comes soon.
+    /// Whether the variables of scripts are leaked instead of freed, because the process is about to exit.
     pub(super) leaks_data: bool,
 }
 
@@ -100,8 +100,8 @@ impl HostBuilder {
         self
     }
 
-    /// Program for server processes that scripts launch, called as `PROGRAM arangod …`. Needed if this program is not
-    /// agencysh. The option `program` of a cluster and `AGENCYSH_PROGRAM` take precedence.
+    /// The binary for server processes that scripts launch, called as `PROGRAM arangod …`. Needed if the running binary
+    /// is not agencysh. The option `program` of a cluster and `AGENCYSH_PROGRAM` take precedence.
     #[cfg(feature = "emulator")]
     pub fn server_program(mut self, program: impl Into<PathBuf>) -> Self {
         self.target_settings.server_program = Some(program.into());
@@ -133,7 +133,7 @@ impl HostBuilder {
         self
     }
 
-    /// The permissions of scripts, in which the folders of this builder are pinned from now on.
+    /// The permissions of scripts, in which the directories of this builder are pinned from now on.
     pub(super) fn pinned_permissions(&self) -> Permissions {
         let permissions = self.context.permissions.clone().unwrap_or_else(Permissions::none);
         for folder in self.module_folders.iter().chain(&self.temp_dir) {
@@ -196,13 +196,13 @@ impl HostBuilder {
         Ok(self)
     }
 
-    /// Adds a folder for `import`, which is searched after the folder of the importing script.
+    /// Adds a directory for `import`, which is searched after the directory of the importing script.
     pub fn module_folder(mut self, folder: impl Into<PathBuf>) -> Self {
         self.module_folders.push(folder.into());
         self
     }
 
-    /// Adds folders that are searched before those of [`Self::module_folder`].
+    /// Adds directories that are searched before those of [`Self::module_folder`].
     #[cfg(feature = "cli")]
     pub(crate) fn prepend_module_folders(mut self, folders: Vec<PathBuf>) -> Self {
         self.module_folders.splice(..0, folders);
@@ -223,8 +223,8 @@ impl HostBuilder {
         self
     }
 
-    /// Folder for temporary files, created on first use and kept. By default each run creates its own folder in the
-    /// system's one, and removes it if it is empty.
+    /// Directory for temporary files, created on first use and kept. By default each run creates its own directory in
+    /// the system's one, and removes it if it is empty.
     pub fn temp_dir(mut self, folder: impl Into<PathBuf>) -> Self {
         self.temp_dir = Some(folder.into());
         self
@@ -244,9 +244,9 @@ impl HostBuilder {
 
     /// Adds functions: scripts call those of `module` as `name::…`.
     ///
-    /// A function whose first parameter is a [`NativeCallContext`](rhai::NativeCallContext) can access deadline and
-    /// output of its run with [`natives::call`](crate::natives::call), which also adds the location of the call to
-    /// errors. Functions that wait must check the deadline, so that they can be interrupted.
+    /// A function whose first parameter is a [`NativeCallContext`](rhai::NativeCallContext) can access the `RunControl`
+    /// and output of its run with [`natives::call`](crate::natives::call), which also adds the location of the call to
+    /// errors. Functions that wait must check that control, so that they can be interrupted.
     ///
     /// ```
     /// use std::time::Duration;
@@ -307,7 +307,7 @@ impl HostBuilder {
         self
     }
 
-    /// Leaves the data of scripts to the end of the process instead of freeing it: for programs that end after a run.
+    /// Leaks the data of scripts instead of freeing it, which is faster for programs that exit after a run.
     #[doc(hidden)]
     pub fn leak_data(mut self) -> Self {
         self.leaks_data = true;

@@ -86,7 +86,7 @@ impl ClusterLauncher for SharedTargetSettings {
 
 /// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
 pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) -> NativeResult<()> {
-    // without `..`: whoever adds an option has to decide whether it needs a permission
+    // there is no `..` here, so that whoever adds an option has to decide whether it needs a permission
     let LaunchOptions {
         backend,
         arangod,
@@ -183,7 +183,7 @@ pub(super) fn attached_clusters(
     )
 }
 
-/// Registers a cluster as the target; it has the deadline of the run.
+/// Registers a cluster as the target. It shares the `RunControl` of the run.
 pub(super) fn register(
     context: NativeContextBuilder,
     settings: SharedTargetSettings,

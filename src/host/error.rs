@@ -149,7 +149,7 @@ impl HostError {
         self.stop() == Some(&Stop::Interrupted)
     }
 
-    /// Returns whether an agency was needed and there is no target, be it in the host or in a script.
+    /// Returns whether the host or a script needed an agency, but there is no target.
     pub fn is_no_target(&self) -> bool {
         self.kind() == Self::NoTarget.kind()
     }

@@ -16,7 +16,7 @@ use tokio::sync::oneshot::error::TryRecvError;
 use super::{Host, HostError};
 
 thread_local! {
-    /// Set if this thread runs the work of a future: whether it has been dropped.
+    /// If this thread works for a future, the flag that says whether the future has been dropped.
     static FUTURE_DROPPED: RefCell<Option<Arc<AtomicBool>>> = const { RefCell::new(None) };
 }
 
@@ -93,7 +93,7 @@ impl<T> Future for HostFuture<T> {
 impl<T> Drop for HostFuture<T> {
     fn drop(&mut self) {
         if matches!(self.result.try_recv(), Err(TryRecvError::Empty)) {
-            // a run that begins later sees the mark
+            // a run that starts later sees this flag
             self.dropped.store(true, Ordering::SeqCst);
             // the host may be running the work of another thread, which must not be interrupted
             if let Some(host) = self.host.upgrade().filter(|host| host.run_lock.is_held_by(self.thread)) {

@@ -27,7 +27,7 @@ impl Host {
         Clusters::take_unsupported(&self.context)
     }
 
-    /// Returns whether something has failed in a suite that a script has run itself, as those of jsunity do.
+    /// Returns whether anything has failed in a suite that a script ran by itself, as jsunity suites do.
     pub fn has_failed_suites(&self) -> bool {
         self.context
             .extension::<agencysh_natives::test::TestRegistry>()
@@ -57,8 +57,8 @@ impl Host {
     /// Client of the host's agency for use without a script; always the same one. Starts the servers if needed, within
     /// the time limit of [`HostBuilder::deadline`](super::HostBuilder::deadline).
     ///
-    /// The client has its own deadline, [`AgencyClient::deadline`], which only the caller sets. Permissions of scripts
-    /// do not apply to it.
+    /// The client has its own [`AgencyClient::control`], whose deadline only the caller sets. Permissions of scripts do
+    /// not apply to it.
     ///
     /// # Errors
     /// The host has no agency, or its servers do not start. Running agents are not contacted yet.
@@ -99,7 +99,7 @@ impl Host {
             .restrict_hosts(None))
     }
 
-    /// Runs the tests in script files, and in the files `*_test.rhai` below folders. Failed tests are part of the
+    /// Runs the tests in script files, and in the files `*_test.rhai` below directories. Failed tests are part of the
     /// result, not errors. The observer is notified during the run; `&()` ignores the notifications.
     ///
     /// If the target starts servers, each file gets its own; running servers are shared by all files, which then run
@@ -148,7 +148,7 @@ impl Host {
         let cancel = runner.cancel_handle();
         self.interrupt_handle.add_test_run(&cancel);
 
-        // the tests get a thread, so that this one can call the wait hook; dropping `running` tells their end
+        // the tests run on another thread so that this one can call the wait hook; `running` is dropped at their end
         let (running, ended) = sync_channel::<()>(0);
         let mut hook_panic = None;
         let run = std::thread::scope(|scope| {

@@ -1,8 +1,8 @@
-//! Advice for embedding programs: that of the command line names options, which other programs do not have.
+//! Rewrites hints for embedding programs. The original hints name command-line options that such programs lack.
 
 use super::ScriptError;
 
-/// Lets the advice in an error name settings of the host instead of options.
+/// Rewrites the advice in an error so that it names host settings instead of command-line options.
 pub(super) fn replace_option_names(error: &mut ScriptError) {
     match &mut error.hint {
         Some(hint) => replace_advice(&error.kind, hint),

@@ -26,10 +26,10 @@ impl InterruptHandle {
     }
 
     /// Interrupts the current run or test run: waits end within 20 ms, computations after some steps. Scripts can catch
-    /// it only after `time::interrupt_sets_deadline(true)`. It has no effect on runs that begin later. Added functions
-    /// end when they check the deadline of their run.
+    /// it only after `time::interrupt_sets_deadline(true)`. It has no effect on runs that start later. Added functions
+    /// end when they check the `RunControl` of their run.
     ///
-    /// Clients from [`Host::agency`](super::Host::agency) have their own deadlines and continue.
+    /// Clients from [`Host::agency`](super::Host::agency) have their own `RunControl` and continue.
     pub fn interrupt(&self) {
         lock(&self.test_runs).iter().for_each(TestRunCancelHandle::cancel);
         self.control.interrupt();

@@ -15,11 +15,11 @@ use agencysh_runtime::script::{read_script_bytes, strip_bom_and_shebang};
 
 use super::{ErrorName, Host, HostError, RunResult, ScriptError, ScriptFileError};
 
-/// Translates a file together with all that it requires, and keeps these for their imports.
+/// Translates a file together with all the modules that it requires, and caches them for when they are imported.
 pub(super) struct CachingTranslator {
     module_folders: Vec<PathBuf>,
     working_dir: Option<PathBuf>,
-    /// By [`absolute_file`].
+    /// The cached files, indexed by [`absolute_file`].
     cache: Mutex<HashMap<PathBuf, CachedFile>>,
 }
 
@@ -28,16 +28,16 @@ struct CachedFile {
     version: Option<SystemTime>,
     /// The script, or why there is none.
     script: Result<Arc<TranslatedScript>, Arc<TranslateError>>,
-    /// The places without translation in all files that were translated with this one.
+    /// The untranslatable places in all files that were translated together with this one.
     findings: Arc<[ScriptError]>,
 }
 
 /// The translation of an [`Entry`].
 pub(crate) struct TranslatedEntry {
     pub(crate) script: Arc<TranslatedScript>,
-    /// Its places without translation.
+    /// The places in it that could not be translated.
     pub(crate) findings: Vec<ScriptError>,
-    /// The names that nothing declares, in JavaScript either.
+    /// The names that are not declared anywhere, not even in JavaScript.
     pub(crate) undeclared_names: Vec<String>,
 }
 
@@ -50,7 +50,7 @@ impl CachingTranslator {
         }
     }
 
-    /// Forgets all translations: that of a file also depends on its modules, which may have changed.
+    /// Clears the cache. A file's translation also depends on its modules, which may have changed.
     pub(super) fn clear(&self) {
         lock(&self.cache).clear();
     }
@@ -76,7 +76,7 @@ impl CachingTranslator {
     }
 
     fn translate_with_modules(&self, root: &Path, check: ReadCheck<'_>) {
-        // whoever names the root has checked it
+        // the caller has already checked the root file
         let check = |file: &Path| if file == root { Ok(()) } else { check(file) };
         let files = SourceFiles::new(&check);
         let translated = agencysh_port::translate(&[root.to_owned()], &self.search(), &files);
@@ -165,7 +165,7 @@ impl Host {
         self.translator.search()
     }
 
-    /// The places without translation in a JavaScript file that has been read, and in its modules.
+    /// The untranslatable places in a JavaScript file that has been read, and in its modules.
     pub(crate) fn untranslated_places(&self, file: &Path) -> Vec<ScriptError> {
         let cache = lock(&self.translator.cache);
         // most scripts are Rhai: this spares them the system calls of `absolute_file`
@@ -182,12 +182,12 @@ impl Host {
 /// The file system as the translator sees it.
 pub(crate) struct SourceFiles<'a> {
     check: ReadCheck<'a>,
-    /// What has been read: errors show the text that was translated, also if the file has changed since.
+    /// The texts that were read. Errors show the text that was translated, even if the file has changed since.
     texts: Mutex<HashMap<PathBuf, String>>,
 }
 
 impl<'a> SourceFiles<'a> {
-    /// Only the files and folders that pass `check` are read.
+    /// Only the files and directories that pass `check` are read.
     pub(crate) fn new(check: ReadCheck<'a>) -> Self {
         Self {
             check,
@@ -258,7 +258,7 @@ fn version_of(file: &Path) -> Option<SystemTime> {
     file.metadata().and_then(|metadata| metadata.modified()).ok()
 }
 
-/// Returns the path of a file in its canonical folder. A link keeps its name and place, as imports are relative to it.
+/// A file's path in its canonical directory. A link keeps its name and place, as imports are relative to it.
 pub(crate) fn absolute_file(file: &Path) -> PathBuf {
     let absolute = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
     let folder = absolute.parent().and_then(|folder| folder.canonicalize().ok());

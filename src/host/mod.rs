@@ -1,8 +1,8 @@
 //! Runs Rhai scripts.
 //!
-//! A [`Host`] consists of a Rhai engine with all built-in functions, an agency, a deadline, and callbacks for output
-//! and log messages. It prints nothing, has no global state, and installs no signal handler, logger or panic hook. It
-//! never exits the process or changes environment variables. So several hosts in one process are independent.
+//! A [`Host`] consists of a Rhai engine with all built-in functions, an agency, a `RunControl`, and callbacks for
+//! output and log messages. It prints nothing, has no global state, and installs no signal handler, logger or panic
+//! hook. It never exits the process or changes environment variables. So several hosts in one process are independent.
 //!
 //! | Task | API |
 //! |---|---|
@@ -182,12 +182,12 @@ impl Host {
         self.reset_limits(timeout);
     }
 
-    /// Forgets why the last code has ended, and starts the deadline.
+    /// Clears the reason why the last code was stopped, and starts the deadline.
     fn reset_limits(&self, timeout: Option<Duration>) {
         self.exit.clear();
         self.context.reset_output_count();
         self.context.control.start_run(timeout);
-        // a test run is marked as cancelled before its hosts are interrupted, so one of both takes effect
+        // a test run is marked as cancelled before its hosts are interrupted, so one of the two takes effect
         if self.cancel.is_set() || future::is_dropped() {
             self.context.control.interrupt();
         }
@@ -229,7 +229,7 @@ impl Host {
 impl Drop for Host {
     fn drop(&mut self) {
         if !self.owner.is_current() {
-            // servers, threads and files are those of the parent process: references that are never dropped keep them
+            // the servers, threads and files belong to the parent process, so leak references to keep them alive
             std::mem::forget((Arc::clone(&self.context), Arc::clone(&self.interpreter)));
         }
     }

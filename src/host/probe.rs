@@ -18,7 +18,7 @@ pub struct TargetProbe {
     agency: Arc<AgencyTarget>,
     arango: Arc<ArangoTarget>,
     clusters: Arc<Clusters>,
-    /// That of the session's runs.
+    /// The control of the session's runs.
     control: RunControl,
     may_connect: bool,
 }
@@ -38,7 +38,7 @@ impl TargetProbe {
     pub fn client(&self, timeout: Duration) -> Option<AgencyClient> {
         let client = match self.agency.existing_client() {
             Some(client) => client,
-            // Scripts will get this client, too. It needs their deadline, or else Ctrl-C would not end their requests.
+            // Scripts get this client too. It needs their `RunControl`, or Ctrl-C would not stop their requests.
             None if self.is_running() => self.agency.client(&self.control).ok()??,
             None => return None,
         };

@@ -28,7 +28,7 @@ pub struct ScriptOutcome {
     pub exit_code: Option<i64>,
 }
 
-/// Converts objects of the library `js`, which end with the host, to arrays and maps.
+/// Converts objects of the `js` library to arrays and maps, because they do not outlive the host.
 fn without_objects(value: Dynamic) -> Dynamic {
     into_plain(value.flatten())
 }
@@ -37,7 +37,7 @@ fn without_objects(value: Dynamic) -> Dynamic {
 pub type RunResult = Result<ScriptOutcome, HostError>;
 
 impl ScriptOutcome {
-    /// The value as JSON; `()` becomes null and a blob an array of its bytes.
+    /// The value as JSON. `()` becomes null, and a blob becomes an array of its bytes.
     ///
     /// # Errors
     /// Functions and custom types have no JSON form.
@@ -62,8 +62,7 @@ fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostError> {
 /// Maximum number of values that [`leak_data`] looks at: shared ones count each time.
 const MAX_LEAKED_VALUES: usize = 1_000_000;
 
-/// Drops variables, but leaves the memory of plain data to the end of the process: freeing it can take as long as
-/// reading a dump.
+/// Drops variables, but leaks the memory of plain data, because freeing it can take as long as reading a dump.
 fn leak_data(scope: Scope<'_>) {
     let mut budget = MAX_LEAKED_VALUES;
     for (_, value, _) in scope {
@@ -73,7 +72,7 @@ fn leak_data(scope: Scope<'_>) {
     }
 }
 
-/// Returns whether a value has no parts whose end has further effects, such as the servers of a cluster.
+/// Returns whether a value is plain data. A cluster is not, for example, because dropping it stops its servers.
 fn is_data(value: &Dynamic, budget: &mut usize) -> bool {
     *budget = budget.saturating_sub(1);
     if *budget == 0 {
@@ -212,7 +211,7 @@ impl Host {
                 continue;
             }
             for finding in self.check_with_translation(Path::new(&name), &text)? {
-                // the first syntax error of a module is also one of the script
+                // the first syntax error of a module is also reported as an error of the importing script
                 let is_known = findings
                     .iter()
                     .any(|known| known.location == finding.location && known.message == finding.message);
@@ -312,7 +311,6 @@ impl Host {
         from_result(self.call(function, arguments)?)
     }
 
-    /// The error for a result without JSON form.
     fn result_error(&self, error: NativeError) -> HostError {
         let name = self
             .lock_run()
@@ -337,7 +335,6 @@ impl Host {
         error.into()
     }
 
-    /// The error of a call that runs no script.
     pub(super) fn native_error(&self, error: NativeError) -> HostError {
         match self.script_error(error.into()) {
             HostError::Script(error) => HostError::Native(error),
@@ -345,7 +342,7 @@ impl Host {
         }
     }
 
-    /// Runs Rust code like a script: with the agency, the output, the permissions and the deadline of a run.
+    /// Runs Rust code like a script: with the agency, the output, the permissions and the `RunControl` of a run.
     #[cfg(feature = "cli")]
     pub(crate) fn run_native<T>(
         &self,
@@ -434,7 +431,7 @@ impl Host {
         let ast = Arc::clone(script);
         let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
             let mut scope = Scope::new();
-            // a constant function would lose its environment
+            // the closure is passed as a variable, because as a constant it would lose its environment
             scope.push("closure", closure);
             scope.push("arguments", arguments);
             let call = engine.compile_with_scope(&scope, "js::apply(closure, (), arguments)")?;
@@ -496,7 +493,7 @@ impl Host {
             self.report_warnings(name, text)?;
         }
 
-        // in case that the run panics
+        // in case the run panics
         *lock(&self.last_script) = ast
             .has_functions()
             .then(|| Arc::new(without_top_level_code(&ast, &Scope::new())));
@@ -544,8 +541,8 @@ impl Host {
 
     /// Converts the result of a run, including `exit`.
     pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
-        // the last statement may have exceeded the output limit, also just before `exit`, or the deadline, in an added
-        // function
+        // the last statement may have exceeded the output limit (even just before `exit`), or an added function may
+        // have run past the deadline
         let control = &self.context.control;
         let is_over = control.is_stopped() || control.run_remaining() == Some(Duration::ZERO);
         if is_over
@@ -557,7 +554,7 @@ impl Host {
         }
 
         if let Some(mut error) = self.exit.error() {
-            // the engine's error tells more of the place, unless it is that of a `catch` block that was refused
+            // the engine's error has a better location, unless it comes from a `catch` block that was refused
             let traced = result.err().map(|last| self.linter().explain_run(&last, name));
             let traced = traced.filter(|traced| traced.kind == error.kind || error.location.is_none());
             if let Some(traced) = traced {

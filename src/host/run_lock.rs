@@ -10,7 +10,7 @@ use super::HostError;
 
 /// A lock that knows its holder, so that a script that calls back into its host fails instead of waiting for itself.
 ///
-/// Each [`Host`](super::Host) has one. A binding whose runs include steps of its own guards these with another.
+/// Each [`Host`](super::Host) has one. A language binding that adds its own steps to a run needs a second one.
 #[derive(Debug, Default)]
 pub struct RunLock {
     holder: Mutex<Option<Holder>>,
@@ -37,7 +37,7 @@ impl RunLock {
         Ok(self.take(holder.unwrap_or_else(PoisonError::into_inner)))
     }
 
-    /// Waits at most `timeout` for the lock; `None` if it is still held then, also by this thread.
+    /// Waits at most `timeout` for the lock. Returns `None` if it is still held then, even by this thread.
     pub fn try_lock_for(&self, timeout: Duration) -> Option<RunGuard<'_>> {
         let holder = lock(&self.holder);
         let waited = self

@@ -1,6 +1,6 @@
-//! The stack on which a host runs scripts: on the thread of the caller, and large enough for the deepest ones.
+//! The stack on which a host runs scripts. It is used on the caller's thread, and fits the deepest scripts.
 //!
-//! So functions and callbacks of the embedding program run on its own thread, with its locks and thread-local values.
+//! Functions and callbacks of the embedding program thus run on its own thread, with its locks and thread-locals.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -54,7 +54,7 @@ impl ScriptStack {
 
         let mut coroutine = Coroutine::with_stack(stack, |caller: &Caller, ()| {
             let _entered = StackSwitch::to(true);
-            // a panic is carried out as a value, so that the stack can be kept
+            // a panic is returned as a value, so that the stack can be reused
             CALLER.set(caller, || catch_unwind(AssertUnwindSafe(work)))
         });
         let result = loop {

@@ -97,7 +97,7 @@ impl Session {
         TargetProbe::new(&self.host.context, may_connect)
     }
 
-    /// Connects `agency::current()` and `arango` to other running servers; variables that hold a client keep it.
+    /// Connects `agency::current()` and `arango` to other running servers. Variables keep the client that they hold.
     ///
     /// # Errors
     /// The options are invalid. The servers are not contacted yet.
@@ -334,7 +334,7 @@ impl Session {
         self.modules.keys().map(String::as_str)
     }
 
-    /// The names that JavaScript finds when it continues this session.
+    /// The names that are visible to JavaScript that continues this session.
     #[cfg(feature = "cli")]
     pub(crate) fn names(&self) -> agencysh_port::SessionNames {
         let mut variables: Vec<String> = lock(&self.scope).iter_raw().map(|(name, ..)| name.to_owned()).collect();

@@ -80,11 +80,11 @@ pub struct HostSettings {
     pub seed: Option<u64>,
     /// Log levels, such as `agency=debug`.
     pub log_levels: Vec<String>,
-    /// Folders for `import`.
+    /// Directories for `import`.
     pub module_folders: Vec<PathBuf>,
     /// Importable scripts by name.
     pub modules: BTreeMap<String, String>,
-    /// Folder for temporary files.
+    /// Directory for temporary files.
     pub temp_dir: Option<PathBuf>,
     /// True if `print` formats values on several lines.
     pub pretty: bool,
@@ -238,7 +238,7 @@ impl HostSettings {
         }
     }
 
-    /// Settings that cannot be used together, and whether they are given.
+    /// The credential settings, which exclude each other, and whether each of them is set.
     fn credentials(&self) -> [(&'static str, bool); 4] {
         [
             ("jwt_secret", self.jwt_secret.is_some()),
@@ -310,7 +310,7 @@ fn missing(setting: &str, needed: &str) -> Result<(), SettingsError> {
     Err(SettingsError::Invalid(format!("{setting} needs {needed}")))
 }
 
-/// Reads a topology file, as far as clients need it.
+/// Reads the parts of a topology file that clients need.
 #[expect(clippy::disallowed_methods, reason = "the settings of the host name the file")]
 fn read_topology(file: &Path) -> Result<Topology<TopologyEndpoint>, Box<dyn std::error::Error + Send + Sync>> {
     let topology = Topology::parse(&std::fs::read(file)?)?;

@@ -27,7 +27,7 @@ pub enum PermissionSettings {
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct GrantedPermissions {
-    /// Access to files: in all folders, in none, or below the listed ones.
+    /// Access to files: in all directories, in none, or below the listed ones.
     pub files: AllowList,
     /// Connections: to all servers, to none, or to the listed ones.
     pub network: AllowList,

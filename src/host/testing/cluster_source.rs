@@ -65,7 +65,7 @@ impl TestTarget {
         }
     }
 
-    /// Keeps the cluster of a file with these requirements for others, if all its servers run.
+    /// Keeps the cluster for other files with the same requirements, if all its servers are running.
     #[cfg_attr(not(feature = "emulator"), expect(unused_variables, reason = "no launched servers"))]
     pub(super) fn keep_cluster(&self, requirements: &ClusterRequirements, host: &Host) {
         #[cfg(feature = "emulator")]

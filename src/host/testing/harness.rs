@@ -19,7 +19,7 @@ use crate::host::{Host, HostBuilder, HostError, Permissions};
 /// Exit code of Rust's test programs after failures.
 const EXIT_FAILED: u8 = 101;
 
-/// A test program that runs a folder of test scripts: `cargo test` and `cargo nextest` list, select and report each
+/// A test program that runs a directory of test scripts: `cargo test` and `cargo nextest` list, select and report each
 /// function `test_…` as a test.
 ///
 /// In `Cargo.toml`, next to `agencysh` as a dev-dependency:
@@ -39,9 +39,9 @@ const EXIT_FAILED: u8 = 101;
 /// ```
 ///
 /// Names of tests have the form `FILE::FUNCTION`, such as `leader_test.rhai::test_resigns`, with the path below the
-/// folder. A file that cannot be compiled is one failing test with the name of the file. Files run concurrently, each
-/// with its own servers unless [`Self::host`] sets a target with running ones. The options are those of Rust's test
-/// programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`,
+/// directory. A file that cannot be compiled is one failing test with the name of the file. Files run concurrently,
+/// each with its own servers unless [`Self::host`] sets a target with running ones. The options are those of Rust's
+/// test programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`,
 /// `--quiet`, `--format`, `--color`, `--ignored`, `--include-ignored`.
 ///
 /// Cargo has no outcome for an [unsupported](Verdict::Unsupported) test. The totals count it as failed, or as ignored
@@ -56,8 +56,8 @@ pub struct Harness {
 }
 
 impl Harness {
-    /// Runs the files `*_test.rhai` below a folder, or one file. Relative paths begin at the folder of the package.
-    /// Scripts have all permissions, and each file has its own servers in this process.
+    /// Runs the files `*_test.rhai` below a directory, or one file. Relative paths start at the directory of the
+    /// package. Scripts have all permissions, and each file has its own servers in this process.
     pub fn new(folder: impl AsRef<Path>) -> Self {
         let builder = Host::builder().permissions(Permissions::all());
         Self {
@@ -177,7 +177,6 @@ impl Harness {
         Ok(all)
     }
 
-    /// Name of a test for Cargo.
     fn name(&self, file: &Path, test: &str) -> String {
         let file = match file.strip_prefix(&self.folder) {
             Ok(rest) if rest != Path::new("") => rest.to_string_lossy(),

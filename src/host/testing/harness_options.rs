@@ -1,12 +1,11 @@
 //! Command-line options of Rust's test programs.
 
-/// The supported options.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct HarnessOptions {
     filters: Vec<String>,
     skips: Vec<String>,
     exact: bool,
-    /// Selects no test, because none is ignored beforehand.
+    /// Selects no tests, because none is marked as ignored in advance.
     only_ignored: bool,
     pub(super) list: bool,
     pub(super) terse: bool,
@@ -26,7 +25,6 @@ pub(super) enum HarnessOptionError {
 }
 
 impl HarnessOptions {
-    /// Parses the arguments after the name of the program.
     pub(super) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Self, HarnessOptionError> {
         let mut options = Self::default();
         let mut arguments = arguments.into_iter();
@@ -62,7 +60,6 @@ impl HarnessOptions {
         Ok(options)
     }
 
-    /// Returns whether the filters select the test with this name.
     pub(super) fn selects(&self, name: &str) -> bool {
         let matches = |filter: &String| self.matches(name, filter);
         !self.only_ignored

@@ -19,7 +19,7 @@ use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
 use crate::host::{Host, HostBuilder, HostError, ScriptError, Target, TargetProbe, script_stack};
 
-/// The tests of a file in their order, each with its first line, counted from 1. Nothing of the file runs.
+/// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
 ///
 /// # Errors
 /// The file cannot be read or compiled, or a test has parameters.
@@ -49,7 +49,7 @@ impl HostFactory for TestRunner {
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>> {
         let mut cluster = self.file_settings.get(file).and_then(|own| own.cluster.clone());
         if self.launches_single() {
-            // The single server was chosen for this run, so a default size is no reason to skip the file.
+            // The user chose a single server for this run, so a default cluster size is no reason to skip the file.
             let options = cluster.get_or_insert_default();
             options.retain(|key, _| !["agents", "dbservers", "coordinators"].contains(&key.as_str()));
         }

@@ -65,7 +65,7 @@ impl LaunchOverrides {
         Ok(target)
     }
 
-    /// Without a `seed`, the default backend is `embedded`, as for scripts that are no tests.
+    /// Without a `seed`, the default backend is `embedded`, as for scripts that are not tests.
     pub(crate) fn target(
         &self,
         requirements: &ClusterRequirements,
@@ -84,7 +84,7 @@ impl LaunchOverrides {
         Ok(idle.map_or_else(|| Target::Launched(Box::new(options)), Target::Shared))
     }
 
-    /// Keeps the cluster of a file with these requirements for others, if all its servers run.
+    /// Keeps the cluster for other files with the same requirements, if all its servers are running.
     pub(super) fn keep_cluster(&self, requirements: &ClusterRequirements, host: &Host) {
         if let Some(idle) = &self.idle_clusters
             && let Ok(options) = self.options(requirements, &host.context)
@@ -97,7 +97,7 @@ impl LaunchOverrides {
         }
     }
 
-    /// The choices of the file are subject to the restrictions of `run`, the overrides are not.
+    /// The file's options are subject to the restrictions of `run`, but the overrides are not.
     fn options(&self, requirements: &ClusterRequirements, run: &NativeContext) -> NativeResult<LaunchOptions> {
         if self.single
             && let Some(reason) = requirements.unmet_by([0, 0, 0])
@@ -152,7 +152,7 @@ impl IdleClusters {
         let mut clusters = lock(&self.0);
         let oldest = (clusters.len() == MAX_IDLE_CLUSTERS).then(|| clusters.remove(0));
         clusters.push((options, cluster));
-        // the servers of the oldest may need some time to stop, so the lock is released first
+        // the oldest cluster may need some time to stop, so the lock is released first
         drop(clusters);
         drop(oldest);
     }

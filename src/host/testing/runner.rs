@@ -26,7 +26,7 @@ pub struct TestRunner {
 pub struct FileSettings {
     /// Replaces the builder of the runner.
     pub builder: HostBuilder,
-    /// Options of `cluster::launch`, in case that the file has no `fn cluster()` and gets a cluster of its own.
+    /// Options of `cluster::launch`, in case the file has no `fn cluster()` and gets a cluster of its own.
     pub cluster: Option<Map<String, Value>>,
     /// As [`TestSettings::allow_unsupported`], for this file.
     pub allow_unsupported: bool,
@@ -69,7 +69,7 @@ impl TestRunner {
         self.runner().list(files, selection)
     }
 
-    /// Pins the paths of all files before the first one can replace those of another by links.
+    /// Pins the paths of all files up front, so that no test can replace another file's paths with links.
     fn pin(&self, files: &[PathBuf]) {
         for file in files {
             self.builder_of(file).pinned_permissions().pin_script(file);
@@ -91,7 +91,7 @@ mod tests {
     use crate::host::testing::{Event, Verdict};
     use crate::host::{Host, Target};
 
-    /// Panics when a test with this name begins, like a bug in the runner.
+    /// Panics when a test with this name starts, like a bug in the runner.
     struct Faulty(&'static str);
 
     impl Observer for Faulty {
