@@ -1,8 +1,9 @@
 //! Outgoing blocking HTTP: the only place that builds a client for scripts and tools.
 //!
 //! [`HttpClient::send`] sends one [`Request`] over a pool of kept-alive connections and returns the [`Response`],
-//! whatever its status. Every wait checks the run's [`RunControl`](agencysh_control::RunControl) every few milliseconds.
-//! The protocol is ureq's; the sockets are ours (`transport`), so that a request costs one write and one read.
+//! whatever its status. Every wait checks the run's [`RunControl`](agencysh_control::RunControl) every few
+//! milliseconds. The protocol is ureq's; the sockets are ours (`transport`), so that a request costs one write and one
+//! read.
 
 mod client;
 mod connect;
