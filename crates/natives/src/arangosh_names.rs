@@ -1,4 +1,4 @@
-//! Functions and globals of arangosh: the built-in functions that replace them, and the reasons for those without one.
+//! Maps arangosh's functions and globals to the built-in functions that replace them, or to the reason why none does.
 
 use UnmappedName::{Alternative, NotProvided};
 
@@ -13,7 +13,7 @@ pub enum UnmappedName {
     NotProvided(&'static str),
 }
 
-/// The main replacement of names with several.
+/// The preferred replacement for each name that has several.
 const MAIN_REPLACEMENTS: &[(&str, &str)] = &[
     ("SYS_DOWNLOAD", "http::request"),
     ("internal.download", "http::request"),
@@ -130,8 +130,8 @@ pub fn find_unmapped_name(name: &str) -> Option<UnmappedName> {
     entry.map(|(_, reason)| *reason)
 }
 
-/// Returns the functions that replace a name of arangosh: the main one, else those that replace it without restriction,
-/// else those that mention it.
+/// Returns the functions that replace an arangosh name. The preferred replacement wins, then the functions that replace
+/// it without restriction, then those that mention it.
 pub fn replacements<'a>(docs: &'a [NativeDoc], name: &str) -> Vec<&'a NativeDoc> {
     let name = name.trim();
     let mentions = docs.iter().filter(|doc| is_mentioned(&doc.arangosh_equivalent, name));
@@ -162,7 +162,7 @@ pub fn replaced_names(doc: &NativeDoc) -> Vec<&str> {
     quoted.map(|code| code.split('(').next().unwrap_or(code)).collect()
 }
 
-/// Returns whether the text after `arangosh equivalent:` has a name as a word, in code or not.
+/// Returns whether the text after `arangosh equivalent:` contains `name` as a word, inside or outside backticks.
 fn is_mentioned(equivalent: &str, name: &str) -> bool {
     let words = equivalent.split(|c: char| !(c.is_alphanumeric() || "_.".contains(c)));
     words
@@ -170,7 +170,7 @@ fn is_mentioned(equivalent: &str, name: &str) -> bool {
         .any(|word| word.eq_ignore_ascii_case(name))
 }
 
-/// Returns whether a function replaces a name without restriction, which would follow the name as text.
+/// Returns whether a function replaces `name` fully. A restriction would appear as plain text after the name.
 fn is_fully_replaced(equivalent: &str, name: &str) -> bool {
     let parts: Vec<&str> = equivalent.split('`').collect();
     // each pair is a piece of code and the text after it

@@ -11,7 +11,6 @@ use subtle::ConstantTimeEq;
 
 use super::digest::HashAlgorithm;
 
-/// Maximum number of PBKDF2 iterations.
 const MAX_PBKDF2_ITERATIONS: INT = 100_000_000;
 /// Bytes encoded between two deadline checks.
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -53,7 +52,7 @@ fn bad_encoding(encoding: &str, error: &dyn std::fmt::Display) -> NativeError {
     NativeError::arango("crypto.bad_encoding", ErrorCode::BadParameter, message)
 }
 
-/// Has no details, so that no part of a key gets into a message.
+/// The error for an invalid key. It has no details, so that no part of the key can leak into a message.
 fn bad_key() -> NativeError {
     let message = "not a usable RSA private key in PEM format";
     NativeError::arango("crypto.bad_key", ErrorCode::Failed, message)

@@ -74,7 +74,7 @@ fn new_hmac<D: EagerHash>(key: &[u8]) -> Hmac<D> {
 }
 
 fn hmac<D: Digest + EagerHash>(key: &[u8], message: &[u8], check: Check<'_>) -> DigestResult {
-    // RFC 2104 hashes keys longer than a block first; doing it here includes the checks
+    // RFC 2104 first hashes a key that is longer than a block. Doing that here lets us check the deadline.
     let mut mac = if key.len() > MAX_BLOCK_BYTES {
         new_hmac::<D>(&digest::<D>(key, check)?)
     } else {

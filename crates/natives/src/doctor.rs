@@ -18,7 +18,7 @@ pub struct UnknownFinding {
     suggestion: Option<String>,
 }
 
-/// Requires that a finding has this id.
+/// Checks that `id` is the id of a finding.
 ///
 /// # Errors
 /// There is no such finding.

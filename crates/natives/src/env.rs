@@ -53,8 +53,8 @@ fn lossy(text: &OsStr) -> String {
     text.to_string_lossy().into_owned()
 }
 
-/// The environment of the run. Variables that the script may not read are removed, as a program could pass them on to
-/// it.
+/// The run's environment without the variables that the script may not read, which a child process could otherwise
+/// reveal to it.
 pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment = run.extension::<Environment>().for_child_processes();
     environment.retain(|name, _| run.can_read_variable(&name.to_string_lossy()));

@@ -55,7 +55,7 @@ pub(super) mod natives {
         }
 
         let message = map.get("message").and_then(|text| text.clone().into_string().ok());
-        // the map that `catch` makes of an error of Rhai itself
+        // This is the map that `catch` produces for one of Rhai's own errors.
         if map.contains_key("error") && map.contains_key("message") {
             let message = EngineError::from_caught(&error).map(|error| error.message).or(message);
             return plain("script.engine", message.unwrap_or_default())

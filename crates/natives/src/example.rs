@@ -1,4 +1,4 @@
-//! Shows the example of a doc comment to readers.
+//! Rewrites the example in a doc comment for display.
 //!
 //! A doc comment states results as assertions, such as `assert::equal(log::level("agency"), "INFO");`. Readers see
 //! `log::level("agency");  // => "INFO"`, so every result that they see has been checked.
@@ -10,7 +10,7 @@ const MAX_COLUMNS: usize = 100;
 
 /// Returns a script with its top-level `assert::equal` and `assert` as `EXPRESSION;  // => RESULT`.
 ///
-/// Those in a block or a closure stay: there the assertion is what the example shows.
+/// Assertions in a block or a closure are left alone, because there the assertion is the point of the example.
 pub(crate) fn with_results(script: &str) -> String {
     let mut tokens = tokenize(script);
     tokens.retain(|token| !token.is_trivia());
@@ -28,7 +28,7 @@ pub(crate) fn with_results(script: &str) -> String {
             _ => break,
         };
         let is_assertion = first.text(script) == "assert" && open.text(script) == "(" && end.text(script) == ";";
-        // the comment would hide what follows on the line
+        // A result comment would comment out any code that follows on the same line.
         let ends_line = script[end.end..].lines().next().is_none_or(str::is_empty);
         if !(begins_statement && is_assertion && ends_line) {
             continue;
@@ -44,7 +44,7 @@ pub(crate) fn with_results(script: &str) -> String {
     text + &script[copied..]
 }
 
-/// Returns the tokens that no bracket or interpolation encloses; the outermost brackets are among them.
+/// Returns the tokens outside all brackets and interpolations, including the outermost brackets themselves.
 fn outside_brackets(source: &str, tokens: &[Token]) -> Vec<Token> {
     let mut outer = Vec::new();
     let mut depth = 0_usize;
@@ -62,7 +62,7 @@ fn outside_brackets(source: &str, tokens: &[Token]) -> Vec<Token> {
     outer
 }
 
-/// Returns the expression that an assertion is about and its result; `None` if it has no such form.
+/// Splits an assertion into the tested expression and its expected result; `None` if it has another form.
 fn claim<'a>(function: &str, arguments: &'a str) -> Option<(&'a str, &'a str)> {
     let arguments = arguments.trim().trim_end_matches(',');
     let tokens = tokenize(arguments);

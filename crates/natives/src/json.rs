@@ -49,7 +49,7 @@ fn serialize(run: &Run, value: &impl Serialize, indent: &str) -> Result<String> 
     }
 }
 
-/// A buffer that fails to grow after the run's deadline.
+/// A buffer that rejects writes once the run's deadline has passed.
 struct CheckedWriter<'a> {
     run: &'a Run,
     text: Vec<u8>,
@@ -75,7 +75,7 @@ impl std::io::Write for CheckedWriter<'_> {
     }
 }
 
-/// Returns `value` with `part` at a path. Anything on the way that is neither an array nor a map becomes a map.
+/// Returns `value` with `part` stored at a path. A scalar along the path is replaced by a map.
 fn replace_part(value: Dynamic, segments: &[ImmutableString], part: Dynamic) -> Result<Dynamic> {
     let Some((segment, rest)) = segments.split_first() else {
         return Ok(part);

@@ -33,8 +33,8 @@ fn algorithm(name: &str) -> Result<NamedAlgorithm> {
     })
 }
 
-/// A script's key. Its form decides which algorithms it serves, never a token: otherwise anybody could forge tokens by
-/// using a public key as the secret of HMAC.
+/// A key that a script has given. The form of the key, never the token, decides which algorithms are accepted.
+/// Otherwise anybody could forge tokens by using a public key as the HMAC secret.
 enum Key {
     Secret(Vec<u8>),
     Pem(JwtKey),
@@ -64,7 +64,6 @@ impl Key {
         }
     }
 
-    /// Fails unless this is a key for the algorithm.
     fn check_algorithm(&self, (name, algorithm): NamedAlgorithm) -> Result<()> {
         let problem = match (self, algorithm) {
             (Self::Secret(_), Some(Algorithm::RS256 | Algorithm::ES256)) => {
@@ -122,7 +121,7 @@ fn encode(key: &[u8], claims: &Value, algorithm_name: Option<&str>) -> Result<St
     Ok(format!("{content}.{signature}"))
 }
 
-/// Rejects keys that anybody could sign with; NUL bytes are the padding of HMAC.
+/// Rejects keys that anybody could sign with. HMAC pads keys with NUL bytes, so a key of only NULs is empty.
 fn check_secret(key: &[u8]) -> Result<()> {
     if key.iter().all(|byte| *byte == 0) {
         return Err(error(
@@ -213,7 +212,7 @@ pub(super) mod natives {
         let (name, signed_with) = self::algorithm(named)?;
         let allowed = match algorithm {
             Some(expected) => self::algorithm(expected)?.0 == name,
-            // anybody can make an unsigned token, so `none` has to be asked for
+            // Anybody can create an unsigned token, so `none` is accepted only on request.
             None => signed_with.is_some(),
         };
         if !allowed {

@@ -16,7 +16,7 @@ pub const LANGUAGE_NAMESPACE: &str = "language";
 /// Rhai has overloads for these types, but the numbers of scripts are `i64` and `f64`.
 const UNUSED_NUMBER_TYPES: &[&str] = &["f32", "i8", "i16", "i32", "i128", "u8", "u16", "u32", "u64", "u128"];
 
-/// Functions with special treatment in the engine, which its metadata lacks: signature and summary.
+/// Signature and summary of the functions that the engine treats specially and omits from its metadata.
 const FUNCTIONS_WITHOUT_METADATA: &[(&str, &str)] = &[
     ("f.call(arguments…) -> any", "Calls a function or a closure."),
     (
@@ -132,7 +132,7 @@ fn read_language_reference() -> Vec<NativeDoc> {
     docs
 }
 
-/// Returns the names of the functions that can be called as methods of a value, by the type of the value in signatures.
+/// Returns the names of the methods of each type, keyed by the type's name in signatures.
 pub fn methods_by_type() -> BTreeMap<String, BTreeSet<String>> {
     let mut methods: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for (receiver, name) in standard_engine().collect_fn_metadata(None, receiver_and_name, true) {
@@ -160,7 +160,7 @@ fn parameter(text: &str) -> String {
 /// Returns the name of a Rust type in signatures of the reference.
 fn script_type(rust_type: &str) -> String {
     let rust_type = rust_type.trim().trim_start_matches("&mut ").trim_end_matches('>');
-    // of a result such as `EngineResult<String>`, only the value counts
+    // For a result type such as `EngineResult<String>`, only the inner type matters.
     let rust_type = rust_type
         .rsplit("Result<")
         .next()

@@ -20,7 +20,7 @@ use crate::dump::{open_dump_with, read_part};
 #[derive(Clone, Debug)]
 pub struct Model(pub(crate) Arc<Snapshot>);
 
-/// Returns whether an argument of a command has the form of a dump's name, whether it exists or not.
+/// Returns whether a command argument looks like the name of a dump, whether or not the file exists.
 pub fn is_dump_name(argument: &str) -> bool {
     let has_extension = [".json", ".gz", ".tgz", ".zip"]
         .iter()
@@ -37,7 +37,7 @@ fn take_dump(run: &Run, arguments: &mut Vec<String>) -> Option<String> {
 }
 
 fn is_dump_argument(run: &Run, argument: &str) -> bool {
-    // without a dot, a path of the agency such as `/` would be taken for a file
+    // Require a dot, or an agency path such as `/` would be mistaken for a file.
     is_dump_name(argument) || argument.contains('.') && resolve(run, argument).is_ok_and(|path| path.is_file())
 }
 
@@ -45,7 +45,7 @@ fn usage_error(kind: &str, message: impl Into<String>) -> NativeError {
     NativeError::without_number(kind, ErrorName::Error, message)
 }
 
-/// Opens what a command reads: the dump at a path, optionally at a moment of its log, or else the agency of the run.
+/// Opens the source of a command: the dump at a path (optionally at a moment in its log), or else the run's agency.
 ///
 /// # Errors
 /// `usage.dump`, `usage.at`, `permission.files`, `agency.no_target`.

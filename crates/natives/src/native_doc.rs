@@ -155,7 +155,7 @@ impl NativeDoc {
 
         doc.is_method = !doc.signature.callee.starts_with(&format!("{namespace}::"));
         doc.example = match namespace {
-            // its examples are about assertions
+            // The examples of `assert` are about assertions, so they are shown unchanged.
             "assert" => doc.example_test.clone(),
             _ => example::with_results(&doc.example_test),
         };

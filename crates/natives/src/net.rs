@@ -14,7 +14,6 @@ use super::random;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout of a DNS lookup.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Number of ports that `find_free_port` tries.
 const MAX_PORT_ATTEMPTS: usize = 20;
 const MAX_PORT: INT = u16::MAX as INT;
 
@@ -50,7 +49,7 @@ fn run_with_timeout<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<Option<T>> {
     let start = Instant::now();
-    // the script's deadline may change meanwhile; an error without a stop is the timeout
+    // The script's deadline may change during the wait. `Err(None)` means that the timeout has expired.
     let remaining = || match run.control.clamp(timeout.saturating_sub(start.elapsed())) {
         Duration::ZERO => Err(None),
         remaining => run.control.check_run().map(|()| remaining).map_err(Some),
@@ -70,7 +69,7 @@ fn resolve(run: &Run, address: &Dynamic) -> Result<SocketAddr> {
     }
 
     run.control.check()?;
-    // a DNS lookup sends the name to servers
+    // A DNS lookup sends the name over the network.
     let (host, port) = name.rsplit_once(':').unwrap_or((&name, ""));
     if !host.eq_ignore_ascii_case("localhost") {
         run.check_connect(host, port.parse().unwrap_or_default())?;
@@ -80,7 +79,7 @@ fn resolve(run: &Run, address: &Dynamic) -> Result<SocketAddr> {
     let resolved = run_with_timeout(run, run.control.clamp(RESOLVE_TIMEOUT), move || {
         name.to_socket_addrs().ok()?.next()
     })?;
-    // a lookup that the deadline has ended does not mean that the host is unknown
+    // A lookup that was cut short by the deadline does not mean that the host is unknown.
     run.control.check()?;
     resolved.flatten().ok_or(unknown_host)
 }

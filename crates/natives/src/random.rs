@@ -13,7 +13,6 @@ use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
-/// Maximum length of strings and blobs.
 const MAX_LENGTH: INT = 65_536;
 const DIGITS: &[u8] = b"0123456789";
 const ALPHANUMERIC: &[u8] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";

@@ -71,7 +71,7 @@ fn merge_overloads(docs: &mut Vec<NativeDoc>) {
     docs.dedup_by(|later, kept| later.namespace == kept.namespace && later.name == kept.name);
 }
 
-/// Finds functions by name; else those that replace this name of arangosh; else those that contain or mention it.
+/// Finds functions by name. Falls back to the replacements of an arangosh name, then to any that mention the text.
 pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
     let query = text.trim().to_lowercase();
     let named: Vec<&NativeDoc> = docs
@@ -128,7 +128,7 @@ mod tests {
     fn every_module_of_the_standard_library_is_documented() {
         let documented = stdlib_reference();
         for name in stdlib::module_names() {
-            // a module of constants has only its head
+            // A module of constants has only a module comment.
             let has_functions = stdlib::module_source(&name).unwrap().contains("\nfn ");
             assert_eq!(
                 documented.iter().any(|doc| doc.namespace == name),

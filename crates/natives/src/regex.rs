@@ -9,10 +9,10 @@ use regex::{Captures, Regex};
 use regex_syntax::ast::{self, Ast, ClassPerl, ClassPerlKind, ClassSetItem};
 use rhai::EvalAltResult;
 
-/// Number of patterns after which the compiled ones are dropped.
+/// The cache of compiled patterns is cleared when it reaches this size.
 const MAX_CACHED: usize = 100;
 
-/// Compiled patterns, which loops use again.
+/// A cache of compiled patterns, so that a loop compiles its pattern only once.
 #[derive(Default)]
 struct CompiledPatterns(Mutex<HashMap<String, Arc<Regex>>>);
 
@@ -41,8 +41,8 @@ pub(crate) fn cached_regex(run: &Run, pattern: &str) -> Result<Arc<Regex>> {
     Ok(regex)
 }
 
-/// Replaces `\d`, `\w`, `\b` and `\B`, which stand for ASCII letters and digits in JavaScript, but for all of Unicode
-/// in the crate.
+/// Replaces `\d`, `\w`, `\b` and `\B` with their ASCII forms. They are ASCII-only in JavaScript, but cover all of
+/// Unicode in the `regex` crate.
 fn with_ascii_classes(pattern: &str) -> Result<String, ast::Error> {
     let tree = ast::parse::Parser::new().parse(pattern)?;
     let Ok(classes) = ast::visit(&tree, AsciiClasses::default());
@@ -121,7 +121,7 @@ fn to_map(regex: &Regex, captures: &Captures<'_>, index: usize) -> Map {
     ])
 }
 
-/// The number of leading digits that name one of `groups`: `$12` is group 1 and a 2 if there is no group 12.
+/// Returns how many leading digits form a group number. Without a group 12, `$12` is group 1 followed by "2".
 fn group_digits(text: &str, groups: usize) -> usize {
     for digits in [2, 1] {
         let number = text.get(..digits).and_then(|number| number.parse::<usize>().ok());
@@ -132,7 +132,7 @@ fn group_digits(text: &str, groups: usize) -> usize {
     0
 }
 
-/// Converts a replacement with JavaScript's references to groups: the crate takes `$1x` for a group called `1x`.
+/// Converts JavaScript's group references for the `regex` crate, which would read `$1x` as a group named `1x`.
 fn to_template(replacement: &str, regex: &Regex) -> String {
     let groups = regex.capture_names().count();
     let has_names = regex.capture_names().flatten().next().is_some();

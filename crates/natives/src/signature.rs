@@ -6,7 +6,7 @@ use std::fmt;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Signature {
     text: String,
-    /// All before the parameters, such as `fs::read` or `agency.get`.
+    /// The part before the parameters, such as `fs::read` or `agency.get`.
     pub callee: String,
     /// The parameters, without the receiver of a method.
     pub parameters: Vec<Parameter>,

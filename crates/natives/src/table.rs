@@ -5,7 +5,7 @@ use agencysh_runtime::printing::{compact, escape_control_characters};
 use agencysh_runtime::tree::open_tree;
 use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
 
-/// Formats the members `columns` of each row below a header; by default those of the first row.
+/// Formats rows as a table with a header. `columns` defaults to the keys of the first row.
 ///
 /// # Errors
 /// `argument.type` when a row is not a map.

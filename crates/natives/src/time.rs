@@ -11,7 +11,7 @@ use agencysh_runtime::argument::{duration, number, seconds as in_seconds};
 use agencysh_runtime::prelude::*;
 use rhai::EvalAltResult;
 
-/// Origin of `monotonic`.
+/// The instant from which `monotonic` counts.
 #[derive(Default)]
 struct MonotonicStart(OnceLock<Instant>);
 
@@ -249,7 +249,7 @@ pub(super) mod natives {
             .control
             .with_script_timeout(duration(seconds), || call_within_deadline(ctx, run, &action));
         result.map_err(|error| match &*error {
-            // a loop without variables ends with an error that `try` would not catch
+            // A loop that uses no variables is stopped with an error that `try` cannot catch.
             EvalAltResult::ErrorTerminated(token, _) => match token.clone().try_cast::<Stop>() {
                 Some(stop @ Stop::ScriptDeadline { .. }) => stop.into(),
                 _ => error.into(),

@@ -31,7 +31,7 @@ fn pem_file(run: &Run, options: &CallOptions, name: &'static str, error_kind: &'
     Ok(Some(path.into()))
 }
 
-/// Replaces the response of a request that failed.
+/// Stands in for the response to a request that has failed.
 pub struct TransportError {
     /// HTTP status, 500 or 504.
     pub code: INT,

@@ -15,7 +15,7 @@ const DEFAULT_WRITES_PER_SECOND: FLOAT = 10.0;
 const WRITES_PER_SECOND: RangeInclusive<FLOAT> = 0.001..=1000.0;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The `Writer` of a script. It stops with its last copy.
+/// The `Writer` of a script. It stops when its last copy is dropped.
 type SharedWriter = Arc<Writer>;
 
 /// Registers the type and its operators.

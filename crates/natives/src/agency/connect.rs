@@ -40,7 +40,7 @@ pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<
 /// Returns the client of the agency that a run was started with, with the permissions of the run.
 ///
 /// # Errors
-/// `agency.no_target`; the agency does not start.
+/// `agency.no_target`, or the agency fails to start.
 pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
     let client = run.extension::<AgencyTarget>().client(&run.control)?.ok_or_else(|| {
         let message = "this run has no agency: start it with --endpoint or --embedded, \
@@ -50,7 +50,7 @@ pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
     Ok(with_permissions(run, client))
 }
 
-/// Returns the deployment behind the run's endpoint, always the same one; `None` when the run has no endpoint.
+/// Returns the cluster behind the run's endpoint, the same one on every call; `None` if the run has no endpoint.
 pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
     let run = NativeContext::of(ctx)?;
     let target = run.extension::<AgencyTarget>();
@@ -69,7 +69,7 @@ fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyCli
     let may_write = run.require(Permission::AgencyWrites).is_ok();
     let client = if may_write { client } else { client.read_only() };
 
-    // without network access, only the servers of the agency
+    // Without network access, the client may contact only the servers of the agency.
     let client = match run.hosts().unwrap_or_else(|_| Some(Arc::default())) {
         Some(hosts) => client.restrict_hosts(&hosts),
         None => client,
@@ -106,7 +106,6 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     Ok(client.with_velocypack(options.bool("velocypack", false)?))
 }
 
-/// Parses the option `endpoints`: one string, or an array.
 fn endpoints(options: &CallOptions) -> Result<Vec<Endpoint>> {
     let texts = match options.value("endpoints")? {
         Some(endpoint) if endpoint.is_string() => vec![endpoint.to_string()],
@@ -121,7 +120,7 @@ fn invalid_secret(error: JwtSecretError) -> NativeError {
     NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error))
 }
 
-/// The credentials in the options; of several kinds, the first one here has priority.
+/// Reads the credentials from the options. If several kinds are given, the first that is checked below wins.
 #[expect(
     clippy::disallowed_methods,
     reason = "the path is checked, and links in a directory are skipped"
@@ -177,13 +176,13 @@ impl AgencyTarget {
         }
     }
 
-    /// Connects later uses to another agency; clients that scripts hold keep theirs.
+    /// Switches to another agency. Clients that scripts already hold stay connected to the old one.
     pub fn replace(&self, client: AgencyClient) {
         *lock(&self.client) = Some(client);
         *lock(&self.cluster) = None;
     }
 
-    /// The client if it exists; does not wait while it is created.
+    /// Returns the client if it exists. Does not wait for one that is still being created.
     pub fn existing_client(&self) -> Option<AgencyClient> {
         self.client.try_lock().ok()?.clone()
     }
@@ -191,7 +190,7 @@ impl AgencyTarget {
     /// The client, created on first use; `None` when the run has no agency.
     ///
     /// # Errors
-    /// Those of the connector.
+    /// The connector fails.
     pub fn client(&self, control: &RunControl) -> Result<Option<AgencyClient>> {
         let mut client = lock(&self.client);
         if let (None, Some(connector)) = (&*client, &self.connector) {

@@ -1,7 +1,7 @@
 //! `agency`: the agency client for scripts.
 //!
 //! `agency::current()` and `agency::connect(…)` return an `Agency`, which has all other functions as methods.
-//! Paths are relative to `/arango` unless they begin with `/`.
+//! Paths are relative to `/arango` unless they start with `/`.
 //!
 //! `connect` creates the client; `reading`, `writing` and `watching` have the methods.
 
@@ -25,7 +25,7 @@ pub(super) use connect::{apply_run_permissions, discovered_cluster};
 
 pub use connect::{AgencyConnector, AgencyTarget, current_client};
 
-/// Says in the context of an error what the agency was asked to do.
+/// Adds the requested agency operation to the context of an error.
 trait During<T> {
     /// Adds `op`, and the absolute path as `key` if the operation has one.
     fn during<'a>(self, operation: &str, path: impl Into<Option<&'a str>>) -> Result<T>;
@@ -43,7 +43,7 @@ impl<T, E: Into<NativeError>> During<T> for Result<T, E> {
     }
 }
 
-/// The id of an agent that is given as a `Server` or by a name in the run's cluster. The client judges other strings.
+/// Resolves a `Server`, or a name in the run's cluster, to an agent id. Other strings are left to the client to check.
 fn agent_id(ctx: &Call, agent: &Dynamic) -> Result<String> {
     let name = identifier(agent)?;
     if name.starts_with("AGNT-") || name.contains("://") {
@@ -52,7 +52,7 @@ fn agent_id(ctx: &Call, agent: &Dynamic) -> Result<String> {
 
     let own = Run::of(ctx)?.extension::<Clusters>().current().ok().cloned();
     let cluster = own.or_else(|| discovered_cluster(ctx).ok()?);
-    // Asking an unused cluster would start it.
+    // Listing the servers of an unused cluster would start it.
     let started = cluster.filter(|cluster| cluster.backend().is_started());
     Ok(started.and_then(|cluster| cluster.find(&name).ok()?.id).unwrap_or(name))
 }
@@ -65,12 +65,11 @@ fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
     }
 }
 
-/// Parses responses directly into values of scripts, until the deadline.
+/// Returns a parser that turns responses directly into script values, and stops at the deadline.
 fn response_parser(run: &Run) -> JsonParser<'_> {
     JsonParser::new(&run.control, MAX_RESPONSE_DEPTH)
 }
 
-/// Converts a log index or id.
 fn to_int(number: u64) -> INT {
     INT::try_from(number).unwrap_or(INT::MAX)
 }

@@ -10,14 +10,13 @@ use agencysh_runtime::tree::to_tree;
 
 use super::{During, response_parser, strings};
 
-/// Size of a response from which on a script is advised to use a tree.
+/// Responses of this size or more trigger the advice to use a tree.
 const LARGE_RESPONSE_BYTES: usize = 4 << 20;
 
-/// Whether a script of the host has got that advice.
+/// Whether that advice has already been given on this host.
 #[derive(Default)]
 struct TreeAdvised(AtomicBool);
 
-/// Reads paths as maps and arrays.
 fn read_maps(run: &Run, agency: &AgencyClient, paths: &[&str]) -> Result<Dynamic> {
     let (tree, bytes) = agency.read_into(paths, &response_parser(run))?;
 

@@ -13,7 +13,7 @@ use super::{ArangoTarget, error, transport_error, transport_failure};
 
 /// Timeout of `arango::is_connected`.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Replaces a request timeout of 0.
+/// The timeout that is used when a script sets a request timeout of 0.
 const MAX_TIMEOUT: Duration = Duration::from_secs(86_400);
 
 fn target(run: &Run) -> Arc<ArangoTarget> {

@@ -6,7 +6,7 @@ use agencysh_runtime::prelude::*;
 
 use crate::transport::TransportError;
 
-/// The kind of a transport error with this number.
+/// Returns the error kind for the number of a transport error.
 fn transport_kind(error_num: i64) -> Option<&'static str> {
     match ErrorCode::from_number(error_num)? {
         ErrorCode::HttpRequestTimeout => Some("arango.timeout"),
@@ -18,7 +18,7 @@ fn transport_kind(error_num: i64) -> Option<&'static str> {
     }
 }
 
-/// The kind of an error of TLS, which has no number of its own.
+/// Returns the error kind for a TLS error, which has no error number of its own.
 pub(super) fn tls_kind(error: &ConnectionError) -> Option<&'static str> {
     match error {
         ConnectionError::Http(error) if HttpError::TLS_KINDS.contains(&error.kind()) => Some(error.kind()),
@@ -40,7 +40,7 @@ pub(super) fn transport_failure(error: ConnectionError, path: &str) -> Result<(I
     }
 }
 
-/// Converts an error to one that is raised, with its own number unless a `code` is given.
+/// Converts a connection error to a script error. `code`, if given, replaces its error number.
 pub(super) fn transport_error(error: ConnectionError, path: &str, code: Option<ErrorCode>) -> NativeError {
     let tls_kind = tls_kind(&error);
     match error {
@@ -83,7 +83,7 @@ pub(super) fn to_error(map: &Map) -> NativeError {
     let body = map.get("parsed_body").and_then(|body| body.read_lock::<Map>());
     let source = body.as_deref().filter(|body| is_error(body)).unwrap_or(map);
 
-    // first the server's spelling, then that of agencysh
+    // Try the server's name for the member first, then the one that agencysh uses.
     let server_error_num = int_member(source, "errorNum");
     let error_num = server_error_num
         .or_else(|| int_member(source, "error_num"))
@@ -98,7 +98,7 @@ pub(super) fn to_error(map: &Map) -> NativeError {
     } else {
         let given_kind = string_member(map, "error_kind").unwrap_or_default();
         let tls_kind = HttpError::TLS_KINDS.into_iter().find(|kind| *kind == given_kind);
-        // a number that the server has sent is no transport error of this request
+        // If the server sent the error number, this request had no transport error, whatever the number is.
         let kind = tls_kind
             .or(transport_kind(error_num))
             .filter(|_| server_error_num.is_none());

@@ -31,7 +31,7 @@ pub struct ArangoTarget {
     pub(super) tls: TlsOptions,
     /// Set until the first connection exists.
     first: Mutex<Option<ArangoConnector>>,
-    /// Set when a script has selected a server itself.
+    /// Set once a script has selected a server itself.
     has_reconnected: AtomicBool,
 }
 
@@ -53,7 +53,7 @@ impl ArangoTarget {
         }
     }
 
-    /// Without a current server; `tls` applies to the servers of `arango::reconnect`.
+    /// Creates a target without a current server. `tls` applies to the servers of `arango::reconnect`.
     pub fn none(settings: SharedConnectionSettings, tls: TlsOptions) -> Self {
         Self {
             connections: Connections::new(settings),
@@ -97,7 +97,7 @@ impl ArangoTarget {
     /// The current connection.
     ///
     /// # Errors
-    /// `arango.no_connection`, and those of the connector.
+    /// `arango.no_connection`, or the connector fails.
     #[doc(hidden)]
     pub fn current(&self, control: &RunControl) -> Result<Arc<Connection>> {
         if let Some(current) = self.connections.current() {
@@ -130,11 +130,11 @@ impl ArangoTarget {
 
     /// Returns whether there is a current server, connected or not.
     fn has_server(&self) -> bool {
-        // in this order, as `first` is cleared only after the connection has become current
+        // The order matters: `first` is cleared only after the connection has become current.
         lock(&self.first).is_some() || self.connections.current().is_some()
     }
 
-    /// Called after another server was selected, so that the first one is no longer connected to.
+    /// Drops the initial connector. Called once another server has been selected.
     fn forget_initial(&self) {
         self.has_reconnected.store(true, Ordering::Relaxed);
         *lock(&self.first) = None;

@@ -65,7 +65,6 @@ fn request_body(value: &Dynamic) -> Result<RequestBody> {
     })
 }
 
-/// Converts a response with status, headers and body.
 fn to_map(response: ServerResponse) -> Map {
     let mut map = status(&response);
     map.insert("message".into(), response.reason.into());

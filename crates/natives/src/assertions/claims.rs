@@ -10,17 +10,17 @@ use super::Failure;
 use crate::errors::natives::normalize;
 use crate::regex::cached_regex;
 
-/// Formats a value that is the only one in its line.
+/// Formats a value that is shown on a line of its own.
 fn shown(value: &Dynamic) -> String {
     abbreviated(value, LONG_VALUE_CHARS)
 }
 
-/// The failure of a claim about one value; `problem` follows the value in its text.
+/// Builds the failure of a claim about one value. The message is the value followed by `problem`.
 fn rejected(actual: &Dynamic, problem: &str) -> Failure {
     Failure::new(format!("{} {problem}", shown(actual))).with("actual", actual)
 }
 
-/// A claim about one value; `problem` is the one of [`rejected`].
+/// Checks a claim about one value. If it does not hold, `problem` is passed to [`rejected`].
 fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<Failure> {
     (!holds).then(|| rejected(actual, problem))
 }
@@ -90,7 +90,7 @@ pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -
         return Ok(Some(rejected(actual, "is not a number")));
     };
 
-    // large ids differ by less than a float can tell
+    // Large ids can differ by less than the precision of a float.
     let distance = if let (Ok(actual), Ok(expected)) = (actual.as_int(), expected.as_int()) {
         actual.abs_diff(expected) as f64
     } else if number.total_cmp(&center).is_eq() && !number.is_nan() {
@@ -200,10 +200,10 @@ pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Opti
     Ok(failure.map(|failure| failure.with("pattern", &pattern.into())))
 }
 
-/// Calls a function of the script. Returns its result, or its error as `errors::normalize` has it.
+/// Calls a script function. Returns its result, or its error in the form that `errors::normalize` returns.
 ///
 /// # Errors
-/// The run ends, which no script can catch.
+/// The run has been stopped, which scripts cannot catch.
 pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Map>> {
     let mut error = match action.call_within_context::<Dynamic>(ctx, ()) {
         Ok(value) => return Ok(Ok(value)),
@@ -214,7 +214,7 @@ pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Map>
         return Ok(Err(normalize(into_plain(value.flatten_clone()))));
     }
 
-    // the map that `catch` makes of an error of the engine
+    // Build the map that `catch` would produce for an engine error.
     let variant = format!("{:?}", error.unwrap_inner());
     let variant = variant.split('(').next().unwrap_or_default();
     let position = error.take_position();

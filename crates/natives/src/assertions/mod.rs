@@ -14,7 +14,7 @@ use std::any::TypeId;
 use agencysh_runtime::prelude::*;
 use rhai::Module;
 
-/// Optional text before that of the failure.
+/// An optional message that precedes the description of the failure.
 type Message = Option<ImmutableString>;
 
 /// The report of a failed assertion.
@@ -49,7 +49,7 @@ impl Failure {
     }
 }
 
-/// Ends the assertion that `ctx` calls: throws its failure, if any.
+/// Finishes the assertion that `ctx` is calling, and throws its failure if there is one.
 fn conclude(ctx: &Call, message: Message, failure: Option<Failure>) -> Result<()> {
     match failure {
         Some(failure) => Err(failure.into_error(ctx.fn_name(), message.as_deref())),
@@ -59,7 +59,7 @@ fn conclude(ctx: &Call, message: Message, failure: Option<Failure>) -> Result<()
 
 /// Adds `assert(condition, message?)`.
 ///
-/// It takes only booleans: with any type it would hide the member `assert` of objects, such as `console.assert`.
+/// It takes only booleans. If it took any type, it would hide object members such as `console.assert`.
 pub(crate) fn register_assert(module: &mut Module) {
     let types = [TypeId::of::<bool>(), TypeId::of::<Dynamic>()];
     for types in [&types[..1], &types] {

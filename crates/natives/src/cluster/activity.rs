@@ -1,4 +1,4 @@
-//! What a script does to its clusters, and which of its requests go wrong: its part of a failed test's timeline.
+//! Records a script's changes to its clusters and its failed requests, for the timeline of a failed test.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -12,17 +12,17 @@ use agencysh_runtime::{NativeContext, lock};
 /// Number of changes, and number of requests, that a recording keeps. The oldest ones are dropped.
 const MAX_STEPS: usize = 2000;
 
-/// Number of failed requests whose repetition is recognized.
+/// How many failed requests are remembered in order to recognize a retry.
 const MAX_FAILED_REQUESTS: usize = 16;
 
 /// Something that a script has done.
 #[derive(Debug, Clone)]
 pub struct Step<T> {
-    /// The start of a change, or the end of a request, on the clock of the run.
+    /// When the change started or the request ended, on the run's clock.
     pub time: SystemTime,
     /// The number of steps before it. In a simulation, many steps have the same time.
     pub number: usize,
-    /// The line that has caused it.
+    /// The script line that caused the step.
     pub line: Option<ScriptLine>,
     /// The change or request.
     pub what: T,
@@ -39,7 +39,7 @@ pub enum ClusterChange {
     ServerAdded,
 }
 
-/// A request that is worth a line in a timeline.
+/// A request that is important enough to appear in a timeline.
 #[derive(Debug, Clone)]
 pub struct NotableRequest {
     /// The request with its outcome.
@@ -51,15 +51,15 @@ pub struct NotableRequest {
 /// The latest steps of a script, the oldest first.
 #[derive(Debug, Clone, Default)]
 pub struct Recording {
-    /// Its changes of servers and networks.
+    /// The script's changes to servers and networks.
     pub changes: VecDeque<Step<ClusterChange>>,
-    /// Its requests that have failed, have followed a failed one, or have administered a server.
+    /// The requests that failed, followed a failed request, or administered a server.
     pub requests: VecDeque<Step<NotableRequest>>,
     /// The number of earlier steps that were dropped.
     pub dropped: usize,
     /// The fingerprints of the requests that have failed, and not succeeded since.
     failed: VecDeque<u64>,
-    /// The line of the previous request, if that got no response.
+    /// The script line of the previous request, if that request got no response.
     unanswered_at: Option<ScriptLine>,
 }
 
@@ -88,7 +88,7 @@ impl Recording {
             self.failed.truncate(MAX_FAILED_REQUESTS);
         }
 
-        // What a line does after it got no response shows how it recovers, for example by an inquiry.
+        // Further requests from a line that got no response show how it recovers, for example by an inquiry.
         let is_recovery = line.is_some() && self.unanswered_at == line;
         let has_response = matches!(record.outcome, RequestOutcome::Response { .. });
         self.unanswered_at = line.clone().filter(|_| !has_response);
@@ -102,7 +102,7 @@ impl Recording {
     }
 }
 
-/// Appends a step, and returns the number of steps that had to make room for it.
+/// Appends a step, and returns the number of old steps that were dropped to make room.
 fn push_bounded<T>(steps: &mut VecDeque<T>, step: T) -> usize {
     steps.push_back(step);
     let excess = steps.len().saturating_sub(MAX_STEPS);
@@ -115,7 +115,7 @@ fn push_bounded<T>(steps: &mut VecDeque<T>, step: T) -> usize {
 pub struct Activity(Mutex<Option<Recording>>);
 
 impl Activity {
-    /// Records what the scripts of a run do. Lines are known for the files that are compiled afterwards.
+    /// Starts recording the scripts of a run. Line numbers are known only for files that are compiled afterwards.
     pub fn enable(run: &NativeContext) {
         let (activity, current_line) = (run.extension::<Self>(), run.extension::<CurrentLine>());
         activity.restart();
@@ -151,7 +151,7 @@ impl Activity {
         let time = run.control.environment().system_now();
         let value = apply()?;
 
-        // The arguments of a server may have secrets.
+        // A server's arguments may contain secrets.
         if let ClusterChange::Server(_, Action::Restart(arguments)) = &mut change {
             arguments.clear();
         }

@@ -10,7 +10,7 @@ use agencysh_runtime::NativeContext;
 use agencysh_runtime::prelude::*;
 use serde_json::{Map as JsonMap, Value};
 
-/// One server of a cluster in a script. Its type is `Server` there, and it always shows the current state.
+/// A script's handle to one server. Scripts see it as a `Server`, which always shows the current state.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ServerHandle {
     cluster: Cluster,
@@ -31,7 +31,7 @@ impl ServerHandle {
         &self.name
     }
 
-    /// Its name, and its short name if that has another number.
+    /// The server's name, followed by its short name if the two have different numbers.
     pub fn label(&self) -> String {
         match self.status() {
             Ok(server) => self.cluster.labels(&[server]).concat(),
@@ -66,7 +66,7 @@ pub struct Shard {
     pub collection: String,
     /// The key of its collection in the Plan.
     pub collection_id: String,
-    /// The id of the leader that the script knows of; a failover is a change from this one. Copies share it.
+    /// The id of the leader that the script last saw, shared by all copies. A failover is a change from this leader.
     pub known_leader: Arc<Mutex<Option<String>>>,
 }
 
@@ -105,7 +105,7 @@ pub trait ClusterLauncher: Send + Sync {
     /// Attaches to an existing cluster.
     ///
     /// # Errors
-    /// The source does not describe a cluster, or one whose servers or files the run may not access.
+    /// The source does not describe a cluster, or the run may not access the cluster's servers or files.
     fn adopt(&self, run: &Run, source: &ClusterSource) -> Result<Cluster>;
 }
 
@@ -173,13 +173,13 @@ impl Clusters {
 
     /// Crashed servers of all clusters that end with the run.
     pub fn crashes(&self) -> Vec<Crash> {
-        // only the servers of a `cluster up` can fail to respond, and that process reports their crashes itself
+        // Only the servers of `cluster up` can fail to respond here, and that process reports their crashes itself.
         let clusters = self.started_clusters();
         clusters.iter().flat_map(Cluster::crashes).flatten().collect()
     }
 
-    /// The unsupported features that a run has requested from the emulator since the last call, as sorted noun phrases
-    /// such as `POST /_api/view`. An option or a failure point without effect is returned while a server has it.
+    /// Returns the unsupported features that the run has requested from the emulator since the last call, as sorted
+    /// noun phrases such as `POST /_api/view`. An ignored option or failure point is returned for as long as it is set.
     pub fn take_unsupported(run: &NativeContext) -> Vec<String> {
         let clusters = run.extension::<Self>();
         let now = SystemTime::now();

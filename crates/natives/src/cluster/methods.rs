@@ -37,7 +37,6 @@ const AGENT_SETTINGS: [(&str, &str); 5] = [
     ("okThreshold", "supervision ok threshold"),
 ];
 
-/// The running servers, or those with one role.
 fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHandle>> {
     let mut servers = cluster.servers()?;
     servers.retain(|server| server.state == State::Running && role.is_none_or(|role| server.role == role));
@@ -113,7 +112,7 @@ fn change_all(
         .with_context("previous", previous))
 }
 
-/// Checked before the first request, as agents ignore invalid values.
+/// Validates a setting. This happens before the first request, because agents ignore invalid values.
 fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
     let number = as_float(value);
     let (is_valid, expected) = match key {
@@ -147,8 +146,8 @@ fn configure_agent(run: &Run, agent: &ServerHandle, changes: &Map) -> Result<Dyn
     Ok(Dynamic::from_map(previous.collect()))
 }
 
-/// Returns the archive of the dump, `()` without one, or the error of a failed dump, which does not prevent the
-/// shutdown.
+/// Dumps the agency and returns the archive, or `()` if no dump was taken. A failed dump must not prevent the shutdown,
+/// so its error is returned as a value.
 fn dump_agency(cluster: &Cluster, run: &Run) -> Dynamic {
     let dump = dump::before_shutdown(run, cluster);
     let archive = dump.and_then(|dump| value_at(&dump, &"archive".into()));
@@ -249,7 +248,7 @@ pub mod natives {
     /// ```
     fn servers(cluster: &mut Cluster, role: Option<&str>) -> Result<Array> {
         let servers = match role {
-            // arangosh's tests ask for these, too
+            // arangosh's tests also ask for single servers.
             Some("single") => Vec::new(),
             Some(role) => cluster.servers_with(role.parse()?)?,
             None => cluster.servers()?,
@@ -569,7 +568,7 @@ pub mod natives {
         let backend = cluster.backend();
         backend.check_shutdown_allowed()?;
 
-        // before the first server stops, or the supervision would start failovers
+        // Enable maintenance before the first server stops, or the supervision would start failovers.
         let maintenance =
             backend.is_started() && maintenance && backend.capabilities().control && enable_maintenance(cluster, run)?;
         let dump = if with_dump && backend.is_started() {
@@ -627,7 +626,7 @@ pub mod natives {
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map) -> Result<Map> {
         run.require(Permission::AgencyWrites)?;
         let known = cluster.servers_with(Role::Agent)?;
-        // the result of an earlier call has the names of agents as its keys
+        // If the keys are names of agents, the argument is the result of an earlier call.
         let is_restore = !changes.is_empty() && changes.keys().all(|key| known.iter().any(|agent| agent.name == **key));
         if !is_restore {
             check_keys(&changes, &AGENT_SETTINGS.map(|(key, _)| key))?;

@@ -33,7 +33,7 @@ pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard}
 pub use properties::register;
 pub(crate) use wait::DEFAULT_TIMEOUT as DEFAULT_WAIT_TIMEOUT;
 
-/// The run's [`ClusterLauncher`] reads the values.
+/// The option names of `cluster::launch`. The run's [`ClusterLauncher`] reads their values.
 const LAUNCH_OPTIONS: &[&str] = &[
     "agents",
     "dbservers",
@@ -65,7 +65,7 @@ const LAUNCH_OPTIONS: &[&str] = &[
 /// Reads an argument that is a `Server` or one of its names, as a string for [`Cluster::find`].
 pub(crate) fn identifier(server: &Dynamic) -> Result<String> {
     if let Some(handle) = server.read_lock::<ServerHandle>() {
-        // Its name would also fit a server of another cluster.
+        // The name alone could also match a server of another cluster.
         let status = handle.status()?;
         return Ok(status.id.unwrap_or(status.url));
     }

@@ -14,7 +14,7 @@ pub fn register(module: &mut Module) {
     agencysh_runtime::printing::set_labels(super::handles::label);
 
     module.set_custom_type::<Cluster>("Cluster");
-    // Rhai reads a property that has no getter through the indexer, which can suggest a name for an unknown one
+    // Rhai falls back to the indexer for a property without a getter, so the indexer can suggest a similar name.
     module.set_native_fn("index$get$", |ctx: Call, cluster: &mut Cluster, key: &str| {
         call(&ctx, "cluster", |_| cluster_property(cluster, key))
     });

@@ -10,7 +10,7 @@ use super::{Action, Role, ServerHandle, status_json};
 use crate::http::{DEFAULT_TIMEOUT, MESSAGE_OPTIONS, new_request, set_body};
 use crate::response::text_response;
 
-/// Changes the state of a server, if the run may.
+/// Changes the state of a server, if the run has permission to.
 fn act(run: &Run, server: &ServerHandle, action: Action) -> Result<()> {
     run.require(Permission::Processes)?;
     run.control.check()?;

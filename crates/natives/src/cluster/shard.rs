@@ -41,7 +41,7 @@ fn find_server(shard: &Shard, id: &str) -> Result<ServerHandle> {
     Ok(ServerHandle::new(&shard.cluster, &shard.cluster.find(id)?))
 }
 
-/// The state of the servers and the running jobs.
+/// The paths with the state of the servers and with the running jobs.
 const SHARED_PATHS: [&str; 11] = [
     paths::HEALTH,
     paths::SHORT_IDS,
@@ -56,7 +56,7 @@ const SHARED_PATHS: [&str; 11] = [
     paths::PENDING_JOBS,
 ];
 
-/// The paths that a wait for a shard reads; those of its prototype, group and log only if `tree` names them.
+/// The paths to read while waiting for a shard. Its prototype, group and log are included once `tree` names them.
 fn observed_paths(shard: &Shard, tree: &Tree) -> Vec<String> {
     let (database, id) = (&shard.database, &shard.collection_id);
     let mut observed = Vec::from(SHARED_PATHS.map(str::to_owned));

@@ -7,12 +7,11 @@ use serde_json::{Value, json};
 
 use super::{Cluster, Role, Server, State, port_of};
 
-/// Replaces secrets.
+/// The text that replaces a secret.
 const MASKED: &str = "***";
 /// Keys of secrets whose names contain neither `secret` nor `password`.
 const SECRET_KEYS: [&str; 5] = ["JWT", "authHeaders", "jwt", "jwtFiles", "restKeyFile"];
 
-/// Version of the format.
 const VERSION: i64 = 2;
 
 /// Secrets are masked unless `with_secrets` is set.
@@ -89,7 +88,7 @@ fn merge(mut own: Value, common: &Value) -> Value {
 
 /// The name of the agency's leader; empty if there is none.
 fn leader(cluster: &Cluster, agents: &[&Server]) -> String {
-    // asking would wait for an election that cannot take place
+    // Without a running agent, the request would wait for an election that cannot happen.
     if agents.iter().all(|agent| agent.state != State::Running) {
         return String::new();
     }

@@ -27,7 +27,7 @@ struct RunningTool {
     process: ToolProcess,
 }
 
-/// The tools in the background by pid, until the script has their result. They end when this is dropped.
+/// The background tools by pid, until the script collects their results. Dropping this ends them.
 #[derive(Default)]
 struct BackgroundTools(Mutex<BTreeMap<INT, RunningTool>>);
 
@@ -77,7 +77,7 @@ impl RunningTool {
         })
     }
 
-    /// Removes the tool that `start_tool` has returned as `handle` from those in the background.
+    /// Takes the tool for `handle`, a result of `start_tool`, out of the table of background tools.
     fn take(run: &Run, handle: &Map) -> Result<Self> {
         let tools: Arc<BackgroundTools> = run.extension();
         let tool = handle
@@ -142,7 +142,7 @@ impl RunningTool {
         ]))
     }
 
-    /// An error with the end of the output in its message, and all of it in its context.
+    /// Builds an error whose message has the last lines of the output, and whose context has the whole output.
     fn failure(&self, kind: &'static str, problem: &str) -> Result<NativeError> {
         let output = self.process.output().map_err(io_error)?;
         let lines: Vec<&str> = output.lines().collect();

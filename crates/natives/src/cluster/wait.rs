@@ -14,7 +14,7 @@ use serde_json::json;
 use super::{Cluster, Role, Server, State};
 use crate::test::natives::note_wait;
 
-/// The same as for `wait::poll`.
+/// The same default as that of `wait::poll`.
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The pause between two tries is a tenth of the time waited so far, within these bounds.
@@ -53,7 +53,7 @@ impl Heartbeats {
     }
 }
 
-/// The tree of the last try. That of a large cluster has many megabytes, and does not change during a grace period.
+/// The tree from the last poll. It can be many megabytes large, and does not change during a grace period.
 #[derive(Default)]
 struct CachedTree {
     tree: Tree,
@@ -70,7 +70,7 @@ impl CachedTree {
         let position = position.filter(|_| is_leader);
 
         if position.is_none() || position != self.position {
-            // an entry may refer to others, which takes another read
+            // An entry may refer to other entries, which then need another read.
             loop {
                 let wanted = scope(&self.tree);
                 let paths: Vec<&str> = wanted.iter().map(String::as_str).collect();
@@ -93,7 +93,7 @@ pub(super) struct Observation<'a> {
     agency: &'a AgencyClient,
 }
 
-/// The leader of a shard; with replication version 2 that of its log, which has none during an election.
+/// The leader of a shard. With replication version 2 this is its log's leader, so there is none during an election.
 pub(super) fn leader_of<'a>(shard: &Shard<'a>) -> Option<&'a str> {
     shard.log().map_or_else(|| shard.leader(), |log| log.leader())
 }
@@ -114,7 +114,7 @@ impl Observation<'_> {
         self.servers.iter().find(|server| server.id.as_deref() == Some(id))
     }
 
-    /// The name that scripts use for a server, and its short name if that has another number.
+    /// The name that scripts use for a server, plus its short name if the two have different numbers.
     pub(super) fn name(&self, id: &str) -> String {
         let known = self.tree.server(id);
         self.server(id)
@@ -149,7 +149,7 @@ impl Observation<'_> {
         format!("{}{lag}", self.describe(id))
     }
 
-    /// A DB-server or coordinator runs, is GOOD, and has sent a heartbeat during this wait.
+    /// Checks that a DB-server or coordinator is running, is GOOD, and has sent a heartbeat during this wait.
     pub(super) fn check_server(&self, id: &str) -> Verdict {
         let is_down = self.server(id).is_some_and(|server| server.state != State::Running);
         if is_down || !self.tree.server(id).is_serving() {
@@ -161,7 +161,7 @@ impl Observation<'_> {
         Ok(())
     }
 
-    /// All agents, or `only` one, run, respond, and name the leader that the majority names.
+    /// Checks that all agents (or just `only`) are running, respond, and agree with the majority on the leader.
     pub(super) fn check_agents(&self, only: Option<&Server>) -> Verdict {
         let agents = self.servers.iter().filter(|server| server.role == Role::Agent);
         let mut agents = agents.filter(|agent| only.is_none_or(|only| only.name == agent.name));
@@ -169,7 +169,7 @@ impl Observation<'_> {
             return Err(format!("{} is {}", agent.name, agent.state));
         }
 
-        // An agent whose id is unknown is healthy when all are.
+        // If the id of the agent is unknown, check all agents instead.
         let only = only.and_then(|only| only.id.as_ref());
         let health = self.agency.health().map_err(|error| with_causes(&error))?;
         for member in &health.agents {
@@ -182,7 +182,7 @@ impl Observation<'_> {
         Ok(())
     }
 
-    /// The planned leader of a shard is healthy and has taken over. Returns its id.
+    /// Checks that the planned leader of a shard is healthy and has taken over, and returns its id.
     pub(super) fn check_leader<'t>(&self, shard: &Shard<'t>) -> Verdict<&'t str> {
         let leader = leader_of(shard).ok_or("it has no leader")?;
         self.check_server(leader)?;
@@ -197,7 +197,7 @@ impl Observation<'_> {
         Ok(leader)
     }
 
-    /// A shard has a leader, and as many healthy replicas in sync as it should have.
+    /// Checks that a shard has a leader and the required number of healthy replicas in sync.
     pub(super) fn check_in_sync(&self, shard: &Shard<'_>) -> Verdict {
         self.check_leader(shard)?;
 
@@ -231,7 +231,7 @@ impl Observation<'_> {
         }
     }
 
-    /// All servers are healthy, all shards are in sync, and no job is open.
+    /// Checks that all servers are healthy, all shards are in sync, and no job is open.
     pub(super) fn check_cluster(&self) -> Verdict {
         self.check_agents(None)?;
 
@@ -260,7 +260,7 @@ impl Observation<'_> {
 /// Observes the cluster until `check` has a result. `goal` completes "waiting for …"; `options` may have `timeout`.
 ///
 /// # Errors
-/// `wait.timeout` and `deadline.reached`, as `wait::poll` has them; errors of the agency that waiting cannot end.
+/// `wait.timeout` and `deadline.reached` as in `wait::poll`, and agency errors that will not go away by waiting.
 pub(super) fn wait_for<T>(
     run: &Run,
     cluster: &Cluster,
@@ -289,7 +289,7 @@ pub(super) fn wait_in_scope<T>(
     let mut reason = "the agency has not responded".to_owned();
 
     let (kind, cause) = loop {
-        // in this order, so that the tree is at least as new as the heartbeats
+        // Read the heartbeats first, so that the tree is at least as recent as they are.
         match heartbeats.read(&agency).and_then(|()| cache.read(&agency, &scope)) {
             Ok(tree) => {
                 let observation = Observation {
@@ -303,13 +303,13 @@ pub(super) fn wait_in_scope<T>(
                     Err(missing) => reason = missing,
                 }
             }
-            // the pause below reports it
+            // The pause below reports that the run has been stopped.
             Err(ClientError::Stopped(_)) => {}
             Err(error) if is_temporary(&error) => reason = with_causes(&error),
             Err(error) => return Err(error.into()),
         }
 
-        // for the report of a test that runs out of time during the pause
+        // If a test times out during the pause, its report shows this note.
         let _waiting = note_wait(run, goal, reason.clone().into())?;
         let elapsed = clock.now().saturating_duration_since(start);
         let pause = (elapsed / 10)

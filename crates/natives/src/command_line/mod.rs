@@ -1,6 +1,6 @@
 //! Command lines of scripts: declared as a map, parsed by clap.
 //!
-//! `parameter` has the single argument or option.
+//! `parameter` handles a single argument or option.
 
 mod parameter;
 
@@ -39,7 +39,7 @@ impl CommandLine {
             .into_iter()
             .map(|(code, meaning)| (code.to_string(), meaning.to_string()))
             .collect();
-        // by number: as keys of a map, 10 comes before 2
+        // Sort numerically: as map keys, "10" comes before "2".
         exit_codes.sort_by_key(|(code, _)| code.parse::<u16>().unwrap_or(u16::MAX));
 
         Ok(Self {

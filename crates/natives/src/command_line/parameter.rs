@@ -6,7 +6,6 @@ use agencysh_runtime::prelude::*;
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, value_parser};
 
-/// An argument or an option.
 #[derive(Debug, Clone)]
 pub(super) struct Parameter {
     /// Its key in the parsed map.
@@ -121,7 +120,7 @@ impl Parameter {
             "invalid name '{name}': use lower-case letters, digits and _"
         );
 
-        // the colon avoids clashes with options of the program itself
+        // The colon avoids clashes with agencysh's own options.
         let clap = Arg::new(format!("script:{name}"));
         let clap = clap.help(options.string("help")?.unwrap_or_default());
         let (value_type, clap) = match options.string("kind")?.as_deref() {
@@ -213,7 +212,6 @@ pub(super) fn check_parameters(parameters: &[Parameter]) -> Result<()> {
     Ok(())
 }
 
-/// Parses the letter of a short option.
 fn short_name(name: &str, text: &str) -> Result<char> {
     let mut letters = text.chars();
     match (letters.next(), letters.next()) {

@@ -85,7 +85,7 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: O
     let output = options.string("output")?;
     let mut path: PathBuf = resolve(run, output.as_deref().unwrap_or(folder))?.into();
     if output.is_none_or(|output| output.ends_with('/')) {
-        // this appends the slash that marks a folder
+        // Pushing an empty component appends the slash that marks a directory.
         path.push("");
     }
     let destination = DumpDestination::of_output(path, cluster_dump_stem(number));
@@ -162,7 +162,6 @@ impl DumpSource {
         self.cluster().map_or(0, Cluster::number)
     }
 
-    /// Launch options of the cluster.
     fn options(&self) -> JsonMap<String, Value> {
         self.cluster()
             .map(|cluster| cluster.backend().options())
@@ -192,7 +191,7 @@ impl DumpSource {
     ) -> Result<CompletedDump> {
         let (client, agents) = self.agents(control)?;
 
-        // finding the agents may have taken a part of the time
+        // Finding the agents may have used up some of the time.
         let total_timeout = control.clamp(options.total_timeout);
         let options = DumpOptions {
             total_timeout,
@@ -272,7 +271,7 @@ pub mod natives {
         let mut dump = dump_options(run, &options, &source, Some(reason.to_owned()))?;
         dump.total_timeout = failure_dump_timeout(test_timeout);
 
-        // the script's deadline is often the reason for the dump: only that of the run applies
+        // A dump is often taken because the script's deadline has passed, so only the run's deadline applies.
         run.control.check_run()?;
         let timeout = run
             .control

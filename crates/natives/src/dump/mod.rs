@@ -18,7 +18,7 @@ use rhai::serde::to_dynamic;
 use create::COMMON_OPTIONS;
 pub(super) use create::before_shutdown;
 
-/// Reads a file of a dump; `read` stops when its argument says so.
+/// Reads one file of a dump. `read` gets a callback that tells it when to stop.
 pub(crate) fn read_part<T>(run: &Run, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T> {
     read(&cancel_check(&run.control)).map_err(|error| read_error(run, error, NativeError::from))
 }
@@ -30,7 +30,7 @@ fn read_error(run: &Run, error: DumpError, convert: fn(DumpError) -> NativeError
             source: LenientParseError::Cancelled,
             ..
         } => stop_error(run),
-        // the dump only knows that it may not read the file; the permission error says why
+        // The dump error only says that the file is forbidden. The permission error also says why.
         DumpError::Forbidden { ref path } => run
             .permitted_path(path, FinalSymlink::Follow)
             .err()

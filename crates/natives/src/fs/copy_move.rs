@@ -19,7 +19,7 @@ fn target_exists(action: &str, path: &Path, message: &str) -> NativeError {
     fs_error("exists", ErrorCode::BadParameter, action, path, message)
 }
 
-/// Converts the errors of copying a file, which unlike those of [`io_error`] all have the same kind and number.
+/// Converts errors from copying a file. Unlike with [`io_error`], all of them get the same kind and number.
 fn copy_error(from: &Path) -> impl Fn(io::Error) -> NativeError {
     move |error| match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(stop) => Stop::clone(stop).into(),
@@ -94,17 +94,16 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
         copy_dir(&entry(run, from, &name)?, &entry(run, to, &name)?, run)?;
     }
 
-    // last, as the mode may forbid creating entries
+    // Set the mode last, because it may forbid creating entries.
     to.set_permissions(metadata.permissions())
         .map_err(io_error("copying to", to))
 }
 
-/// A shorter path of the temporary directory, such as `/`, would allow to remove too much.
+/// A temporary directory with a shorter path, such as `/`, would let scripts remove too much.
 const MIN_TEMP_PATH_BYTES: usize = 6;
 
 const REMOVING_DIRECTORY: &str = "removing directory";
 
-/// Removes a file or link.
 fn remove_file(path: &PermittedPath) -> Result<()> {
     if fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_dir()) {
         return Err(fs_error(
@@ -142,7 +141,7 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
 /// # Errors
 /// `fs.not_directory`, also for a link to a directory.
 fn check_is_directory(path: &Path) -> Result<()> {
-    // collecting the components drops a trailing slash, with which a link would stand for its target
+    // Collecting the components drops a trailing slash, which would make a link resolve to its target.
     let bare: std::path::PathBuf = path.components().collect();
     let metadata = fs::symlink_metadata(bare).map_err(io_error(REMOVING_DIRECTORY, path))?;
     if !metadata.is_dir() {

@@ -1,4 +1,4 @@
-//! Files that are read and written until the deadline, and files that appear complete or not at all.
+//! File I/O that stops at the deadline, and files that appear either complete or not at all.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -43,14 +43,14 @@ impl<R: Seek> Seek for DeadlineReader<'_, R> {
     }
 }
 
-/// Runs a blocking operation, which goes on in its thread when the run's deadline passes.
+/// Runs a blocking operation on its own thread, which keeps running if the run's deadline passes first.
 pub(super) fn run_until_deadline(
     control: &RunControl,
     thread_name: &str,
     work: impl FnOnce() -> io::Result<()> + Send + 'static,
 ) -> io::Result<()> {
     let remaining = || control.check_run().map(|()| POLL_INTERVAL).map_err(io::Error::other);
-    // no work begins after the deadline
+    // Do not start any work after the deadline.
     remaining()?;
     run_detached(thread_name, work, remaining, |error| error)?
 }
@@ -111,7 +111,6 @@ fn wait_until_ready(file: &File, events: PollFlags, control: &RunControl) -> io:
     }
 }
 
-/// Returns whether a read or write has to be retried.
 fn is_retryable(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted)
 }
@@ -120,7 +119,7 @@ pub(super) fn is_named_pipe(path: &Path) -> bool {
     std::fs::metadata(path).is_ok_and(|metadata| metadata.file_type().is_fifo())
 }
 
-/// Waits for a reader and until it has taken all bytes.
+/// Writes to a named pipe: waits for a reader, and then until the reader has taken all bytes.
 pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], control: &RunControl) -> Result<()> {
     let failed = io_error("writing", path);
     let mut pipe = loop {
@@ -154,7 +153,7 @@ pub(crate) struct StagedFile {
 }
 
 impl StagedFile {
-    /// Links are followed. The mode of an existing target is kept.
+    /// Creates a staged file for `target`. Follows links, and keeps the mode of an existing target.
     #[expect(clippy::disallowed_methods, reason = "the file lies beside a permitted one")]
     pub(crate) fn create_for(target: &PermittedPath) -> io::Result<Self> {
         let target = target.canonicalize().unwrap_or_else(|_| target.to_path_buf());
@@ -167,7 +166,7 @@ impl StagedFile {
         self.file.file()
     }
 
-    /// Like [`Self::persist_unless_exists`], with the error of the system.
+    /// Like [`Self::persist_unless_exists`], but returns the plain I/O error.
     pub(super) fn persist(self, overwrite: bool) -> io::Result<()> {
         self.file.rename(&self.target, overwrite)
     }

@@ -1,8 +1,8 @@
 //! `fs`: files, directories and paths.
 //!
 //! Each error names the path, and each operation stops at the deadline. Bulk operations check the run's deadline after
-//! each chunk. Only those that wait for another process, such as the reader of a pipe, also end at the script's own
-//! deadline: scripts must be able to clean up files after it.
+//! each chunk. The script's own deadline stops only operations that wait for another process, such as the reader of a
+//! pipe, because scripts must be able to clean up files after that deadline.
 //!
 //! The functions are in `reading`, `records`, `writing`, `copy_move`, `metadata`, `paths`, `temporary` and `archives`.
 //! `files` has what they share.
@@ -56,7 +56,7 @@ fn not_a_directory(action: &str, path: &Path) -> NativeError {
     )
 }
 
-/// Converts I/O errors of an action on `path`; a passed deadline in them is raised as such.
+/// Converts the I/O errors of an action on `path`. An error that wraps a passed deadline becomes a deadline error.
 pub(crate) fn io_error(action: &str, path: &Path) -> impl Fn(io::Error) -> NativeError {
     move |error| {
         if let Some(stop) = error.get_ref().and_then(|inner| inner.downcast_ref::<Stop>()) {
@@ -75,7 +75,6 @@ pub(crate) fn io_error(action: &str, path: &Path) -> impl Fn(io::Error) -> Nativ
     }
 }
 
-/// Returns whether a passed deadline has caused an I/O error.
 fn is_stop(error: &io::Error) -> bool {
     error.get_ref().is_some_and(|inner| inner.is::<Stop>())
 }
@@ -88,7 +87,7 @@ pub(crate) fn with_errno(native: NativeError, error: &io::Error) -> NativeError 
     }
 }
 
-/// Checks an entry of a directory; if it is a link, that is not followed.
+/// Checks access to a directory entry, without following it if it is a link.
 fn entry(run: &Run, directory: &Path, name: impl AsRef<Path>) -> Result<PermittedPath> {
     run.permitted_path(&directory.join(name), FinalSymlink::Keep)
 }

@@ -24,7 +24,7 @@ fn too_large(action: &str, path: &Path) -> NativeError {
 
 fn read_all(action: &str, path: &Path, reader: impl Read, expected_bytes: u64) -> Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(usize::try_from(expected_bytes).unwrap_or_default());
-    // one byte more shows that the limit is exceeded
+    // Read one extra byte to detect that the limit is exceeded.
     reader
         .take(MAX_FILE_BYTES + 1)
         .read_to_end(&mut bytes)
@@ -111,7 +111,7 @@ pub(crate) mod natives {
     fn read_gzip(run: &Run, path: &str) -> Result<String> {
         let path = &resolve(run, path)?;
         let compressed = DeadlineFile::open(path, &run.control)?;
-        // a small file can unpack to much, so the output checks the deadline as well
+        // A small file can expand enormously, so the decompressed stream checks the deadline too.
         let reader = DeadlineReader::new(flate2::read::MultiGzDecoder::new(compressed), &run.control);
         read_all("unpacking", path, reader, 0).map(lossy_string)
     }

@@ -10,7 +10,7 @@ use super::files::DeadlineFile;
 use super::{BUFFER_BYTES, fs_error, io_error, resolve};
 use crate::json_parsing::parse_text;
 
-/// Calls a function of the script with a record and, if it has a second parameter, its number.
+/// Calls a script function with a record, and with the record's number if the function takes two parameters.
 fn call_with_record(ctx: &Call, action: &FnPtr, record: Dynamic, number: &mut INT) -> Result<()> {
     let extra = [(*number).into()];
     *number += 1;
@@ -21,10 +21,10 @@ fn call_with_record(ctx: &Call, action: &FnPtr, record: Dynamic, number: &mut IN
 
 const MAX_RECORD_BYTES: u64 = 1 << 30;
 
-/// Fails for records that are too large for memory: an unclosed quote, for example, makes one row of a whole file.
+/// A reader that rejects records too large for memory. An unclosed quote, for example, turns a whole file into one row.
 struct RecordReader<'d> {
     file: DeadlineFile<'d>,
-    /// Bytes read since the end of the last record, at which callers reset it.
+    /// Bytes read since the end of the last record. Callers reset it after each record.
     record_bytes: u64,
 }
 

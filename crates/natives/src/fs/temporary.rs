@@ -53,7 +53,7 @@ pub(crate) mod natives {
             .create_dir_all()
             .map_err(io_error("creating directory", &directory))?;
 
-        // also in a simulation: runs with the same seed may share the directory
+        // Use real randomness even in a simulation, because runs with the same seed may share the directory.
         let random = format!("{:016x}", rand::random::<u64>());
         let path = directory.join(format!("tmp-{}-{random}", std::process::id()));
         if create.unwrap_or_default() {

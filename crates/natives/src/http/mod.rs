@@ -1,6 +1,6 @@
 //! `http`: requests to any server. Transport errors are part of the response.
 //!
-//! This file has the functions; `request` sends their requests, and `velocypack` converts such responses.
+//! This file has the functions. `request` sends the requests, and `velocypack` converts VelocyPack responses.
 
 mod request;
 mod velocypack;

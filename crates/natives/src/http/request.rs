@@ -207,7 +207,7 @@ fn append_query(url: &mut String, query: Option<Map>) {
     url.push_str(&fragment);
 }
 
-/// Sets the body from the argument, the option `body` or the option `json`, of which only one may have content.
+/// Sets the body from the argument, the option `body` or the option `json`. Only one of the three may have content.
 pub(crate) fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions) -> Result<()> {
     for body in body.into_iter().chain(options.value("body")?) {
         match bytes(body, "the body")? {

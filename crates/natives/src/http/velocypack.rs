@@ -8,7 +8,6 @@ use agencysh_agency::vpack;
 use agencysh_client::http::{HttpError, HttpPhase, Response};
 use agencysh_control::RunControl;
 
-/// Checks the content type.
 fn is_velocypack(response: &Response) -> bool {
     let media_type = response
         .header("content-type")

@@ -52,7 +52,7 @@ fn insert(map: &mut Map, name: &str, value: &str) -> Result<()> {
     insert_nested(map, name, name, value)
 }
 
-/// `keys` is the part of `name` that is still to be followed.
+/// The recursive step of `insert`. `keys` is the part of `name` that remains to be followed.
 fn insert_nested(map: &mut Map, keys: &str, name: &str, value: &str) -> Result<()> {
     let Some((key, rest)) = keys.split_once(':') else {
         insert_value(map, keys, typed(value));
@@ -68,7 +68,7 @@ fn insert_nested(map: &mut Map, keys: &str, name: &str, value: &str) -> Result<(
     insert_nested(&mut inner, rest, name, value)
 }
 
-/// Several values with the same name become an array.
+/// Inserts a value. Several values with the same name become an array.
 fn insert_value(map: &mut Map, name: &str, value: Dynamic) {
     match map.get_mut(name) {
         None => {

@@ -1,7 +1,7 @@
 //! The child processes of one run: their states, their pipes, and the thread that waits for them.
 //!
-//! Only children started here are waited for: a program that embeds the host may have others. Signals are
-//! sent under the lock of the table and only to children not waited for yet, so never to a reused pid.
+//! Only children that were started here are waited for, since a program that embeds the host may have others. Signals
+//! are sent while the table is locked, and only to children that have not been reaped, so they never hit a reused pid.
 
 use std::collections::BTreeMap;
 use std::io::{PipeReader, PipeWriter};
@@ -20,7 +20,7 @@ use rustix::process::{WaitOptions, waitpid};
 use super::pipes::{MAX_PIPE_CAPACITY, OutputPipe, read_available};
 use super::{child_status_map, send_signal};
 
-/// The script deadline's reason after a monitored child has exited; ` - ` and its pid follow.
+/// The reason given when a monitored child's exit expires the script's deadline. ` - ` and the pid are appended.
 const MONITOR_REASON: &str = "a monitored process has ended";
 
 /// Interval at which the thread checks whether children have ended.
@@ -35,7 +35,7 @@ pub(super) enum ChildState {
     Exited(i32),
     /// Ended by this signal.
     Signaled(i32),
-    /// Another part of this process has waited for it.
+    /// Another part of this process has reaped the child, so its status is lost.
     Unknown,
 }
 
@@ -63,7 +63,7 @@ pub(super) struct Child {
 }
 
 impl Child {
-    /// The status for the script, which counts as reported if it is final.
+    /// Returns the status for the script, and marks it as reported if it is final.
     pub(super) fn report_status(&mut self) -> Map {
         self.is_reported |= self.state.has_ended();
         child_status_map(self.pid, self.state)
@@ -72,7 +72,7 @@ impl Child {
     /// Closes the pipes of a child that has ended, except those that its own children still write to.
     pub(super) fn close_pipes(&mut self) {
         self.stdin = None;
-        // a reader that holds the lock reads to the end itself
+        // If a reader holds the lock, it will drain the pipe itself.
         if let Some(Ok(mut output)) = self.output.as_ref().map(|output| output.try_lock()) {
             output.drain();
         }
@@ -80,7 +80,7 @@ impl Child {
             .retain(|pipe| !read_available(pipe, &mut Vec::new(), MAX_PIPE_CAPACITY));
     }
 
-    /// Collects the changes of state without waiting; at the end, closes the pipes and triggers the monitor.
+    /// Polls the child's state without blocking. Once the child has ended, closes the pipes and triggers the monitor.
     fn update_state(&mut self) {
         let had_ended = self.state.has_ended();
         let options = WaitOptions::NOHANG | WaitOptions::UNTRACED | WaitOptions::CONTINUED;
@@ -144,7 +144,7 @@ impl ChildTable {
     }
 }
 
-/// The table, and the signal that wakes its thread when a child or a monitor is added, or the table is closed.
+/// The table, and what wakes the watcher thread when a child or a monitor is added or the table is closed.
 #[derive(Debug, Default)]
 struct SharedTable {
     table: Mutex<ChildTable>,
@@ -169,7 +169,7 @@ impl SharedTable {
     }
 }
 
-/// The children of one run, which keep running when this is dropped.
+/// The child processes of one run. They keep running when this is dropped.
 #[derive(Debug, Default)]
 pub(super) struct Children {
     shared: Arc<SharedTable>,
@@ -207,7 +207,7 @@ impl Children {
     /// Sets the deadline that expires when the child ends, or now if it has ended. Returns false when there is no such
     /// child.
     pub(super) fn set_monitor(&self, pid: INT, monitor: Option<RunControl>) -> bool {
-        // does not update the state first: that could trigger the previous monitor
+        // Do not update the state first, because that could trigger the previous monitor.
         let child = self.lock().children.get_mut(&pid).map(|child| child.monitor = monitor);
         self.shared.changed.notify_all();
         child.is_some()

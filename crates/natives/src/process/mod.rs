@@ -7,7 +7,7 @@
 //! * `signals`: signals, also to processes that are not children
 //! * `argv`: maps to command-line arguments and back
 //!
-//! Begin with `start`. The files refer to each other, as all work on the one table of `children`.
+//! Read `start` first. The files refer to each other, because all of them work on the table in `children`.
 
 pub(super) mod argv;
 mod children;
@@ -42,21 +42,20 @@ fn unknown_process(pid: INT) -> NativeError {
     NativeError::arango("process.unknown", ErrorCode::ArangoDataSourceNotFound, message).with_context("pid", pid)
 }
 
-/// Adds the pid to the context of an error.
 fn with_pid<E: Into<NativeError>>(pid: INT) -> impl FnOnce(E) -> NativeError {
     move |error| error.into().with_context("pid", pid)
 }
 
-/// All 0 for unknown processes, and on systems without `/proc`.
+/// The resource usage of a process. All values are 0 for an unknown process, and on systems without `/proc`.
 #[derive(Debug, Default, Serialize)]
 struct Statistics {
     minor_page_faults: u64,
     major_page_faults: u64,
-    /// In seconds, as `system_time`.
+    /// In seconds, like `system_time`.
     user_time: f64,
     system_time: f64,
     number_of_threads: u64,
-    /// In bytes, as `virtual_size`.
+    /// In bytes, like `virtual_size`.
     resident_size: u64,
     /// Fraction of the memory, 0 to 1.
     resident_size_percent: f64,

@@ -1,4 +1,4 @@
-//! Runs a script in another agencysh, which is connected like this one.
+//! Runs a script in a child agencysh that uses the same connection as this one.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -28,7 +28,7 @@ const CONNECTION_VARIABLES: [&str; 6] = [
 /// The settings of `process::start_script`, which the host adds to the context.
 #[derive(Debug, Default)]
 pub struct ChildShell {
-    /// The `agencysh` binary, if the running program is another one.
+    /// The `agencysh` binary, if the host is embedded in another program.
     pub program: Option<PathBuf>,
     /// The directories in which the host looks for modules.
     pub module_folders: Vec<PathBuf>,

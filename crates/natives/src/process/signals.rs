@@ -114,7 +114,7 @@ impl SignalTarget {
         }
     }
 
-    /// The status for the script, which counts as reported if it is final.
+    /// Returns the status for the script, and marks it as reported if it is final.
     fn report_status(&self) -> Map {
         match self {
             Self::Child(children, pid) => {

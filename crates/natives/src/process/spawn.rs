@@ -21,11 +21,11 @@ use nix::unistd::Pid;
 
 use crate::with_errno;
 
-/// Retries while a program is still open for writing.
+/// Maximum number of retries while the executable is still open for writing.
 const MAX_BUSY_RETRIES: u32 = 20;
 const BUSY_RETRY_DELAY: std::time::Duration = std::time::Duration::from_millis(10);
 
-/// Used without a `PATH`.
+/// The search path if `PATH` is not set.
 const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 
 /// `argv` and `envp` of a program.
@@ -75,7 +75,7 @@ impl SpawnRequest {
             return Err(failed(io::ErrorKind::NotADirectory.into()));
         }
 
-        // the working directory and signal mask of the thread end with it
+        // Changes to this thread's working directory and signal mask disappear when the thread ends.
         std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().name("agencysh-start".to_owned());
             let started = thread.spawn_scoped(scope, || {
@@ -101,7 +101,7 @@ impl SpawnRequest {
                 Ok(pid) => return Ok(pid),
                 Err(error) => match error.kind() {
                     io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {}
-                    // another directory of `PATH` may have one that can be executed
+                    // A later directory in `PATH` may have an executable file of this name.
                     io::ErrorKind::PermissionDenied => failure = error,
                     _ => {
                         failure = error;
@@ -193,7 +193,7 @@ impl SpawnRequest {
     }
 }
 
-/// Retries after `ETXTBSY`: a process that another thread starts has the file open until its own program runs.
+/// Retries after `ETXTBSY`. A child that another thread is starting keeps the file open until it calls `exec`.
 fn retry_while_busy(spawn: impl Fn() -> io::Result<i32>) -> io::Result<i32> {
     for _ in 0..MAX_BUSY_RETRIES {
         match spawn() {

@@ -20,7 +20,7 @@ use crate::program_arguments::{argument_strings, scalar_to_string};
 
 const START_OPTIONS: &[&str] = &["env", "cwd", "stdin", "stdout", "stderr", "new_group"];
 
-/// Stores our ends of a child's pipes: the script may use them, and the child can continue to write.
+/// Stores our ends of a child's pipes, so that the script can use them and the child can keep writing.
 fn store_pipes(children: &Children, pid: INT, pipes: StdioPipes) {
     children.with_child(pid, |child| {
         child.stdin = pipes.stdin.map(Arc::new);
@@ -33,7 +33,7 @@ fn store_pipes(children: &Children, pid: INT, pipes: StdioPipes) {
         });
         child.unread_pipes.extend(pipes.stderr);
 
-        // a child that ended before this call had no pipes to close then
+        // If the child has already ended, its pipes were not stored yet and so were not closed.
         if child.state.has_ended() {
             child.close_pipes();
         }
@@ -77,7 +77,7 @@ fn spawn(
     separate_stderr: bool,
 ) -> Result<(INT, StdioPipes)> {
     let children = run.extension::<Children>();
-    // first, so that no child is left that nobody waits for
+    // Start the watcher first, so that a failure cannot leave a child that nobody reaps.
     children.start_watcher()?;
     let mut pipes = StdioPipes::open(run, stdio, separate_stderr)?;
     request.stdio = std::mem::take(&mut pipes.child);
@@ -92,7 +92,6 @@ fn spawn(
     Ok((pid.into(), pipes))
 }
 
-/// Sets a variable, or removes it with `None`.
 fn set_variable(environment: &mut BTreeMap<OsString, OsString>, name: &str, value: Option<String>) -> Result<()> {
     ensure!(
         !name.is_empty() && !name.contains('='),
@@ -189,7 +188,7 @@ impl StdioTarget {
         };
         let failed = io_error("opening", &path);
 
-        // without the flag, opening a named pipe would wait for its other end; the child expects a blocking file
+        // Without the flag, opening a named pipe would block. The child, however, expects a blocking file.
         let file = path
             .open(options.custom_flags(nix::libc::O_NONBLOCK))
             .map_err(&failed)?;
@@ -204,7 +203,7 @@ pub(super) struct StdioPipes {
     /// Passed to the child; it inherits ours where there is `None`.
     pub(super) child: [Option<OwnedFd>; 3],
     pub(super) stdin: Option<PipeWriter>,
-    /// Also for stderr, unless that has a pipe of its own.
+    /// Also carries stderr, unless stderr has a pipe of its own.
     pub(super) stdout: Option<PipeReader>,
     pub(super) stderr: Option<PipeReader>,
 }

@@ -63,7 +63,7 @@ pub(super) struct Communication {
     pub(super) pipes: StdioPipes,
     /// Data for stdin. Without it the pipe stays open, and the script may write to it later.
     input: Option<Vec<u8>>,
-    /// Number of bytes of `input` that the child has got.
+    /// Number of bytes of `input` that have been written to the child.
     written: usize,
     /// Captured stdout and stderr.
     pub(super) captured: [Option<Vec<u8>>; 2],
@@ -86,7 +86,7 @@ impl Communication {
         let children = run.extension::<Children>();
         loop {
             let ended = children.with_child(pid, |child| child.state.has_ended().then(|| child.report_status()));
-            // after the check, so that all output before the end is read
+            // Transfer after checking the state, so that no output written before the exit is missed.
             self.transfer()?;
             match ended {
                 Some(None) => {}
@@ -96,7 +96,7 @@ impl Communication {
 
             let remaining = timeout.map(|timeout| timeout.saturating_sub(started.elapsed()));
             match run.control.check() {
-                // with a timeout, the script's own deadline counts as one; the next call raises it
+                // With a timeout, the script's own deadline is reported as `TIMEOUT`, and the next call raises it.
                 Err(stop) if stop.ends_run() || timeout.is_none() => return Err(stop.into()),
                 Ok(()) if remaining != Some(Duration::ZERO) => {}
                 _ => return Ok(status_map(pid, "TIMEOUT", None)),

@@ -26,7 +26,7 @@ pub(super) struct ScriptSuite<'a, 'c> {
     report: &'a FnPtr,
     /// Failures of `set_up_all` and `tear_down_all`.
     failures: Vec<Thrown>,
-    /// Seconds of `set_up_all` and `tear_down_all`.
+    /// The durations of `set_up_all` and `tear_down_all`, in seconds.
     durations: [FLOAT; 2],
     has_failed: bool,
     /// The error that ends the script; nothing is called after it.
@@ -102,7 +102,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         self.call(hook, &function, arguments)
     }
 
-    /// `durations` are those of `set_up`, the test and `tear_down`.
+    /// Records the result of a test. `durations` are those of `set_up`, the test and `tear_down`.
     fn report(&mut self, name: &str, mut failures: Vec<Thrown>, durations: [FLOAT; 3]) {
         if self.fatal.is_some() {
             return;
@@ -182,7 +182,7 @@ impl Suite for ScriptSuite<'_, '_> {
     }
 }
 
-/// The reason, if the function has called `test::skip`; in `tear_down` that is too late, and a failure.
+/// Returns the reason if the function called `test::skip`. In `tear_down` it is too late to skip, so that fails.
 fn skip_reason(thrown: &Thrown) -> Option<Dynamic> {
     let mut error = normalize(thrown.error.clone());
     let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == SKIPPED_KIND);

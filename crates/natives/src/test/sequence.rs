@@ -35,7 +35,7 @@ pub trait Suite {
     /// Ends all tests without running them, because `set_up_all` has failed or skipped them.
     fn end_all(&mut self, failure: Self::Failure);
 
-    /// Runs a test with [`run_test`]; breaks if no other can follow.
+    /// Runs a test with [`run_test`]. Returns `Break` if no further test can run.
     fn run_test(&mut self, index: usize) -> ControlFlow<()>;
 
     /// Calls `tear_down_all`, if there is one.

@@ -31,10 +31,10 @@ const VALUES: &[&str] = &[
     "|x| x",
 ];
 
-/// Namespaces with effects outside of the test's directory.
+/// Namespaces with effects outside the test's directory.
 const EXCLUDED_NAMESPACES: &[&str] = &["fs", "http", "agency"];
 
-/// Functions that block, read the terminal, or have effects outside of the test's directory.
+/// Functions that block, read the terminal, or have effects outside the test's directory.
 const EXCLUDED: &[&str] = &[
     "sleep",
     "read_line",

@@ -14,7 +14,7 @@ use crate::wait::wait_until;
 const IDLE_CHILD: &str =
     r#"let child = process::start("sh", ["-c", "exec sleep 60"], #{ stdin: "pipe", stdout: "pipe" });"#;
 
-/// Longer than any of these waits takes, and shorter than the 30 s or more that they take without an end.
+/// Longer than any of these waits should take, and shorter than the 30 s or more that they take if not stopped.
 const MAX_DURATION: Duration = Duration::from_secs(20);
 
 /// More than the capacity of a pipe.

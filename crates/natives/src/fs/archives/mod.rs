@@ -27,7 +27,7 @@ fn wrong_password(action: &str, path: &Path, message: &str) -> NativeError {
     fs_error("wrong_password", ErrorCode::Internal, action, path, message)
 }
 
-/// An error while an archive is read: errors without an OS error number come from the decoder.
+/// Converts an error from reading an archive. An error without an OS error number comes from the decoder.
 fn bad_content(action: &str, path: &Path, error: io::Error) -> NativeError {
     if is_stop(&error) || error.raw_os_error().is_some() {
         io_error(action, path)(error)

@@ -17,7 +17,7 @@ use crate::fs::{BUFFER_BYTES, cannot_write, exists, io_error, not_a_directory, n
 
 const PACKING: &str = "packing";
 
-/// Files from this size on get zip64 headers: half of the limit for others, as a file may grow while it is read.
+/// Files of this size or more get zip64 headers. It is half the plain zip limit, as a file may grow while it is read.
 const ZIP64_THRESHOLD: u64 = 1 << 31;
 
 /// Adds the file at `path` to the archive as `name`; a directory without its content.
@@ -68,8 +68,8 @@ fn write_error(archive: &Path, error: ZipError) -> NativeError {
     }
 }
 
-/// The archive file. After a failed write it ignores all others and reports success: the zip writer would print
-/// a second failure to stderr when it is dropped.
+/// The archive file. After one write has failed, it discards later writes and reports success. Otherwise the zip writer
+/// would print a second failure to stderr when it is dropped.
 struct ArchiveOutput<'f> {
     file: BufWriter<&'f mut File>,
     has_failed: bool,

@@ -25,7 +25,7 @@ type Archive<'d> = ZipArchive<BufReader<DeadlineReader<'d, File>>>;
 /// A file or directory in the archive that may be unpacked.
 struct ArchiveMember {
     index: usize,
-    /// Relative to the target directory, which it does not leave.
+    /// Relative to the target directory, and never outside it.
     path: String,
     is_directory: bool,
     is_encrypted: bool,
@@ -172,7 +172,7 @@ fn unpack_file(
     let entry = entry.map_err(|error| zip_error(UNPACKING, source, error))?;
     let mut staged = StagedFile::create_for(path).map_err(cannot_write(UNPACKING, path))?;
 
-    // one byte more shows that the member is larger than stated
+    // Read one extra byte to detect a member that is larger than it claims.
     let entry = entry.take(member.size.saturating_add(1));
     let size = io::copy(&mut DeadlineReader::new(entry, &run.control), staged.file())
         .map_err(|error| bad_content(UNPACKING, source, error))?;
@@ -190,7 +190,7 @@ fn unpack_file(
 fn set_mode(file: &File, mode: Option<u32>) -> io::Result<()> {
     let Some(mode) = mode else { return Ok(()) };
     let allowed = file.metadata()?.permissions().mode();
-    // new files are not executable: users that may read the file may also execute it
+    // New files are not executable, so allow execution wherever reading is allowed.
     let allowed = allowed | ((allowed & 0o444) >> 2);
     file.set_permissions(Permissions::from_mode(mode & allowed & 0o777))
 }
@@ -224,7 +224,7 @@ pub(crate) mod natives {
         let overwrite = options.bool("overwrite", false)?;
         let password = options.string("password")?;
         if out_dir.is_empty() {
-            // joined with a member it would become the root directory
+            // Joining an empty path with a member's name would unpack into the root directory.
             bail!("the directory to unpack into must not be empty");
         }
 
