@@ -1,9 +1,8 @@
 //! Rewrites argv before clap parses it: options of arangosh, and short forms of commands.
 //!
-//! `FILE` stands for `run FILE` and `-e CODE` for `eval CODE`. Options of arangosh that only have another name are
-//! aliases of ours; here are those that need more: scripts to run, booleans with a value, and options that only concern
-//! V8. As in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment
-//! variable.
+//! `FILE` stands for `run FILE` and `-e CODE` for `eval CODE`. Options of arangosh that differ only in name are clap
+//! aliases. This module handles the rest: scripts to run, booleans with a value, and options that only concern V8. As
+//! in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment variable.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -16,9 +15,9 @@ use super::config_file::{ConfigFileError, ConfigFiles};
 enum ArangoshOption {
     /// A script to run or check.
     Script(fn(String) -> ScriptAction),
-    /// A boolean, with our flags for true and for false.
+    /// A boolean option, with the flags of ours that true and false translate to.
     Flag(Option<&'static str>, Option<&'static str>),
-    /// An option with a value, and ours before the same value.
+    /// An option with a value, with the option of ours that gets the same value.
     Value(Option<&'static str>),
 }
 
@@ -62,7 +61,7 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     ("compress-request-threshold", IGNORED_VALUE),
 ];
 
-/// Our options that replace one of a configuration file, besides the option itself.
+/// For each option of a configuration file, the other options of ours that override it.
 const OVERRIDES: &[(&str, &[&str])] = &[
     (
         "server.endpoint",
@@ -146,7 +145,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
                 let is_run = text == "run";
                 result.args.push(arg);
                 if is_script || is_run && take_script(&mut rest, &mut result, command) {
-                    // otherwise clap would take our options from the script's arguments
+                    // Without `--`, clap would parse script arguments that look like our options.
                     let next = rest.front().and_then(|next| next.to_str());
                     if next.is_some_and(|next| is_known_option(next, command)) {
                         result.args.push("--".into());
@@ -211,7 +210,7 @@ fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'
     Some((name, value))
 }
 
-/// Adds what one of [`ARANGOSH_OPTIONS`] means here; returns false for other options and for invalid booleans.
+/// Translates one of [`ARANGOSH_OPTIONS`] into `result`. Returns false for other options and for invalid booleans.
 fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool {
     let Some((_, option)) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name) else {
         return false;
@@ -255,8 +254,8 @@ fn expand_aliases(args: &mut [OsString], command: &clap::Command, config: &Confi
     has_alias
 }
 
-/// Returns the options of the configuration files, except those that the command line replaces: by the names in
-/// `given`, or by one of `args`.
+/// Returns the options from the configuration files, except those that the command line overrides, either by a name in
+/// `given` or by one of `args`.
 fn configured_options(
     config: &ConfigFiles,
     given: &[&str],
@@ -284,7 +283,6 @@ fn configured_options(
     Ok(result)
 }
 
-/// The aliases and the long name of an option.
 fn long_names(argument: &clap::Arg) -> impl Iterator<Item = &str> {
     let aliases = argument.get_all_aliases().unwrap_or_default();
     aliases.into_iter().chain(argument.get_long())

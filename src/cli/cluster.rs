@@ -20,7 +20,7 @@ use super::{ExitCode, Failure, GlobalOptions, output, parse_seconds};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Time for the agency to tell the short names of servers; it may be the subject of the test.
+/// Timeout for reading the servers' short names. It is short because the agency itself may be under test.
 const SHORT_NAME_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Subcommand)]
@@ -116,7 +116,6 @@ pub(super) struct ServerNames {
     names: Vec<String>,
 }
 
-/// The message and exit code of an error.
 fn failure(error: ProcessClusterError) -> Failure {
     let code = match &error {
         ProcessClusterError::NotRunning { .. }
@@ -207,7 +206,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
     super::interrupt::on_signal(move |_| handle.interrupt());
     let is_expired = || control.check() == Err(Stop::Deadline);
 
-    // a temporary folder is removed at the end
+    // a temporary directory is removed at the end
     let (data, _temporary) = launch.create_root().map_err(failure)?;
     let topology = options.connection.announced_topology_file();
     let topology = absolute_path(&topology.unwrap_or_else(|| data.join("topology.json")));

@@ -63,8 +63,8 @@ fn with_script_types(text: &str) -> String {
     result
 }
 
-/// Returns a signature for each number of arguments. Optional parameters are of type `Option<T>`, results of type
-/// `EngineResult<T>`.
+/// Returns a signature for each number of arguments. Optional parameters have the type `Option<T>`, and results have
+/// the type `EngineResult<T>`.
 fn signatures(line: &str) -> String {
     let (start, rest) = line.split_once('(').unwrap_or((line, ""));
     let (parameters, result) = rest.rsplit_once(") -> ").unwrap_or((rest, ""));
@@ -95,7 +95,7 @@ fn without_option(parameter: &str) -> String {
     }
 }
 
-/// Returns the script name of a Rust type, given with the end of the generic type around it.
+/// Returns the script name of a Rust type. `inner` still ends with the `>` of the enclosing generic type.
 fn script_type(inner: &str) -> &str {
     match inner.trim_end_matches([' ', '>', ';']) {
         "Dynamic" => "?",

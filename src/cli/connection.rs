@@ -128,9 +128,9 @@ pub(super) struct TargetSummary {
     /// The first endpoint.
     pub(super) endpoint: Option<String>,
     pub(super) user: Option<String>,
-    /// The database that `arango` and `db` begin with, unless it is `_system`.
+    /// The initial database of `arango` and `db`, unless it is `_system`.
     pub(super) database: Option<String>,
-    /// Set when the servers run already, so that connecting starts nothing.
+    /// Set if the servers are already running, so that connecting starts nothing.
     pub(super) exists: bool,
 }
 
@@ -156,7 +156,7 @@ impl ConnectionArgs {
             .or_else(|| variable("AGENCYSH_TOPOLOGY").map(PathBuf::from))
     }
 
-    /// The topology file of `cluster`, which ignores endpoints; one from the environment is named on stderr.
+    /// The topology file for the `cluster` command, which ignores endpoints. Says on stderr if a variable selected it.
     pub(super) fn announced_topology_file(&self) -> Option<PathBuf> {
         let file = self.topology_file()?;
         if self.topology.is_none() {
@@ -181,7 +181,7 @@ impl ConnectionArgs {
         })
     }
 
-    /// Names a target from the environment on stderr, once: an `export` is easily forgotten.
+    /// Says once on stderr that the environment has selected the target, since an `export` is easily forgotten.
     pub(super) fn announce_target(&self) {
         if let Some(assignment) = self.target_variable() {
             self.announced.call_once(|| announce(&assignment));
@@ -216,7 +216,7 @@ impl ConnectionArgs {
         }
     }
 
-    /// The numbers of servers after one of these options, unless they are its default.
+    /// The cluster size given to --processes, --embedded or --simulated; `None` if it is the default.
     pub(super) fn cluster_size(&self) -> Option<ClusterSize> {
         self.processes
             .or(self.embedded)
@@ -342,8 +342,8 @@ impl ConnectionArgs {
         Ok(Target::Launched(Box::new(options)))
     }
 
-    /// The selected servers. The default is an embedded cluster, of which a script that only uses the agency starts
-    /// only the agents.
+    /// The selected servers. The default is an embedded cluster. If a script uses only the agency, only the agents of
+    /// that cluster are started.
     pub(super) fn target(&self) -> CommandResult<Target> {
         let default = LaunchOptions {
             defer_members: true,
@@ -427,7 +427,7 @@ impl ConnectionArgs {
         ])
         .map_err(UsageError::of)?;
 
-        // like arangosh, take a password without a user name for that of root
+        // Like arangosh, assume the user root if there is a password but no user name.
         let has_token = self.jwt_secret_file.is_some() || self.jwt_token.is_some();
         let root = self.password.as_ref().filter(|_| !has_token).map(|_| "root".to_owned());
         let username = self.username.clone().or(root);
@@ -487,13 +487,13 @@ fn read_password(user: &str) -> Option<String> {
     hidden.local_flags.remove(LocalFlags::ECHO);
     hidden.local_flags.insert(LocalFlags::ECHONL);
 
-    // the password can be entered without the prompt
+    // The password can still be entered if the prompt cannot be written.
     let _ = write!(&terminal, "password of {user}: ");
     tcsetattr(&terminal, SetArg::TCSAFLUSH, &hidden).ok()?;
     let mut line = String::new();
     let read = BufReader::new(&terminal).read_line(&mut line);
 
-    // the echo is restored also if reading has failed
+    // Restore the echo even if reading has failed.
     let restored = tcsetattr(&terminal, SetArg::TCSAFLUSH, &settings);
     read.ok().and(restored.ok())?;
     Some(line.trim_end_matches(['\r', '\n']).to_owned())
@@ -526,7 +526,7 @@ impl ClusterSize {
     }
 }
 
-/// A text that is no [`ClusterSize`].
+/// Why a string is not a valid [`ClusterSize`].
 #[derive(Debug, thiserror::Error)]
 enum ClusterSizeError {
     #[error("'{0}' is not valid: expected {SIZE_SYNTAX}")]

@@ -19,7 +19,7 @@ pub(super) const JS: &str = "js";
 /// The start of the names of the modules that imitate those of arangosh.
 pub(super) const ARANGOSH_PREFIX: &str = "arangosh/";
 
-/// The namespaces with which the list of all begins, each followed by the modules in the directory of its name.
+/// The namespaces that come first in the overview. Each is followed by the modules in the directory of the same name.
 const CORE: [&str; 7] = ["agency", "cluster", "server", "shard", "db", "wait", "assert"];
 
 const OVERVIEW_END: &str = "
@@ -27,7 +27,7 @@ const OVERVIEW_END: &str = "
 Translated scripts also use `js` and `arangosh/*`: see `agencysh doc js` and `agencysh doc arangosh`.
 ";
 
-/// Prints the reference of a function, of a namespace, or the list of all, which `list_command` prints, too.
+/// Prints the reference of a function or namespace, or the overview. `list_command` is the command for the overview.
 pub(super) fn print(name: Option<&str>, list_command: &str) -> ExitCode {
     if let Some(text) = text(name) {
         output::write(&text);
@@ -43,7 +43,7 @@ pub(super) fn print(name: Option<&str>, list_command: &str) -> ExitCode {
     )
 }
 
-/// Reports an unknown name: with the nearest one, or else how to find all.
+/// Reports an unknown name, and suggests the closest one or else how to list all names.
 fn unknown(problem: &str, near: Option<&str>, fallback_hint: String) -> ExitCode {
     let hint = near.map_or(fallback_hint, |near| format!("did you mean '{near}'?"));
     output::eprintln(&format!("{problem}; {hint}"));
@@ -141,7 +141,7 @@ pub(super) fn text(name: Option<&str>) -> Option<String> {
         return Some(summaries(&members));
     }
 
-    // a bare name of the language also finds the built-in functions that share it
+    // The bare name of one of Rhai's functions also finds the built-in functions of the same name.
     let called = name.trim_end_matches("()");
     let matching: Vec<&NativeDoc> = if language_reference().iter().any(|doc| doc.name == called) {
         all.filter(|doc| doc.name == called).collect()

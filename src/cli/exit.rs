@@ -19,7 +19,7 @@ impl ExitCode {
     pub const UNREACHABLE: Self = Self(3);
     /// Authentication or certificate verification failed.
     pub const UNAUTHORIZED: Self = Self(4);
-    /// A comparison or health check found something.
+    /// A comparison has found differences, or a health check has found problems.
     pub const FINDINGS: Self = Self(5);
     /// A precondition of a write did not hold.
     pub const PRECONDITION_FAILED: Self = Self(6);
@@ -108,12 +108,12 @@ impl ExitCode {
             | "http.broken" => Some(Self::UNREACHABLE),
             "agency.unauthorized" => Some(Self::UNAUTHORIZED),
             kind if HttpError::TLS_KINDS.contains(&kind) => Some(Self::UNAUTHORIZED),
-            // its status is that of its cause, but the write must not look as if it could simply be repeated
+            // This error has the status of its cause, but the write must not look safe to retry.
             "agency.unknown_outcome" => None,
             // an `ArangoError` of JavaScript has no kind, only the status and number of the response
             kind => match (error.code?, error.error_num?) {
                 (401, _) => Some(Self::UNAUTHORIZED),
-                // a server that is starting, or a proxy without a server; other numbers are about one operation
+                // A server is starting, or a proxy has no server behind it. Other numbers concern one operation.
                 (502..=504, 502..=504) => Some(Self::UNREACHABLE),
                 (502..=504, _) if matches!(kind, "arango.refused" | "arango.bad_response") => Some(Self::UNREACHABLE),
                 _ => None,

@@ -48,7 +48,7 @@ pub(super) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
             _ if path == Path::new(STDIN) => files.push(path.clone()),
             Ok(scripts) => {
                 for script in scripts {
-                    // A link in somebody else's tree may lead to any file of the user.
+                    // A link in an untrusted tree may point to any of the user's files.
                     if script != *path && script.is_symlink() {
                         output::note(&format!("note: skipped the symbolic link '{}'", script.display()));
                     } else {
@@ -71,7 +71,7 @@ pub(super) fn run(options: &GlobalOptions, args: &FmtArgs) -> ExitCode {
     code
 }
 
-/// Why a file is not formatted in the end. The strings are its name.
+/// Why a file remains unformatted. Each string is the name of the file.
 #[derive(Debug, thiserror::Error)]
 enum FmtError {
     #[error("{}", with_causes(.0))]
@@ -137,7 +137,7 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
     Err(FmtError::NotFormatted(name.to_string()))
 }
 
-/// Decides by the name or the shebang line: the formatter reads only tokens, and would accept most other languages.
+/// Checks the file name or the shebang line. The formatter reads only tokens, so it would accept most other languages.
 fn is_rhai(file: &Path, text: &str) -> bool {
     let first_line = text.lines().next().unwrap_or_default();
     let has_shebang = first_line.starts_with("#!") && first_line.contains("agencysh");

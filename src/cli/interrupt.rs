@@ -1,5 +1,5 @@
-//! Ctrl-C: the first one interrupts the script, and the second one exits, except in the REPL. A call that ignores an
-//! interrupt or the deadline ends with the process.
+//! Handles Ctrl-C. The first one interrupts the script, and the second one exits, except in the REPL. If a call ignores
+//! an interrupt or the deadline, the process exits.
 //!
 //! SIGTERM and SIGHUP count as Ctrl-C, so that the servers of a run are stopped and its files removed.
 
@@ -25,12 +25,12 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// Set when the next Ctrl-C exits the process.
 static EXITS_ON_NEXT: AtomicBool = AtomicBool::new(false);
 
-/// Lets the next Ctrl-C exit the process.
+/// Makes the next Ctrl-C exit the process.
 pub(super) fn exit_on_next() {
     EXITS_ON_NEXT.store(true, Ordering::SeqCst);
 }
 
-/// Lets the next Ctrl-C interrupt the script.
+/// Makes the next Ctrl-C interrupt the script.
 pub(super) fn reset() {
     EXITS_ON_NEXT.store(false, Ordering::SeqCst);
 }
@@ -40,12 +40,12 @@ pub(super) fn is_pressed() -> bool {
     EXITS_ON_NEXT.load(Ordering::SeqCst)
 }
 
-/// Lets Ctrl-C interrupt the scripts of a host.
+/// Makes Ctrl-C interrupt the scripts of a host.
 pub(super) fn on_ctrl_c(handle: InterruptHandle) {
     on_first_ctrl_c(move || handle.interrupt());
 }
 
-/// Lets Ctrl-C end what runs in the REPL, and never the REPL itself.
+/// Makes Ctrl-C stop the entry that is running in the REPL, but never the REPL itself.
 pub(super) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
     on_signal(move |signal| {
         if !EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
@@ -103,8 +103,8 @@ fn listen(handler: fn(SignalKind)) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Runs a script of a host until it ends, or until Ctrl-C or the deadline. Exits the process if a single call continues
-/// after that.
+/// Runs a script until it ends, Ctrl-C is pressed or the deadline passes. Exits the process if a blocked call keeps the
+/// script running after that.
 pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: impl FnOnce() -> T) -> T {
     on_ctrl_c(handle.clone());
 

@@ -1,7 +1,7 @@
 //! The command line of agencysh: options, commands and their output.
 //!
-//! This file lists the commands and calls them. Each has a file or folder of its name, except for those in `inspect`,
-//! `admin` and `script_commands`; `run` is the one to read first. They share:
+//! This file lists the commands and calls them. Each has a file or directory of its name, except for those in
+//! `inspect`, `admin` and `script_commands`; `run` is the one to read first. They share:
 //!
 //! * `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
 //! * `output`, `report`, `exit`: stdout and stderr, errors, exit codes
@@ -64,7 +64,7 @@ type CommandResult<T = ExitCode> = Result<T, UsageError>;
 /// The message and exit code of a failed command.
 type Failure = (String, ExitCode);
 
-/// The version. A package adds its commit through the variable, which a checkout leaves unset to avoid rebuilds.
+/// The version. Package builds add the commit through the variable. Other builds leave it unset to avoid rebuilds.
 const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
     Some(version) => version,
     None => env!("CARGO_PKG_VERSION"),
@@ -235,7 +235,7 @@ enum Command {
     },
 }
 
-/// Runs the command line; `argv` begins with the program's name.
+/// Runs the command line; `argv` starts with the program's name.
 pub fn run(argv: impl IntoIterator<Item = OsString>) -> std::process::ExitCode {
     exit_code(argv).into()
 }
@@ -278,7 +278,7 @@ fn parse_and_run(command: &mut clap::Command, argv: Vec<OsString>) -> clap::erro
     cli.options.connection.has_arangosh_options = rewritten.has_arangosh_options;
     let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
     let name = matches.subcommand_name().unwrap_or_default();
-    // the report of tests has the seed of each file
+    // `test` reports the seed of each file itself.
     let seed = cli.options.connection.simulation_seed().filter(|_| name != "test");
 
     let code = if rewritten.steps.is_empty() {
@@ -300,14 +300,14 @@ fn parse_and_run(command: &mut clap::Command, argv: Vec<OsString>) -> clap::erro
 fn print_clap_error(error: &clap::Error) -> ExitCode {
     let code = ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
     match error.print() {
-        // requested help that could not be written
+        // The user asked for the help, and it could not be written.
         Err(lost) if code == ExitCode::OK && lost.kind() != ErrorKind::BrokenPipe => ExitCode::FAILED,
         _ => code,
     }
 }
 
-/// Parses with only the commands that `args` mention, as clap copies the shared options into each command: a tenth of
-/// the start-up time. Help and errors come from the whole of `command`, which gets its pages only then.
+/// Parses with only the commands that `args` mention, because clap copies the shared options into every command, which
+/// costs a tenth of the start-up time. For help and errors, the full `command` gets its pages and is used instead.
 fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<ArgMatches> {
     let mentioned = command
         .get_subcommands()
@@ -368,7 +368,7 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 
 /// Runs scripts in order, until one fails.
 fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> ExitCode {
-    // A script must not replace a later one by a link. Invalid permissions are reported by the first step.
+    // Pin the scripts, so that one cannot replace a later one with a link. The first step reports invalid permissions.
     for step in steps {
         if let ScriptAction::RunFile(file) | ScriptAction::CheckFile(file) = step
             && let Ok(permissions) = options.permissions()

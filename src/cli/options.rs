@@ -130,7 +130,7 @@ impl GlobalOptions {
         ExitCode::OK
     }
 
-    /// The builder of hosts for the selected servers that write to stdout and stderr.
+    /// A builder for hosts that use the selected servers and write to stdout and stderr.
     pub(super) fn target_builder(&self) -> CommandResult<HostBuilder> {
         self.host_builder(self.connection.target()?)
     }
@@ -158,7 +158,7 @@ impl GlobalOptions {
     pub(super) fn command_host(&self, command: &str) -> CommandResult<Host> {
         match self.connection.selected_target()? {
             Some(target) if !matches!(target, Target::None) => {
-                // named on first use, as the command may read a dump instead
+                // Announce the variable only on first use, because the command may read a dump instead.
                 let variable = self.connection.target_variable();
                 let on_start = move || variable.iter().for_each(|assignment| announce(assignment));
                 build(self.builder_for_data(target)?.on_start(on_start))
@@ -179,7 +179,7 @@ impl GlobalOptions {
         self.builder_for_data(Target::None)
     }
 
-    /// The output of a command, unlike that of a user's script, never needs control characters.
+    /// A builder for hosts that escape control characters. Unlike a user's script, a command never needs to print them.
     fn builder_for_data(&self, target: Target) -> CommandResult<HostBuilder> {
         Ok(self
             .host_builder(target)?

@@ -46,7 +46,7 @@ pub(super) fn write(text: &str) {
     }
 }
 
-/// Like [`write`], for data of others: on a terminal, which control characters could change, these are escaped.
+/// Like [`write`], for untrusted data. On a terminal, control characters are escaped so that they have no effect.
 pub(super) fn write_data(text: &str) {
     if io::stdout().is_terminal() {
         write(&escape_within_lines(text));
@@ -55,7 +55,7 @@ pub(super) fn write_data(text: &str) {
     }
 }
 
-/// Writes one line that contains data of others to stdout; the data cannot forge another one.
+/// Writes one line with untrusted data to stdout. Line breaks are escaped, so the data cannot forge another line.
 pub(super) fn write_line(line: &str) {
     write(&format!("{}\n", escape_control_characters(line)));
 }
@@ -65,7 +65,7 @@ pub(super) fn note(line: &str) {
     eprintln(&escape_control_characters(line));
 }
 
-/// Indented JSON; also the control characters that JSON allows in strings are escaped.
+/// Formats indented JSON, and escapes even the control characters that JSON allows in strings.
 pub(super) fn json_text(json: &serde_json::Value) -> String {
     escape_within_lines(&format!("{json:#}"))
 }
@@ -73,7 +73,7 @@ pub(super) fn json_text(json: &serde_json::Value) -> String {
 /// Like [`write`], for callers that clean up before they exit.
 ///
 /// # Errors
-/// The exit code; the error has been reported.
+/// Returns the exit code. The error has already been reported.
 pub(super) fn try_write(text: &str) -> Result<(), ExitCode> {
     erase_status();
 
@@ -87,7 +87,7 @@ pub(super) fn try_write(text: &str) -> Result<(), ExitCode> {
     written.map_err(|error| match error.kind() {
         io::ErrorKind::BrokenPipe => BROKEN_PIPE,
         _ => {
-            // such as a full disk: truncated output must not look complete
+            // The disk may be full, for example. Truncated output must not look complete.
             eprintln(&format!("error: the output cannot be written: {error}"));
             ExitCode::FAILED
         }
@@ -215,7 +215,7 @@ pub(super) fn show_status(line: &str) {
         .take(width.saturating_sub(1))
         .collect();
 
-    // a wrapped line could not be erased, and characters may be two columns wide: so wrapping is off meanwhile
+    // Turn wrapping off: a wrapped line cannot be erased, and truncating is unreliable with wide characters.
     let _ = io::stderr().write_all(format!("{ERASE_LINE}\x1b[?7l{line}\x1b[?7h").as_bytes());
     HAS_STATUS.store(true, Ordering::SeqCst);
 }

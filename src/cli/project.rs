@@ -1,4 +1,4 @@
-//! `agencysh.toml`: the module folders and the cluster of the scripts in a folder and below.
+//! `agencysh.toml`: the module directories and the cluster of the scripts in a directory and below.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
@@ -21,8 +21,8 @@ use crate::host::{Host, HostBuilder, read_script, shortest_path};
 
 const FILE_NAME: &str = "agencysh.toml";
 
-/// The remedy for a mistake in the structure of the file.
-const FORMAT: &str = "the file has module-path = [\"DIR\", …], working-dir = \"DIR\", \
+/// The hint for an error in the structure of the file.
+const FORMAT: &str = "the file has module-path = [\"FOLDER\", …], working-dir = \"FOLDER\", \
                       allow-unsupported = true and a table [cluster]";
 
 /// Options of a cluster whose values are paths.
@@ -48,7 +48,6 @@ pub(super) struct ModuleSettings {
     working_dir: Option<PathBuf>,
 }
 
-/// The contents of one file.
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 struct Keys {
@@ -58,7 +57,6 @@ struct Keys {
     cluster: Option<Spanned<BTreeMap<String, Spanned<Value>>>>,
 }
 
-/// A file that is being read.
 struct ProjectFile<'a> {
     /// Its canonical directory.
     folder: &'a Path,
@@ -68,7 +66,7 @@ struct ProjectFile<'a> {
 }
 
 impl Project {
-    /// Reads the settings for a script, which need not exist. A nearer file replaces single keys of those above it.
+    /// Reads the settings for a script, which need not exist. A nearer file overrides single keys of those above it.
     ///
     /// # Errors
     /// A file is invalid, or leads to a directory that the scripts of `builder` may not read.
@@ -79,14 +77,14 @@ impl Project {
             match check_trusted(path) {
                 Ok(()) => ProjectFile::read(path, &builder.restrictions())?.apply(&mut project)?,
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
-                // no error, or another user could block all scripts below a public folder
+                // Only warn. Otherwise another user could block all scripts below a public directory.
                 Err(error) => warn_ignored(path, &error),
             }
         }
         Ok(project)
     }
 
-    /// The places of the files for a script, nearest first.
+    /// The paths at which a script's project files may be, nearest first.
     pub(super) fn possible_files(script: &Path) -> Vec<PathBuf> {
         let folder = script.parent().filter(|folder| *folder != Path::new(""));
         let Ok(folder) = folder.unwrap_or(Path::new(".")).canonicalize() else {
@@ -106,7 +104,7 @@ impl ModuleSettings {
     }
 }
 
-/// Checks that there is such a file, and that it was not planted in a directory of all users, such as `/tmp`.
+/// Checks that the file exists and was not planted in a world-writable directory such as `/tmp`.
 fn check_trusted(path: &Path) -> io::Result<()> {
     const STICKY_AND_WRITABLE_BY_ALL: u32 = 0o1002;
 
@@ -119,7 +117,7 @@ fn check_trusted(path: &Path) -> io::Result<()> {
         ));
     }
 
-    // a device or a pipe may never end
+    // Reading a device or a pipe may never end.
     if !path.is_file() {
         return Err(io::Error::other("it is not a regular file"));
     }
@@ -151,7 +149,7 @@ impl<'a> ProjectFile<'a> {
         Ok(file)
     }
 
-    /// Replaces the keys that this file has.
+    /// Overrides the settings that this file specifies.
     fn apply(&self, project: &mut Project) -> CommandResult<()> {
         let keys: Keys = toml::from_str(&self.text).map_err(|error| {
             self.error(
@@ -188,8 +186,8 @@ impl<'a> ProjectFile<'a> {
         Ok(shortest_path(&real))
     }
 
-    /// Returns the canonical path. Scripts may read all module directories, so the file of a foreign tree must not name
-    /// one outside of that tree that --fs-root forbids. An error is reported at `span`.
+    /// Returns the canonical path, or an error at `span`. Scripts may read all module directories, so an untrusted
+    /// project file must not name a directory that is outside its own tree and forbidden by --fs-root.
     fn confined(&self, path: &Path, span: Range<usize>) -> CommandResult<PathBuf> {
         let real = path.canonicalize();
         let real = real.map_err(|error| self.error(span.clone(), &error.to_string()))?;
@@ -200,7 +198,7 @@ impl<'a> ProjectFile<'a> {
         Ok(real)
     }
 
-    /// The options get the restrictions of `fn cluster()` when the servers are started.
+    /// Applies `[cluster]`. When the servers start, these options are restricted like those of `fn cluster()`.
     fn apply_cluster(
         &self,
         table: &Spanned<BTreeMap<String, Spanned<Value>>>,
@@ -214,7 +212,7 @@ impl<'a> ProjectFile<'a> {
             return Ok(());
         };
 
-        // the key that has this problem by itself; otherwise it is one of several keys together
+        // Find a key that causes the problem on its own. If there is none, a combination of keys causes it.
         let culprit = table.get_ref().iter().find(|(key, _)| {
             let alone = Map::from_iter([((*key).clone(), cluster[*key].clone())]);
             problem_of(&alone).as_ref() == Some(&problem)

@@ -26,7 +26,7 @@ enum Calls {
     SourceLines,
 }
 
-/// Prints all errors of the program.
+/// Prints every error that agencysh reports.
 pub(super) struct Reporter {
     renderer: Renderer,
 }
@@ -70,7 +70,7 @@ impl Reporter {
     fn render_escaped(&self, error: &ScriptError, escape: fn(&str) -> String, calls: Calls) -> String {
         let message = escape(&error.message);
 
-        // the differences that an assertion lists stand below its source line
+        // The differences that an assertion lists are printed below its source line.
         let split = message.split_once("\n  ").filter(|_| error.is_assertion());
         let (headline, details) = split.unwrap_or((&message, ""));
         let title = match error.error_num {

@@ -67,7 +67,7 @@ pub(super) struct Restrictions {
 }
 
 impl Restrictions {
-    /// Permissions of scripts. All hosts get the same: an earlier script may have replaced a directory by a link.
+    /// The permissions of scripts. All hosts share them, as an earlier script may have made a directory a link.
     ///
     /// # Errors
     /// A directory does not exist, or the name of a host or variable is invalid.

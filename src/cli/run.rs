@@ -65,7 +65,7 @@ fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError
     ExitCode::of_error(error)
 }
 
-/// Returns whether a file is meant for `agencysh test`, so that `run` would pass without running its tests.
+/// Returns whether a file is meant for `agencysh test`. `run` would succeed without running any of its tests.
 fn is_test_file(file: &Path) -> bool {
     // a pipe can be read only once; ported suites run their tests themselves, as in arangosh
     if !file.is_file() || is_javascript(file) || is_ported_suite(file) {
@@ -76,7 +76,7 @@ fn is_test_file(file: &Path) -> bool {
     };
     let index = ScriptIndex::new(String::from_utf8_lossy(&bytes).into_owned());
 
-    // under another name it is an ordinary script, unless it does nothing
+    // A file with another name is an ordinary script, unless it has no top-level call.
     has_tests(&index) && (file.to_string_lossy().ends_with("_test.rhai") || !has_top_level_call(&index))
 }
 
@@ -141,7 +141,7 @@ fn with_empty_agency(target: Target) -> Target {
     }))
 }
 
-/// Returns the Rhai of a script file. Places without translation get only a note, as the run may never reach them.
+/// Returns the Rhai code of a script file. Untranslatable code only gets a note, as the run may never reach it.
 fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
     let text = host.script_text(file)?;
 
@@ -156,8 +156,8 @@ fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
     Ok(text)
 }
 
-/// Runs a script file, again after each change of it or its modules, until Ctrl-C. Its own servers stay up while all of
-/// them run.
+/// Runs a script file, and runs it again whenever it or one of its modules changes, until Ctrl-C. Servers that it has
+/// started are reused as long as all of them are running.
 pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[String]) -> CommandResult {
     match std::fs::metadata(file) {
         _ if file == Path::new("-") => return Err(UsageError::option("--watch", "needs a file, not stdin")),
@@ -169,7 +169,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         }
         Ok(_) if is_test_file(file) => return Ok(reject_test_file(options, file)),
         Ok(_) => {}
-        // the error of a missing script suggests commands
+        // `run_file` reports a missing script, and suggests similar commands.
         Err(_) => return run_file(options, file, arguments),
     }
 
@@ -256,7 +256,7 @@ fn read_stdin() -> Result<String, HostError> {
     Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?)
 }
 
-/// Returns the code that a script has passed to `exit`; without one, whether the suites that it ran have passed.
+/// Returns the code that a script passed to `exit`, or else one that says whether its test suites passed.
 fn exit_code_of_script(outcome: &ScriptOutcome, has_failed_tests: bool) -> ExitCode {
     match outcome.exit_code {
         None if has_failed_tests => ExitCode::FAILED,
@@ -283,7 +283,7 @@ fn read_and_run(
     result
 }
 
-/// Says what the emulator has lacked during a run, since the script may have caught the error, or have got none.
+/// Reports the unsupported features that the run requested. The script may have caught the error, or never got one.
 pub(super) fn note_unsupported(host: &Host) {
     let entries = host.take_unsupported();
     if !entries.is_empty() {
@@ -378,7 +378,7 @@ pub(super) fn exit_code(
     }
 }
 
-/// The named files, and the scripts and suites in JavaScript below the named directories or the working directory.
+/// The named files, plus the scripts and JavaScript suites below the named directories or the working directory.
 fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<Vec<PathBuf>> {
     let working_directory = [PathBuf::from(".")];
     let paths = if paths.is_empty() { &working_directory } else { paths };
@@ -393,7 +393,7 @@ fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<V
         let name = path.display();
         let mut scripts =
             scripts_below(path).map_err(|error| UsageError::Other(format!("cannot read '{name}': {error}")))?;
-        // definitions for editors are no scripts
+        // Definition files for editors are not scripts.
         scripts.retain(|file| !file.to_string_lossy().ends_with(".d.rhai"));
         let suites = find_files(std::slice::from_ref(path)).map_err(UsageError::of)?;
         scripts.extend(suites.into_iter().filter(|suite| is_javascript(suite)));
@@ -414,7 +414,7 @@ fn files_to_check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult<V
     Ok(files)
 }
 
-/// Reports all findings in all files and directories; those of readable files as data if `--format` requests it.
+/// Reports the findings in all files and directories. `--format` prints the findings of readable files as data.
 pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult {
     let files = files_to_check(options, paths)?;
     let hosts = ProjectHosts::new(options.target_builder()?);

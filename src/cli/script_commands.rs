@@ -14,7 +14,7 @@ pub(super) fn add_all(command: Command) -> Command {
     add(command, |_| true)
 }
 
-/// Adds all commands, but options only to those that `argv` mentions: reading them compiles the script.
+/// Adds all commands, but declares options only for those in `argv`, because reading the options compiles the script.
 pub(super) fn add_mentioned_commands(command: Command, argv: &[OsString]) -> Command {
     let wants_help = argv.iter().any(|arg| arg == "--help" || arg == "-h" || arg == "help");
     if wants_help {
@@ -132,7 +132,7 @@ pub(super) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
             error.location = None;
             error.trace.clear();
 
-            // a command that is written in Rust has no hint yet; those for other errors name functions of scripts
+            // Commands written in Rust have no hint yet. Add only this one: other hints name script functions.
             if exit_code == ExitCode::UNAUTHORIZED && error.hint.is_none() {
                 error.hint = agencysh_lint::hint_for(&error.kind).map(str::to_owned);
             }

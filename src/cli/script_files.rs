@@ -1,9 +1,9 @@
-//! Finds the scripts in folders.
+//! Finds the scripts in directories.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Directories of built and installed files.
+/// Directories that hold build output or installed packages.
 const FOREIGN_FOLDERS: [&str; 2] = ["target", "node_modules"];
 
 /// A file, or the Rhai scripts in a directory and below, sorted. Like `test`, skips hidden directories, `target` and
@@ -33,7 +33,7 @@ fn collect(path: &Path, extension: &str, is_searched: &dyn Fn(&str) -> bool) -> 
 
     let mut files = Vec::new();
     for entry in entries {
-        // links to folders may form a cycle, and a device or a pipe may never end
+        // Links to directories may form a cycle, and reading a device or a pipe may never end.
         if entry.is_dir() && !entry.is_symlink() {
             if is_searched(&entry.file_name().unwrap_or_default().to_string_lossy()) {
                 files.extend(collect(&entry, extension, is_searched)?);

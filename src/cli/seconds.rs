@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// A text that is no duration.
+/// Why a string is not a valid duration.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SecondsError {
     #[error("expected a number of seconds above 0")]

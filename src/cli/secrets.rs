@@ -45,7 +45,7 @@ fn mask(arguments: impl Iterator<Item = String>) -> Vec<String> {
         {
             format!("{name}={MASK}")
         } else if is_arangosh_option(option) {
-            // The value is shown as it was used, since the definitions are not.
+            // Show the expanded value, since the definitions themselves are masked.
             without_credentials(&definitions.expand(word), is_endpoint)
         } else {
             without_credentials(word, is_endpoint)
@@ -54,7 +54,7 @@ fn mask(arguments: impl Iterator<Item = String>) -> Vec<String> {
     masked
 }
 
-/// Splits `--option=VALUE` into two words if the option decides how its value is shown.
+/// Splits `--option=VALUE` into two words if the option affects how its value is masked.
 fn separate_value(argument: String) -> Vec<String> {
     let (option, Some(value)) = split_option(&argument) else {
         return vec![argument];

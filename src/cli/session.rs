@@ -30,7 +30,7 @@ pub(super) enum SessionCommand {
 }
 
 impl SessionCommand {
-    /// Returns all commands as the subcommands of one without a name.
+    /// Returns all commands as subcommands of one unnamed command.
     pub(super) fn all() -> Command {
         Self::augment_subcommands(Command::new("").no_binary_name(true).subcommand_required(true))
     }
@@ -65,7 +65,7 @@ pub(super) fn run(options: &GlobalOptions, name: &str, command: &SessionCommand)
     })
 }
 
-/// Runs a command of the REPL; `words` begin with its name.
+/// Runs a command of the REPL; `words` start with its name.
 pub(super) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>) -> ExitCode {
     let root = SessionCommand::all().mut_subcommands(help::add_repl_page);
     let matches = root.try_get_matches_from(words);
@@ -95,9 +95,9 @@ impl Session<'_> {
         natives::agency::current_client(self.run)
     }
 
-    /// Replaces a name such as `dbserver1`, which only the run's cluster knows, by that in the agency's tree.
+    /// Maps a name such as `dbserver1`, which only the run's cluster knows, to the server's name in the agency.
     pub(super) fn agency_name(&self, name: &str) -> String {
-        // anything else is a name of the agency already, or a dump
+        // Anything else is already a name in the agency, or is a dump.
         if Role::ALL.into_iter().any(|role| is_numbered(name, role))
             && let Ok(cluster) = self.run.extension::<Clusters>().current()
             && let Ok(server) = cluster.find(name)
@@ -108,12 +108,12 @@ impl Session<'_> {
         name.to_owned()
     }
 
-    /// Returns whether the output is for people.
+    /// Returns whether the output is human-readable text.
     pub(super) fn is_text(&self) -> bool {
         matches!(self.format, OutputFormat::Text | OutputFormat::Table)
     }
 
-    /// Prints a line for people. Names in it come from the agency, so that control characters are escaped.
+    /// Prints a line of human-readable output. Control characters are escaped, because names come from the agency.
     pub(super) fn say(&self, line: &str) {
         if self.is_text() {
             self.run.write(&format!("{}\n", escape_control_characters(line)));
@@ -122,7 +122,7 @@ impl Session<'_> {
 
     /// Like [`Self::say`], in lines that fit the terminal; those after the first are indented.
     pub(super) fn say_wrapped(&self, text: &str, indent: usize) {
-        // One line of a broken command could be pasted alone, which would run a quoted name.
+        // Never wrap a command with quotes: if one line were pasted alone, the shell could run a quoted name.
         if text.contains("agencysh ") && text.contains('\'') {
             return self.say(text);
         }
@@ -131,7 +131,7 @@ impl Session<'_> {
         }
     }
 
-    /// Prints the result for programs, if the format asks for it.
+    /// Prints the machine-readable result, if the format asks for it.
     pub(super) fn emit(&self, value: Json) -> NativeResult<()> {
         match self.format {
             OutputFormat::Json => self.run.write(&format!("{}\n", output::json_text(&value))),
@@ -153,7 +153,7 @@ fn is_numbered(name: &str, role: Role) -> bool {
     number.is_some_and(|number| !number.starts_with('0') && number.parse::<u16>().is_ok())
 }
 
-/// The width of text.
+/// The width at which text is wrapped.
 pub(super) fn columns() -> usize {
     let terminal = terminal_size::terminal_size_of(std::io::stdout());
     terminal.map_or(MAX_COLUMNS, |(width, _)| usize::from(width.0).min(MAX_COLUMNS))

@@ -131,7 +131,7 @@ fn open_browser(url: &str) {
     }
 
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
-    // without a browser, the printed address remains
+    // If no browser opens, the user still has the printed address.
     let _ = Command::new(program)
         .arg(url)
         .stdin(Stdio::null())

@@ -1,8 +1,8 @@
-//! Errors in the command line, and in the files and variables that stand for it.
+//! Errors in the command line, and in the files and environment variables that supply options.
 
 use std::fmt::Display;
 
-/// A command cannot start as it was called. The message is complete, and the exit code is
+/// An error in how a command was called. The message is complete, and the exit code is
 /// [`USAGE`](super::ExitCode::USAGE).
 #[derive(Debug, thiserror::Error)]
 pub(super) enum UsageError {

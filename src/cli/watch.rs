@@ -11,14 +11,14 @@ use super::project::Project;
 use super::{interrupt, output};
 use crate::host::{absolute_file, shortest_path};
 
-/// Time between two comparisons. Scripts run again after one without further changes, because editors write files in
-/// several steps.
+/// Time between two polls. Scripts run again only after a poll that finds no further changes, because editors write
+/// files in several steps.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Maximum time between two comparisons, for large directories.
+/// Maximum time between two polls, for large directories.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The pause after a comparison is this many times its duration, which limits the load of large directories.
+/// The pause after a poll is this many times the poll's duration, which limits the load for large directories.
 const PAUSE_FACTOR: u32 = 10;
 
 /// Maximum number of files in a message.
@@ -33,9 +33,9 @@ pub(super) struct FileWatch(Arc<Mutex<WatchedFiles>>);
 
 #[derive(Debug, Default)]
 struct WatchedFiles {
-    /// Versions at the last comparison, or before the file was first read.
+    /// The version of each file at the last poll, or from before the file was first read.
     versions: BTreeMap<PathBuf, FileVersion>,
-    /// Importing scripts and imported files.
+    /// Pairs of an importing script and the file that it imports.
     imports: BTreeSet<(PathBuf, PathBuf)>,
 }
 
@@ -113,7 +113,7 @@ impl WatchedFiles {
         changed.collect()
     }
 
-    /// Returns these files and all that import them, and forgets what they import, which the next run reports again.
+    /// Returns the changed files and all their importers. Forgets their imports, which the next run reports again.
     fn take_affected(&mut self, changed: &BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
         let mut affected = changed.clone();
         loop {

@@ -1,4 +1,4 @@
-//! The one way to change a cluster: read once, decide, show, ask, write the undo file, send one transaction.
+//! The steps of every change to a cluster: read once, decide, preview, ask, write the undo file, send one transaction.
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -27,7 +27,7 @@ const EXIT_CODES: &str = "Exit codes:
     6  the cluster has changed since it was read; nothing is written
   130  interrupted; running jobs continue, and the same command resumes";
 
-/// The end of the help of a change: its examples, and the exit codes.
+/// The closing section of the help of a command that changes a cluster: its examples and the exit codes.
 pub(in crate::cli) fn after_help(examples: &[&str]) -> String {
     format!("{}\n\n{EXIT_CODES}", crate::cli::help::examples(examples))
 }
@@ -50,15 +50,15 @@ pub(in crate::cli) struct ChangeOptions {
 /// How far a change got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::cli) enum ChangeOutcome {
-    /// The cluster is as requested already.
+    /// The cluster is already in the requested state.
     Unneeded,
     /// It was a dry run.
     Shown,
     /// The user did not agree.
     Declined,
-    /// Something that the decision has read has changed.
+    /// The data on which the decision was based has changed since it was read.
     Outdated,
-    /// The agency has applied it; jobs that it creates have only begun.
+    /// The agency has applied the change. Any jobs that it creates may still be running.
     Applied,
 }
 
@@ -126,7 +126,7 @@ impl Session<'_> {
             return Ok(ChangeOutcome::Unneeded);
         };
 
-        // Fails at a coordinator, through which nothing can be written, before the user is asked.
+        // Nothing can be written through a coordinator. This request fails there, before the user is asked.
         if !options.dry_run {
             client.config(None)?;
         }
@@ -158,7 +158,7 @@ impl Session<'_> {
         self.say_some(change.steps().iter().map(Step::result), "done");
     }
 
-    /// Prints the first lines of a list, and the number of the others.
+    /// Prints the first lines of a list, and how many were left out.
     pub(in crate::cli) fn say_some(&self, lines: impl ExactSizeIterator<Item = String>, rest: &str) {
         let omitted = lines.len().saturating_sub(MAX_PREVIEW_LINES);
         for line in lines.take(MAX_PREVIEW_LINES) {
@@ -192,7 +192,7 @@ impl Session<'_> {
         }
     }
 
-    /// Returns the outcome if the change ends here, with a dry run or without the user's consent.
+    /// Asks for confirmation. Returns the outcome if the change stops here: in a dry run, or if the user declines.
     pub(in crate::cli) fn ask(&self, options: &ChangeOptions) -> NativeResult<Option<ChangeOutcome>> {
         if options.dry_run {
             self.note("dry run: nothing is changed");
@@ -213,7 +213,7 @@ impl Session<'_> {
         Ok(Some(ChangeOutcome::Declined))
     }
 
-    /// The path of the undo file, which must not exist: it may be the only way back from an earlier change.
+    /// Returns the path for the undo file. It must not exist: an old file may be the only way to undo a change.
     fn new_undo_path(&self, options: &ChangeOptions) -> NativeResult<PathBuf> {
         let millis = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
         let path = options
@@ -261,7 +261,7 @@ impl Session<'_> {
         );
         match undo {
             Some((_, path)) if may_be_applied => self.note(&format!("to undo: agencysh txn {}", path.display())),
-            // A file that stays does no harm: its preconditions do not hold.
+            // If the file cannot be removed, it does no harm, because its preconditions do not hold.
             Some((_, path)) => drop(std::fs::remove_file(path)),
             None => {}
         }

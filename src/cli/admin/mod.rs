@@ -1,4 +1,4 @@
-//! The commands that change a cluster. They decide in `agencysh_doctor`; here they read, ask and write.
+//! The commands that change a cluster. `agencysh_doctor` makes the decisions; this module reads, asks and writes.
 //!
 //! * `change`: the protocol of all changes: show, ask, write the undo file, send
 //! * `progress`: follows jobs until they end

@@ -8,15 +8,15 @@ use agencysh_natives::NativeResult;
 
 use super::Session;
 
-/// Longest time between two looks at the jobs; a change ends the wait earlier.
+/// Maximum time between two polls of the jobs. A change in the agency ends the wait earlier.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How a job has ended.
 pub(super) enum JobEnd {
     Finished,
-    /// It has failed or is gone, for this reason.
+    /// The job has failed or disappeared, for this reason.
     Failed(String),
-    /// It stays queued, as there is no supervision; the user has been told.
+    /// The job stays queued because there is no supervision. The user has already been told.
     NotRun,
 }
 
@@ -46,7 +46,7 @@ impl<'a> JobWatch<'a> {
     }
 }
 
-/// `None` while a job is queued or running.
+/// Returns how a job has ended; `None` while it is queued or running.
 pub(super) fn job_end(jobs: &Tree, id: &str) -> Option<JobEnd> {
     let Some(job) = JobState::ALL.into_iter().find_map(|state| Job::find(jobs, state, id)) else {
         return Some(JobEnd::Failed("it has been removed".to_owned()));
@@ -60,7 +60,7 @@ pub(super) fn job_end(jobs: &Tree, id: &str) -> Option<JobEnd> {
     }
 }
 
-/// Returns whether the agency has a supervision, without which nothing is worth waiting for.
+/// Returns whether the agency runs a supervision. Without one, waiting for a job is pointless.
 pub(super) fn has_supervision(client: &AgencyClient) -> NativeResult<bool> {
     Ok(client.config(None)?["configuration"]["supervision"] != false)
 }

@@ -126,7 +126,7 @@ fn set_maintenance(
     duration: Duration,
     options: &ChangeOptions,
 ) -> NativeResult<ExitCode> {
-    // all but the first are needed to find the server by its name
+    // All paths but the first are needed to find the server by its name.
     let watched = [
         paths::CURRENT_SERVER_MAINTENANCE,
         paths::REGISTERED_SERVERS,
@@ -134,7 +134,7 @@ fn set_maintenance(
         paths::SHORT_IDS,
     ];
 
-    // A supervision that is in maintenance itself acts later, as the preview says, so there is nothing to wait for.
+    // If the supervision itself is in maintenance, it acts only later (the preview says so). Do not wait for it.
     let is_delayed = Cell::new(false);
     session.change(
         options,
@@ -160,7 +160,7 @@ fn is_in_mode(tree: &Tree, name: &str, mode: Switch) -> bool {
         .is_none_or(|server| server.is_in_maintenance() == (mode == Switch::On))
 }
 
-/// Returns whether a server has no replicas (or leaderships) left, and names those that it has.
+/// Returns whether a server has no replicas (or leaderships) left, and lists any that remain.
 ///
 /// A job also counts as finished if it had to leave some shards or logs where they are.
 fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, which: Replicas) -> NativeResult<bool> {

@@ -18,7 +18,7 @@ use super::change::{self, ChangeOptions, after_help};
 use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
 use super::{ExitCode, Session, usage_error};
 
-/// Number of times that moves are decided anew because the cluster has changed, as it does all the time meanwhile.
+/// How often moves are planned again because the cluster has changed, which is common during a rebalancing.
 const MAX_ATTEMPTS: usize = 20;
 
 #[derive(Clone, Debug, Subcommand)]
@@ -251,7 +251,7 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
     Ok(code)
 }
 
-/// The moves of a rebalancing. Each is decided anew when its turn comes, as a change of its own.
+/// The moves of a rebalancing. Each is checked again when its turn comes, as a separate change.
 struct MoveQueue<'a> {
     session: &'a Session<'a>,
     client: &'a AgencyClient,
@@ -294,7 +294,7 @@ impl MoveQueue<'_> {
         }
     }
 
-    /// Creates the jobs for a batch in one transaction. Moves that are refused by now count as failed.
+    /// Creates the jobs for a batch in one transaction. Moves that are no longer allowed count as failed.
     fn start(&mut self, batch: &[Move]) -> NativeResult<()> {
         for _ in 0..MAX_ATTEMPTS {
             let snapshot = self.client.snapshot_of_tree()?;

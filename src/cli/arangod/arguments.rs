@@ -19,8 +19,8 @@ const OPTIONAL_VALUES: [&str; 7] = [
 /// The names of all options; true for those whose value may be omitted.
 pub(super) type OptionNames = BTreeMap<String, bool>;
 
-/// Rewrites a command line as `--NAME=VALUE`, with the options of its configuration files before those of the command
-/// line, which replace them. An argument that belongs to no option is the database directory.
+/// Rewrites a command line as `--NAME=VALUE` arguments. Options from configuration files come first, so that the
+/// command line overrides them. A positional argument is the database directory.
 pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result<Vec<OsString>, ConfigFileError> {
     let mut rest = VecDeque::from(args);
     let mut result = Vec::new();

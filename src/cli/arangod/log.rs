@@ -20,7 +20,7 @@ use crate::cli::output::{LogDestination, LogDestinationError, open_log_file};
 
 type BoxedLayer = Box<dyn Layer<Registry> + Send + Sync>;
 
-/// An option about the log that cannot be used.
+/// An invalid logging option.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum LogOptionError {
     #[error("{option} '{setting}' is invalid: {error}")]
@@ -60,7 +60,7 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
     }
 
     let messages = LogMessages::default();
-    // of this output only the filter is used
+    // This output is never written to. It only provides the filter.
     let all = Output::unfiltered(LogDestination::Stderr);
     let (filter, handle) = reload::Layer::new(all.filter(&levels));
     layers.push(MessageLayer(messages.clone()).with_filter(filter).boxed());

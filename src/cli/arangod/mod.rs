@@ -53,7 +53,7 @@ fn usage_error<T>(message: impl Into<Box<dyn Error>>) -> StartResult<T> {
     Err(message.into())
 }
 
-/// Puts a text before an error and its causes.
+/// Prefixes an error and its causes with `text`.
 fn context<E: Error>(text: impl Display) -> impl FnOnce(E) -> String {
     move |error| format!("{text}: {}", with_causes(&error))
 }
@@ -105,7 +105,6 @@ const VERSION_DETAILS: [(&str, &str); 6] = [
     ("v8-version", "none"),
 ];
 
-/// The emulated version and its details.
 fn version_text() -> String {
     let details = VERSION_DETAILS.map(|(name, value)| format!("{name}: {value}\n"));
     format!("{ARANGODB_VERSION}\n\n{}", details.concat())
@@ -185,7 +184,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
 
     let setup = setup(options, &role)?;
     if options.daemon {
-        // before the first thread starts
+        // This has to happen before the first thread starts.
         move_to_background()?;
     }
 
@@ -218,7 +217,8 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     Ok(())
 }
 
-/// Records the ignored options in the directory of this server, where a cluster of processes reads them.
+/// Starts recording unsupported features, beginning with the ignored options. A cluster of processes reads the record
+/// from the directory that it gives the server.
 fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
     let recorder = match std::env::var_os("ARANGODB_SERVER_DIR") {
         Some(folder) => UnsupportedRecorder::in_folder(folder.into()),
@@ -230,7 +230,7 @@ fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
     recorder
 }
 
-/// Starts the log, reads the secrets and binds the port: all that is done before the process gives up its privileges.
+/// Does everything that must happen before privileges are dropped: starts the log, reads the secrets, binds the port.
 fn setup(options: &ArangodOptions, role: &ArangodRole) -> StartResult<ServerSetup> {
     let for_clients = [
         ("--ssl.cafile", options.ssl_cafile.is_some()),
@@ -362,7 +362,7 @@ fn authentication(options: &ArangodOptions) -> Result<Option<JwtSecrets>, JwtSec
     Ok(Some(JwtSecrets::new(secrets)))
 }
 
-/// Stops this server when the process that started it has ended, if that one holds a lock for it.
+/// Stops this server when its parent process ends, provided that the parent holds a lock for this purpose.
 fn stop_with_parent() {
     let Some(lock) = parent_lock::from_environment() else {
         return;
@@ -380,7 +380,7 @@ fn stop_with_parent() {
     }
 }
 
-/// Starts an orderly shutdown, and exits if that takes too long: it may wait for servers that have ended, too.
+/// Starts an orderly shutdown, and exits if that takes too long. It may be waiting for servers that have also ended.
 fn shut_down() -> ! {
     let _ = nix::sys::signal::raise(nix::sys::signal::Signal::SIGTERM);
     std::thread::sleep(SHUTDOWN_TIMEOUT);
@@ -410,7 +410,7 @@ fn parse_endpoint(endpoint: &str) -> Option<(&str, bool)> {
     (!host.is_empty() && port.parse::<u16>().is_ok()).then_some((address, tls))
 }
 
-/// The last endpoint with a port. arangod listens on all, also on Unix sockets.
+/// Returns the last endpoint that has a port. A real arangod listens on all endpoints, including Unix sockets.
 fn listen_endpoint(given: &[String]) -> &str {
     let with_port = given.iter().rev().find(|endpoint| parse_endpoint(endpoint).is_some());
     with_port.or(given.last()).map_or("", String::as_str)

@@ -15,8 +15,8 @@ use crate::cli::seconds::parse_seconds;
 /// The options of arangod, one per line. The first line describes the table.
 const KNOWN_OPTIONS: &str = include_str!("known_options.txt");
 
-/// Ignored options that do not count as unsupported, because a cluster of processes gives them to every server.
-/// Where a value is listed, any other one does count.
+/// Ignored options that are not reported as unsupported, because a cluster of processes passes them to every server. If
+/// a value is listed, any other value is reported.
 const ROUTINE_OPTIONS: [(&str, Option<&str>); 9] = [
     ("foxx.force-update-on-startup", Some("true")),
     ("foxx.queues", None),
@@ -250,7 +250,7 @@ pub(in crate::cli) fn supported_command() -> Command {
         .arg(configuration);
 
     ArangodOptions::augment_args(command)
-        // after `augment_args`, which sets the comment of `ArangodOptions`
+        // This must follow `augment_args`, which sets the description to the doc comment of `ArangodOptions`.
         .about("Run one emulated server: an agent, a DB-server or a coordinator")
         .after_help(crate::cli::help::examples(super::EXAMPLES))
         .mut_args(with_boolean_value)

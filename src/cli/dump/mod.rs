@@ -93,7 +93,6 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     }
 }
 
-/// Prints the error and returns the exit code.
 fn report_error(options: &GlobalOptions, error: &DumpError) -> ExitCode {
     let code = match error {
         DumpError::Stopped(Stop::Interrupted) => ExitCode::INTERRUPTED,
@@ -119,7 +118,7 @@ fn show(options: &GlobalOptions, command: &ReadCommand) -> Result<ExitCode, Dump
     }
 }
 
-/// Ctrl-C exits immediately, as there is nothing to clean up.
+/// A cancellation check that never cancels. Ctrl-C exits immediately, as there is nothing to clean up.
 fn never_stop() -> ControlFlow<()> {
     ControlFlow::Continue(())
 }

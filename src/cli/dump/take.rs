@@ -17,7 +17,7 @@ use super::{ArchiveFormat, DumpArgs, report_error};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::Target;
 
-/// Time for an agent that has just responded to name the members of the agency again.
+/// Timeout for asking an agent that has just responded for the members of the agency.
 const MEMBERS_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
@@ -42,7 +42,7 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     })
 }
 
-/// Returns the dump, and whether it lacks the leader because that is out of reach.
+/// Returns the dump, and whether the leader is missing from it because it was unreachable.
 fn take(
     options: &GlobalOptions,
     args: &DumpArgs,
@@ -118,7 +118,7 @@ fn has_name(agent: &DumpTarget, name: &str) -> bool {
     agent.name == name || agent.id.as_deref() == Some(name)
 }
 
-/// The agents that are not among the targets, because the endpoints are forwarded ports.
+/// Returns the agents that cannot be dumped because the given endpoints are forwarded ports.
 fn agents_out_of_reach(client: &AgencyClient, targets: &[DumpTarget]) -> Vec<Agent> {
     let are_all_given = targets
         .iter()

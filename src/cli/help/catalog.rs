@@ -89,7 +89,7 @@ pub(super) const TOPICS: [&Topic; 3] = [&CONNECTION_TOPIC, &RESTRICTIONS_TOPIC, 
 pub(super) struct OptionGroup {
     /// Long names of the options that the command's help shows.
     pub(super) shown: &'static [&'static str],
-    /// The topic with those that are rarely needed.
+    /// The help topic that lists the rarely needed options.
     pub(super) topic: Option<&'static Topic>,
 }
 
@@ -106,7 +106,7 @@ const OWN_SERVERS: OptionGroup = OptionGroup {
     shown: &["embedded", "simulated", "processes", "seed"],
     topic: Some(&CONNECTION_TOPIC),
 };
-/// `test` has `--backend` for servers of its own, and too many options to show all shared ones.
+/// `test` starts its own servers with `--backend`, and has too many options to show all the shared ones too.
 const TEST_SERVERS: OptionGroup = OptionGroup {
     shown: &["seed", "endpoint", "topology", "deadline"],
     topic: Some(&CONNECTION_TOPIC),
@@ -188,7 +188,7 @@ pub(super) const USED_OPTIONS: &[(&[&str], &[OptionGroup])] = &[
     ),
 ];
 
-/// Commands, and words that people try instead of their names. These get a hint; they run nothing.
+/// Commands, and words that people try in their place. Such a word only produces a hint and runs nothing.
 pub(super) const RELATED_WORDS: &[(&str, &[&str])] = &[
     ("servers", &["health", "agents", "nodes"]),
     ("shards", &["collections"]),

@@ -38,9 +38,9 @@ pub(super) fn examples(lines: &[&str]) -> String {
     })
 }
 
-/// Gives the program and its commands their pages, and adds the topics. Too slow for a start that shows no help.
+/// Adds the help pages of all commands, and the topics. This is slow, so call it only when help will be shown.
 pub(super) fn add_pages(program: Command) -> Command {
-    // not those of `program`, which lack the environment variables that are empty
+    // Do not use the options of `program`: their empty environment variables have been removed.
     let shared: Vec<Arg> = root_command().get_arguments().cloned().collect();
 
     let overview = overview(&program);
@@ -63,7 +63,7 @@ pub(super) fn add_repl_page(command: Command) -> Command {
     })
 }
 
-/// Replaces the help of a command and of its subcommands; `page` gets each with its path, such as `shard move`.
+/// Replaces the help of a command and its subcommands. `page` gets each command with its path, such as `shard move`.
 fn with_page(command: Command, parent: &str, page: &dyn Fn(&Command, &str) -> StyledStr) -> Command {
     let path = format!("{parent} {}", command.get_name()).trim_start().to_owned();
     let text = page(&command, &path);
@@ -205,7 +205,7 @@ fn render(command: Command, footer: &str) -> StyledStr {
         });
 
     if !command.is_disable_help_flag_set() {
-        // clap's own flag would promise more with `--help`
+        // clap's own flag would claim that `--help` shows more than `-h`.
         let flag = Arg::new("help").short('h').long("help").action(ArgAction::Help);
         let flag = flag
             .help("Print help")
@@ -228,13 +228,13 @@ pub(super) fn with_suggestion(mut error: clap::Error, args: &[OsString]) -> clap
     error
 }
 
-/// The command that a word which is none may stand for: `status` for `stauts`, `shard rebalance` for `rebalance`.
+/// Suggests a command for an unknown word: `status` for `stauts`, `shard rebalance` for `rebalance`.
 pub(super) fn similar_command(word: &str) -> Option<String> {
     let word = word.to_lowercase();
     let program = full_command();
     let names: Vec<&str> = program.get_subcommands().map(Command::get_name).collect();
 
-    // words and the commands that they lead to; the first of equal words wins
+    // Pair each word with the command that it suggests. If a word occurs twice, the first one wins.
     let commands = names.iter().map(|name| (*name, (*name).to_owned()));
     let related = RELATED_WORDS
         .iter()

@@ -47,7 +47,7 @@ fn command_lines(text: &str) -> Vec<Vec<String>> {
 fn parse(words: &[String], program: &Command) -> String {
     let args: Vec<OsString> = words.iter().map(OsString::from).collect();
     if words[1] == "arangod" {
-        // it has a parser of its own, whose tests read these examples
+        // `arangod` has its own parser, whose tests read these examples.
         return "arangod".to_owned();
     }
 

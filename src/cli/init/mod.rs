@@ -1,4 +1,4 @@
-//! `init`: the first files of a project of tests.
+//! `init`: creates the first files of a test project.
 
 use std::io;
 use std::path::{Path, PathBuf};

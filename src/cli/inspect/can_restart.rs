@@ -79,7 +79,7 @@ fn find_id<'a>(snapshot: &'a Snapshot, name: &'a str) -> Option<&'a str> {
         return Some(&agent.id);
     }
 
-    // A host that an agent shares with another server names neither of them.
+    // A host name is ambiguous if an agent shares the host with another server.
     let agents = snapshot.agents.agents.iter();
     let mut on_host = agents.filter(|agent| agencysh_model::is_host_or_pod(name, &agent.id, &agent.endpoint));
     if let Some(agent) = on_host.next() {
@@ -92,7 +92,7 @@ fn find_id<'a>(snapshot: &'a Snapshot, name: &'a str) -> Option<&'a str> {
         return Some(server.id);
     }
 
-    // It may be in the part that was not read.
+    // The server may be in the part of the tree that could not be read.
     let lacks_servers = !snapshot.tree.is_whole() && snapshot.tree.known_servers().is_empty();
     lacks_servers.then_some(name)
 }
@@ -103,7 +103,7 @@ fn known_names(snapshot: &Snapshot) -> Vec<&str> {
     servers.chain(agents).collect()
 }
 
-/// The verdict by the tree alone; a tree that may be stale allows no restart.
+/// Decides from the tree alone. If the tree may be stale, no restart is allowed.
 fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> Verdict {
     match (can_restart(snapshot, ids), snapshot.gaps.first()) {
         (Verdict::Yes, Some(gap)) => Verdict::Unknown(format!("{} cannot be read", gap.what)),
@@ -122,7 +122,7 @@ fn live_verdict(
     let is_agent = |id: &&str| agents.agents.iter().any(|agent| agent.id == *id);
     let by_records = recorded_verdict(snapshot, ids);
 
-    // Others notice the death of an agent only when something is written.
+    // The other agents notice that an agent has died only when something is written.
     let unasked = agents
         .agents
         .iter()
@@ -151,7 +151,7 @@ fn live_verdict(
         }
     }
 
-    // It has just died, and its failover is still to come.
+    // The server has only just died, so its failover has not happened yet.
     if let Some(id) = ids.iter().find(|id| silent.contains(id)) {
         return Ok(Verdict::Unknown(format!("{} itself is down", names(&snapshot, [*id]))));
     }
@@ -167,7 +167,7 @@ fn live_verdict(
     )))
 }
 
-/// Where neither servers nor heartbeats are within reach, waits until the supervision would have noticed a death.
+/// If neither the servers nor their heartbeats can be reached, waits until the supervision would have noticed a crash.
 fn verdict_of_supervision(
     session: &Session<'_>,
     client: &AgencyClient,

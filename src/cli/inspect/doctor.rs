@@ -92,7 +92,7 @@ pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<Exit
     let mut findings = diagnose(&snapshot, &as_strs(&args.only));
     findings.retain(|finding| finding.severity <= args.severity.into());
 
-    // A filter must not make a tree look healthy that was not read.
+    // A filter must not make an incompletely read tree look healthy.
     let is_judged = snapshot.tree.is_whole();
     if !is_judged && findings.iter().all(|finding| finding.id != "tree-incomplete") {
         session.note("only a part of the tree could be read; `agencysh doctor --only tree-incomplete` says which");
@@ -135,7 +135,7 @@ fn show_finding(session: &Session<'_>, finding: &Finding) {
         others => format!(" and {others} more"),
     };
 
-    // Continued lines are indented further than the details, or a long name could pose as one of them.
+    // Indent wrapped lines further than the details, or a long name could be mistaken for a detail.
     let label = format!("{}: ", finding.severity.label());
     session.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
     session.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
@@ -162,7 +162,7 @@ fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> Nati
     let change = fix(&snapshot, ids);
     let before = diagnose(&snapshot, ids);
     let mut remaining = diagnose(change.result(), ids);
-    // A notice that appears only with the fix says that the cluster has yet to carry it out.
+    // A notice that first appears with the fix only says that the cluster has not carried out the fix yet.
     remaining.retain(|finding| {
         let is_old = |old: &Finding| old.id == finding.id && old.paths.contains(&finding.path);
         finding.severity < Severity::Notice || before.iter().any(is_old)

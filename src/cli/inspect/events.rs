@@ -82,7 +82,7 @@ impl History {
         self.last = Some(revision);
     }
 
-    /// Says how far back the log reaches, since no event tells that there was nothing before it.
+    /// Says how far back the log reaches. The events alone do not show whether anything happened before them.
     fn extent(&self) -> String {
         let Some(last) = &self.last else {
             return "there is no log; these are the timestamps of jobs and of servers that are not GOOD, in UTC"
@@ -139,7 +139,7 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
         }
     }
 
-    // Freeing a long log takes a fifth of the time of reading it; without a thread it is freed here.
+    // Free the log in the background, as that takes a fifth as long as reading it. If no thread starts, free it here.
     let _ = spawn_detached("agencysh-free", move || drop((source, history)));
     Ok(session.report_gaps(&gap, ExitCode::OK))
 }
@@ -155,7 +155,7 @@ fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: 
         .and_then(|last| changed_at.duration_since(last.time?).ok());
     printer.stream(&recorder.take_settled(filter, age.unwrap_or_default()))?;
 
-    // An event becomes final through a time without changes, which the repeats of a revision measure.
+    // An event is final after a period without changes. Repeated revisions let us notice that time has passed.
     let mut printed = Ok(());
     let followed = source.follow_with_repeats(last.unwrap_or_default(), &mut |change| {
         let now = environment.system_now();
@@ -178,7 +178,7 @@ fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: 
         }
     });
 
-    // The deadline or an interrupt must not swallow the last seconds.
+    // Print the pending events too, or a deadline or an interrupt would lose the last few seconds.
     printer.stream(&recorder.take_settled(filter, Duration::MAX))?;
     followed?;
     printed.map(|()| ExitCode::OK)
@@ -218,7 +218,7 @@ fn filter(session: &Session<'_>, args: &EventsArgs, source: &Source, history: &H
     match until {
         Some(LogPosition::Index(index)) => filter.indexes.1 = Bound::Included(index),
         Some(position @ LogPosition::Time(time)) => {
-            // A time without a fraction is all of its second.
+            // A time without a fraction covers its whole second.
             let end = time + Duration::from_millis(999);
             let is_whole_second = position.compare_entry(0, Some(end)).is_some_and(|order| order.is_eq());
             filter.times.1 = Bound::Included(if is_whole_second { end } else { time });
@@ -243,7 +243,7 @@ fn position(moment: Moment, source: &Source, history: &History) -> NativeResult<
     Ok(moment.position(history.first_time, now.unwrap_or(SystemTime::UNIX_EPOCH)))
 }
 
-/// The ids of the servers that have had a name at any time in the log; after a replacement there are several.
+/// The ids of all servers that had this name at any time in the log. After a replacement there are several.
 fn find_servers(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<String>> {
     // Commands print the same endpoint with `tcp://` and with `http://`.
     let is_name = |known: &String| without_scheme(known).eq_ignore_ascii_case(without_scheme(name));
@@ -281,7 +281,7 @@ fn find_collections(recorder: &EventRecorder, name: &str) -> NativeResult<Vec<St
     Err(unknown("collection", name, spellings, "shards"))
 }
 
-/// The name of a collection with its database only if `given` has one.
+/// Returns the name of a collection, qualified with its database only if `given` is.
 fn spelled_like<'a>(given: &str, full_name: &'a str) -> &'a str {
     match full_name.split_once('/') {
         Some((_, short_name)) if !given.contains('/') => short_name,
@@ -330,12 +330,12 @@ impl Printer<'_> {
         self.session.say(&format!("{when:8}  {severity:7}  {}", event.text));
     }
 
-    /// Prints events so that a program can read each as soon as it is there.
+    /// Prints events in a form that a program can read one by one as they arrive.
     fn stream(&mut self, events: &[Event]) -> NativeResult<()> {
         for event in events {
             match self.session.format {
                 OutputFormat::Json => self.session.run.write(&format!("{}\n", json!(event))),
-                // Arrays of one element add up to one array.
+                // In YAML, consecutive one-element arrays read as a single array.
                 OutputFormat::Yaml => self.session.emit(json!([event]))?,
                 OutputFormat::Text | OutputFormat::Table => self.line(event),
             }

@@ -110,7 +110,7 @@ fn list(
     })
 }
 
-/// Returns whether a value passes a repeatable option; without the option all do.
+/// Returns whether a value matches a repeatable filter option. Every value matches if the option is absent.
 fn is_wanted(wanted: &[String], value: &str) -> bool {
     wanted.is_empty() || wanted.iter().any(|choice| choice == value)
 }

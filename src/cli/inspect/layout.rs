@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use super::{Session, usage_error};
 
 impl Session<'_> {
-    /// Prints the members `columns` of each row for people. A column without any value is left out.
+    /// Prints the `columns` of each row as a table. Empty columns are left out.
     pub(super) fn say_table(&self, columns: &[&str], rows: Vec<Json>) -> NativeResult<()> {
         if !self.is_text() {
             return Ok(());

@@ -69,7 +69,7 @@ pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<Exi
         }
     }
 
-    // An agent that cannot be asked through a forwarded port may well be working.
+    // An agent that cannot be reached through a forwarded port may still be working.
     let is_healthy = records
         .iter()
         .all(|record| record["status"] == "GOOD" || record["status"] == "UNKNOWN");

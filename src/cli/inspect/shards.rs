@@ -81,7 +81,7 @@ impl<'a> ServerLoad<'a> {
 struct Listing<'a> {
     session: &'a Session<'a>,
     overview: &'a Overview,
-    /// The state of what has no finding.
+    /// The state to show for a collection or shard that has no finding.
     unharmed: &'static str,
     limit: usize,
 }
@@ -284,7 +284,7 @@ impl Listing<'_> {
         }
     }
 
-    /// Replaces the index of a problem, which means nothing without the overview, by its id and cause.
+    /// Replaces the index of a problem with its id and cause, since the index is meaningless without the overview.
     fn with_cause(&self, mut record: Json, problem: Option<usize>) -> Json {
         let finding = problem.map(|index| &self.overview.problems[index].finding);
         record["problem"] = json!(finding.map(|finding| finding.id));
@@ -292,7 +292,7 @@ impl Listing<'_> {
         record
     }
 
-    /// Prints the rows, what was left out, and the problems of the rows. `problems` is that of each row, shown or not.
+    /// Prints the rows, a note on omitted ones, and the problems. `problems` covers every row, shown or not.
     fn say_rows(
         &self,
         columns: &[&str],

@@ -22,7 +22,7 @@ Exit codes:
     2  the dump cannot be read
     3  no server can be reached, or the leader's tree cannot be read";
 
-/// Share of the tree, in percent, from which a subtree gets advice.
+/// A subtree gets advice if it makes up at least this percentage of the tree.
 const MIN_ADVISED_PERCENT: usize = 10;
 
 /// Size below which a tree needs no advice.
@@ -45,14 +45,14 @@ pub(in crate::cli) struct SizeArgs {
 #[derive(Serialize)]
 struct LogLength {
     commit_index: u64,
-    /// The entries since the last compaction, and those that it has kept.
+    /// The entries since the last compaction, plus the older ones that the compaction kept.
     entries: u64,
     keep_size: u64,
 }
 
 pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCode> {
     let source = session.source(&args.source)?;
-    // A snapshot has only the cluster's keys; others may be the large ones.
+    // Read from the root: a snapshot has only the cluster's keys, and the large ones may be elsewhere.
     let (root, gap) = source.read(&["/"])?;
     let Some(mut size) = tree_size(&Tree::new(root), args.path.as_deref()) else {
         session.note(&format!("key not found: '{}'", args.path.as_deref().unwrap_or("/")));
@@ -125,7 +125,6 @@ fn show_subtrees(session: &Session<'_>, size: &TreeSize, omitted: &[Subtree]) ->
     Ok(())
 }
 
-/// The share of a subtree in the whole.
 fn percent(subtree: &Subtree, whole: &TreeSize) -> usize {
     subtree.bytes * 100 / whole.bytes.max(1)
 }

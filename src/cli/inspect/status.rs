@@ -72,12 +72,12 @@ fn has_problems(snapshot: &Snapshot, overview: &Overview) -> bool {
     overview.problems.iter().any(Problem::is_harmful) || !snapshot.tree.is_whole()
 }
 
-/// Reads the log. Without it, the beginning of some problems is shown as unknown, and all else still holds.
+/// Reads the log. If that fails, the start of some problems is shown as unknown, but the report is still valid.
 fn record_events(session: &Session<'_>, source: &Source) -> NativeResult<EventRecorder> {
     let mut recorder = EventRecorder::default();
     if !matches!(source.history(&mut |revision| recorder.observe(revision)), Ok(None)) {
         session.run.control.check()?;
-        // A log that breaks off would date a problem by an earlier one.
+        // With a truncated log, a problem could get the start time of an earlier one.
         return Ok(EventRecorder::default());
     }
     Ok(recorder)
@@ -102,7 +102,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
         shown = Some(state);
 
         match read {
-            // A wrong endpoint or password does not mend itself.
+            // Retrying will not fix a wrong endpoint or password.
             Err(error) if is_first => return Err(error),
             _ if !has_changed && !redraws => {}
             Err(error) => {
@@ -134,7 +134,7 @@ fn begin_report(session: &Session<'_>, redraws: bool, is_first: bool) {
     }
 }
 
-/// What counts as a change: the report without its ages and log indexes, which grow all the time.
+/// The part of the report that is compared to detect a change. It omits ages and log indexes, which always grow.
 fn essence(snapshot: &Snapshot, overview: &Overview) -> Json {
     let findings = overview.problems.iter().map(|problem| &problem.finding);
     let findings: Json = findings
@@ -206,7 +206,7 @@ fn show_problem(session: &Session<'_>, snapshot: &Snapshot, problem: &Problem) {
         (None, None) => "unknown".to_owned(),
     };
 
-    // Continued lines are indented further than the details, or a long name could pose as one of them.
+    // Indent wrapped lines further than the details, or a long name could be mistaken for a detail.
     let finding = &problem.finding;
     let label = format!("{}: ", finding.impact.label());
     session.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
@@ -233,7 +233,7 @@ fn summary(snapshot: &Snapshot, overview: &Overview) -> Vec<(&'static str, Strin
     lines.extend(servers_line(overview, Role::Single).map(|line| ("servers", line)));
     lines.extend(collections_line(overview).map(|line| ("collections", line)));
 
-    // A parent says what its sub-jobs wait for.
+    // Skip sub-jobs, because the line of their parent says what they wait for.
     let open: HashSet<&String> = open_jobs(overview).map(|job| &job.id).collect();
     let mut jobs = open_jobs(overview).filter(|job| !job.parent.as_ref().is_some_and(|id| open.contains(id)));
     for job in jobs.by_ref().take(MAX_JOBS) {
@@ -315,7 +315,7 @@ fn harm_counts(overview: &Overview) -> BTreeMap<Impact, usize> {
     counts
 }
 
-/// The report for programs.
+/// The machine-readable report.
 fn report(snapshot: &Snapshot, overview: &Overview) -> Json {
     let mut servers: BTreeMap<&str, BTreeMap<&str, usize>> = BTreeMap::new();
     for server in &overview.servers {

@@ -1,4 +1,4 @@
-//! Reasons why a JavaScript file gets no script.
+//! Reasons why a JavaScript file cannot be ported.
 
 use std::io;
 use std::path::PathBuf;
@@ -8,7 +8,7 @@ use agencysh_port::TranslateError;
 
 use crate::host::{HostError, ScriptFileError};
 
-/// Why a file has no script. Each message is complete.
+/// Why no script was written for a file. Each message is complete.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum PortError {
     #[error(transparent)]

@@ -9,11 +9,11 @@ use agencysh_port::script_path;
 use super::error::PortError;
 use crate::host::{absolute_file, shortest_path};
 
-/// The places of the scripts of one run of `port`. The paths of sources are canonical.
+/// Decides where one run of `port` writes its scripts. Source paths are canonical.
 pub(super) struct Layout {
-    /// The directories of the command line.
+    /// The directories named on the command line.
     folders: Vec<PathBuf>,
-    /// The directories of the files of the command line.
+    /// The parent directories of the files named on the command line.
     parents: Vec<PathBuf>,
     output: Option<PathBuf>,
     /// The source of each script so far.
@@ -41,7 +41,7 @@ impl Layout {
     /// Returns the path for the script of a source.
     ///
     /// # Errors
-    /// The script has no place below --output, or that of another one.
+    /// The script has no place below --output, or its path is already taken by another script.
     pub(super) fn script_path(&mut self, source: &Path, module_path: &[PathBuf]) -> Result<PathBuf, PortError> {
         let script = script_path(source);
         let path = match &self.output {

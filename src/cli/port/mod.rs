@@ -53,7 +53,7 @@ struct Batch {
     files: Vec<TranslatedFile>,
 }
 
-/// What has become of a file.
+/// The result of porting one file.
 struct PortedFile {
     source: PathBuf,
     lines: usize,
@@ -66,7 +66,7 @@ struct Script {
     /// `None` with --stdout.
     path: Option<PathBuf>,
     text: String,
-    /// For each line of `text` that of the source; empty if the text is not the translator's.
+    /// The source line for each line of `text`. Empty if the translator did not produce the text.
     source_lines: Vec<usize>,
     status: ScriptStatus,
 }
@@ -76,7 +76,7 @@ enum ScriptStatus {
     Translated,
     /// The script of a module existed already.
     Kept,
-    /// Like `Kept`, but it is older than its source, and differs from the translation.
+    /// Like `Kept`, but the script is older than its source and differs from the new translation.
     Outdated,
 }
 
@@ -115,7 +115,7 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
 fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batch>> {
     let mut roots = BTreeSet::new();
     let mut groups: BTreeMap<ModuleSettings, Vec<PathBuf>> = BTreeMap::new();
-    // all files of a folder have the same settings
+    // all files of a directory have the same settings
     let mut of_folder: HashMap<Option<PathBuf>, ModuleSettings> = HashMap::new();
     for path in paths {
         let sources = files_below(path, "js").map_err(|error| {
@@ -154,7 +154,7 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
     Ok(batches)
 }
 
-/// Writes or prints the script of a file, unless it has one that is to be kept.
+/// Writes or prints the script for a file, unless an existing script must be kept.
 fn write(file: TranslatedFile, args: &PortOptions, layout: &mut Layout, module_path: &[PathBuf]) -> PortedFile {
     let TranslatedFile {
         source,
@@ -275,7 +275,7 @@ impl PortedFile {
     fn check(&mut self, host: &Host) {
         let Ok(script) = &self.script else { return };
 
-        // without a file, imports have to prefer the JavaScript, as in a run of the source
+        // If no script file was written, resolve imports as a run of the source would, preferring JavaScript.
         let path = script.path.as_ref().unwrap_or(&self.source);
         let diagnostics = match host.diagnostics(path, &script.text) {
             Ok(diagnostics) => diagnostics,
@@ -289,7 +289,7 @@ impl PortedFile {
             .into_iter()
             .filter(|diagnostic| !diagnostic.error.is_warning())
         {
-            // its location may be in a module, its range is in this script
+            // The error's location may be in an imported module, but its range is always in this script.
             let before = script.text.bytes().take(diagnostic.range.start);
             let index = before.filter(|byte| *byte == b'\n').count();
             let line = script.source_lines.get(index).or(script.source_lines.last());

@@ -12,13 +12,13 @@ use super::{PortedFile, ScriptStatus};
 use crate::cli::OutputFormat;
 use crate::cli::output::{self, plural};
 
-/// Up to this number of findings, the text has all of them.
+/// The text report lists all findings if there are at most this many.
 const MAX_LISTED_FINDINGS: usize = 200;
 
 /// Number of different findings in a shortened text.
 const MAX_GROUPS: usize = 40;
 
-/// Number of places of each of them.
+/// Number of locations shown for each finding in a shortened report.
 const MAX_PLACES: usize = 3;
 
 /// Number of failed files, and of outdated scripts, in the text.
@@ -53,7 +53,7 @@ pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[
         return;
     }
 
-    // `run` refers to --stdout for the whole list
+    // Never shorten with --stdout, because `run` tells users to use that option for the full list.
     let is_shortened = summary.findings > MAX_LISTED_FINDINGS && !has_scripts_on_stdout;
     let lines = [
         finding_lines(files, is_shortened),
@@ -133,7 +133,7 @@ fn file_json(file: &PortedFile) -> Value {
     })
 }
 
-/// The places of each construct and advice, the most frequent first: one remedy often serves all of them.
+/// Groups the locations by construct and advice, most frequent first. One fix often applies to a whole group.
 fn grouped_findings(files: &[PortedFile]) -> Vec<((&str, &str), Places<'_>)> {
     let mut groups: BTreeMap<(&str, &str), Places<'_>> = BTreeMap::new();
     for file in files {

@@ -1,4 +1,4 @@
-//! The page that leads from the names of arangosh to ours.
+//! The page that maps arangosh's names to ours.
 
 use std::collections::BTreeSet;
 

@@ -204,7 +204,7 @@ fn built_in_summary(namespace: &str) -> Option<&'static str> {
     entry.map(|(_, summary)| *summary)
 }
 
-/// A link to a namespace, with its summary. `root` leads from the linking page to the directory of the reference.
+/// A link to a namespace, with its summary. `root` is the path from the linking page to the reference directory.
 pub(super) fn index_item(namespace: &str, root: &str) -> String {
     let comment = module_comment(namespace).replace('\n', " ");
     let first_sentence = comment.split_inclusive(". ").next().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! A page of Markdown that mdBook and forges render alike.
+//! A Markdown page that renders the same in mdBook and on code hosting sites.
 
 const MAX_COLUMNS: usize = 120;
 
@@ -44,7 +44,7 @@ impl Page {
     pub(super) fn table<const N: usize>(&mut self, header: [&str; N], rows: impl IntoIterator<Item = [String; N]>) {
         let mut lines = vec![format!("| {} |", header.join(" | ")), "|---".repeat(N) + "|"];
         for row in rows {
-            // a bar ends a cell even inside of backticks
+            // A `|` ends a cell even inside backticks.
             let cells = row.map(|cell| cell.replace('|', "\\|"));
             lines.push(format!("| {} |", cells.join(" | ")));
         }
@@ -100,7 +100,7 @@ fn characters(text: &str) -> Vec<(char, bool)> {
     marked
 }
 
-/// Fills lines; the first begins with `marker`, the others with `indent`.
+/// Fills lines; the first starts with `marker`, the others with `indent`.
 fn wrap(markdown: &str, marker: &str, indent: &str) -> String {
     let characters = characters(&markdown.trim().replace('\n', " "));
 

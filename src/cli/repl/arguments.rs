@@ -1,4 +1,4 @@
-//! Completion after a command of the program, such as `:shard move`. It goes by the command's definition.
+//! Completes the arguments of an agencysh command such as `:shard move`, based on the command's definition.
 
 use clap::{Arg, Command};
 
@@ -7,7 +7,7 @@ use crate::cli::script_commands;
 use crate::cli::session::SessionCommand;
 use crate::host::stdlib;
 
-/// What can stand at the cursor.
+/// What may be typed at the cursor.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Expected {
     /// One of these subcommands, options or values.
@@ -16,8 +16,8 @@ pub(super) enum Expected {
     File,
 }
 
-/// Returns what can follow a command and its complete arguments, and the unfinished last word. Returns `None` if
-/// `before` does not begin with a command of the program.
+/// Returns what may follow the command and its finished arguments, together with the unfinished last word. Returns
+/// `None` if `before` does not start with an agencysh command.
 pub(super) fn expected(before: &str) -> Option<(Expected, &str)> {
     let (complete, word) = before.strip_prefix(':')?.rsplit_once(' ')?;
     let mut words = complete.split_whitespace();

@@ -29,12 +29,12 @@ pub(super) enum Action {
     Time,
     Type,
     Vars,
-    /// Any other name with a colon: a command of the program, or a mistake.
+    /// Any other name with a colon: an agencysh command, or a typo.
     Other,
 }
 
 impl Action {
-    /// Returns `None` if the name is no command, and so begins code.
+    /// Returns `None` if the name is not a command, in which case the entry is code.
     fn of_name(name: &str) -> Option<Self> {
         match name {
             "clear" => Some(Self::Clear),
@@ -170,7 +170,7 @@ pub(super) fn help_text() -> String {
     )
 }
 
-/// Names of the commands of the program that work in the REPL, with the colon.
+/// Names of the agencysh commands that work in the REPL, with the colon.
 pub(super) fn program_commands() -> Vec<String> {
     let scripts = stdlib::command_names().into_iter().map(str::to_owned);
     let mut names: Vec<String> = scripts
@@ -181,7 +181,6 @@ pub(super) fn program_commands() -> Vec<String> {
     names
 }
 
-/// Names of all commands, with the colon.
 fn names() -> Vec<String> {
     COMMANDS
         .iter()
@@ -196,7 +195,7 @@ pub(super) fn nearest_command(name: &str) -> Option<String> {
     nearest(name, names.iter().map(String::as_str)).map(str::to_owned)
 }
 
-/// The commands that begin with a prefix.
+/// The commands that start with a prefix.
 pub(super) fn matching(prefix: &str) -> Vec<String> {
     names().into_iter().filter(|name| name.starts_with(prefix)).collect()
 }
@@ -233,7 +232,7 @@ fn script(entries: &[String]) -> String {
     for entry in entries {
         script.push_str(entry);
         if !entry.ends_with(';') {
-            // a semicolon in a comment has no effect
+            // A semicolon appended to a trailing comment would have no effect.
             let ends_in_comment = tokenize(entry)
                 .last()
                 .is_some_and(|last| last.kind == TokenKind::Comment);

@@ -46,7 +46,7 @@ pub(super) fn name_candidates(names: &ClusterNames, subject: &Subject, quote: fn
     candidates.collect()
 }
 
-/// Keeps the candidates that begin with `prefix`, and sorts them.
+/// Keeps the candidates that start with `prefix`, and sorts them.
 pub(super) fn matching(mut candidates: Vec<Pair>, prefix: &str) -> Vec<Pair> {
     candidates.retain(|candidate| candidate.replacement.starts_with(prefix));
     candidates.sort_by(|left, right| left.replacement.cmp(&right.replacement));
@@ -61,7 +61,7 @@ pub(super) struct CompletionSources<'a> {
 }
 
 impl CompletionSources<'_> {
-    /// The candidates for the word or string that follows `before`, and of which `typed` has been typed.
+    /// The candidates for the word or string that follows `before`. `typed` is the part that has been typed so far.
     pub(super) fn candidates(&self, context: &CursorContext<'_>, before: &str, typed: &str) -> Vec<Pair> {
         match context {
             CursorContext::ModuleItem { module } => self.module_items(module),
@@ -107,7 +107,7 @@ impl CompletionSources<'_> {
         if documented.is_empty() {
             members.extend(self.methods_of_type(&value).map(call));
         } else {
-            // The other members of a handle are private if they begin with an underscore.
+            // The other members of a handle are private if they start with an underscore.
             properties.retain(|(name, value)| !name.starts_with('_') && !value.is_fnptr());
         }
         members.extend(properties.iter().map(|(name, _)| candidate(name)));
@@ -177,7 +177,7 @@ fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
     }
 }
 
-/// The namespace or module of the reference that has the methods of an expression.
+/// The namespace or module in the reference that documents the methods of an expression.
 fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
         let module = script_handle::kind(&value).or_else(|| inspection::arangosh_module(&value));
@@ -235,13 +235,13 @@ fn documented_function(
     candidates.into_iter().find(|doc| doc.name == name)
 }
 
-/// What the string that `before` opens has to name, according to the name of its parameter.
+/// Returns what the string argument at the end of `before` must name, judging by the name of its parameter.
 fn argument_subject(callee: &NativeDoc, before: &str, typed: &str) -> Option<Subject> {
-    // A string in an array is taken for a part of the first argument.
+    // A string inside an array is assumed to belong to the first argument.
     let position = unfinished_call(before.strip_suffix(['"', '\''])?).map_or(0, |(.., position)| position);
     let parameter = callee.signature.parameters.get(position)?;
 
-    // The parent of the unfinished key has no unfinished escape sequence.
+    // Unescape only the parent path, since the last key may end in an incomplete escape sequence.
     let parent = unescaped(typed.rfind('/').map_or("", |slash| &typed[..=slash]))?;
     let subject = Subject::of_parameter(&parameter.name, &parent)?;
 

@@ -27,7 +27,7 @@ pub(super) struct LineHelper {
     names: ClusterNames,
     files: FilenameCompleter,
     indentation: Indentation,
-    /// The line is complete and shows no matching brackets.
+    /// Set once the line has been entered, so that matching brackets are no longer highlighted.
     is_entered: Cell<bool>,
 }
 
@@ -46,7 +46,7 @@ impl LineHelper {
         !language::is_incomplete(&self.session.borrow(), text)
     }
 
-    /// Completes the name of a file, of which `typed` is at the end of `before`.
+    /// Completes a file name. `typed` is the part typed so far, at the end of `before`.
     fn complete_file(&self, before: &str, typed: &str) -> rustyline::Result<(usize, Vec<Pair>)> {
         let (start, files) = self.files.complete_path_unsorted(typed, typed.len())?;
         Ok((before.len() - typed.len() + start, files))
@@ -132,7 +132,7 @@ fn shell_word(name: &str) -> String {
     word
 }
 
-/// A hint that cannot be accepted by a key.
+/// A hint that is only displayed and cannot be accepted as input.
 pub(super) struct Signature(String);
 
 impl Hint for Signature {

@@ -40,8 +40,8 @@ impl History {
         // `/dev/null` turns the history off, and must not get the mode of a history file.
         let file = file.filter(|file| !file.metadata().is_ok_and(|data| data.file_type().is_char_device()));
         if let Some(file) = &file {
-            // created here, so that parallel sessions append instead of overwriting each other's first entry;
-            // an error is reported with the first entry
+            // Create the file now, so that parallel sessions append instead of overwriting each other's first entry. An
+            // error is reported when the first entry is written.
             let _ = File::options().append(true).create(true).mode(OWNER_ONLY).open(file);
             let _ = editor.load_history(file);
         }

@@ -13,8 +13,8 @@ const INDENT: &str = "    ";
 /// Handles Enter and the closing brackets.
 #[derive(Clone, Default)]
 pub(super) struct Indentation {
-    /// The new text of the current line. No command of the editor replaces text and moves the cursor behind it, except
-    /// completion; so the completer gets the text from here.
+    /// The new text of the current line. Completion is the only editor command that replaces text and moves the cursor
+    /// past it, so the text is passed to the completer through this field.
     replacement: Arc<Mutex<Option<String>>>,
 }
 
@@ -39,7 +39,7 @@ impl ConditionalEventHandler for Indentation {
         }
 
         if let KeyCode::Char(bracket) = event.get(0)?.0 {
-            // a closing bracket moves to the left only if it is the first character of a further line
+            // Outdent a closing bracket only if it is the first character of a continuation line.
             let (_, line) = text.rsplit_once('\n')?;
             if !line.trim().is_empty() {
                 return None;
@@ -60,7 +60,7 @@ pub(super) fn ends_with_empty_lines(text: &str) -> bool {
     text[text.trim_end().len()..].matches('\n').count() >= 2
 }
 
-/// The number of lines that have opened a bracket that is still open; `None` if there is none, and inside a string.
+/// Counts the lines that contain a still unclosed bracket. `None` if there are none, or inside a string.
 fn depth(text: &str) -> Option<usize> {
     let code = ReplCommand::parse(text).map_or(Some(text), |command| command.code())?;
 

@@ -11,7 +11,7 @@ use crate::host::{HostError, Session, TranslatedEntry};
 /// The language of an entry.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Language {
-    /// Also if neither language accepts the entry, since Rhai's errors say more.
+    /// Also used if neither language accepts the entry, since Rhai's error messages are more helpful.
     Rhai,
     JavaScript,
     /// Rhai, but with JavaScript's `{}` as a value.
@@ -53,12 +53,12 @@ pub(super) fn translate(session: &Session, text: &str) -> Result<TranslatedEntry
 
 /// Returns whether an entry continues on the next line.
 pub(super) fn is_incomplete(session: &Session, text: &str) -> bool {
-    // Rhai gives up at the first word of JavaScript, before it sees that something is open.
+    // Rhai stops at the first JavaScript keyword, before it can notice an unclosed bracket.
     session.is_incomplete(text)
         || has_open_end(text) && session.parse_error(text).is_some() && translate(session, text).is_err()
 }
 
-/// Returns whether a text ends inside of brackets or a template string.
+/// Returns whether a text ends inside brackets or a template string.
 fn has_open_end(text: &str) -> bool {
     let tokens = tokenize(text);
     if let Some(string) = tokens.iter().find(|token| !token.is_closed) {
@@ -82,9 +82,9 @@ fn objection(session: &Session, text: &str) -> Option<Objection> {
     let words = tokens.map(|token| (token.kind, token.text(text)));
     let words: Vec<_> = [(TokenKind::Operator, ";")].into_iter().chain(words).collect();
     words.windows(3).find_map(|window| match *window {
-        // In `orders.insert({})` it would read an empty block, whose value is `()`.
+        // In `orders.insert({})`, Rhai would read an empty block, whose value is `()`.
         [(_, "(" | "[" | "," | "=" | ":"), (_, "{"), (_, "}")] => Some(Objection::EmptyBlock),
-        // It looks for a function such as `require` only when the call is run.
+        // Rhai looks up a function such as `require` only when the call runs.
         [(_, before), (TokenKind::Word, name), (_, "(")]
             if ![".", "?.", "::"].contains(&before)
                 && !KEYWORDS.contains(&name)
@@ -96,7 +96,7 @@ fn objection(session: &Session, text: &str) -> Option<Objection> {
     })
 }
 
-/// A function of JavaScript is a closure in a variable. It hides a function of Rhai with its name, such as `max`.
+/// A JavaScript function is a closure in a variable, and shadows a Rhai function of the same name, such as `max`.
 fn is_rhai_function(session: &Session, name: &str) -> bool {
     !session.variable(name).is_some_and(|value| value.is_fnptr()) && session.has_function(name)
 }

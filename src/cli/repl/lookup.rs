@@ -1,6 +1,6 @@
-//! The names that the cluster has, for completion.
+//! Looks up names in the cluster for completion.
 //!
-//! Each Tab asks anew, in a thread, and waits only for a moment. If the response comes later, the next Tab uses it.
+//! Each Tab sends a new request from a thread and waits only briefly. A late response is used by the next Tab.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -19,7 +19,7 @@ const MAX_WAIT: Duration = Duration::from_millis(100);
 /// Timeout of the requests in the background.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What is to be named.
+/// The kind of name to complete.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) enum Subject {
     /// The keys below a path of the agency. Those with keys of their own end in a slash.
@@ -34,7 +34,7 @@ pub(super) enum Subject {
 }
 
 impl Subject {
-    /// Returns the subject of a function's parameter or a command's argument, of which `typed` has been typed.
+    /// Returns the kind of name that a function parameter or command argument takes. `typed` is the input so far.
     pub(super) fn of_parameter(name: &str, typed: &str) -> Option<Self> {
         Some(match name {
             "path" | "paths" => Self::Keys(typed.rfind('/').map_or("", |slash| &typed[..=slash]).to_owned()),
@@ -76,7 +76,7 @@ impl Lookup {
 /// Looks up names without keeping the user waiting.
 pub(super) struct ClusterNames {
     probe: TargetProbe,
-    /// By the subject, and the server and database that the session used.
+    /// Keyed by the subject, and by the server and database that the session was using.
     lookups: RefCell<HashMap<(Subject, String), Lookup>>,
 }
 
@@ -88,7 +88,7 @@ impl ClusterNames {
         }
     }
 
-    /// Returns the names of a subject; none if they cannot be had, since completion shows no errors.
+    /// Returns the names of a subject. The list is empty if the lookup fails, since completion shows no errors.
     pub(super) fn get(&self, subject: &Subject) -> Vec<String> {
         let connection = self.probe.connection();
         let place = connection.map(|connection| format!("{}/{}", connection.endpoint(), connection.database()));

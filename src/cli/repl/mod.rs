@@ -157,7 +157,7 @@ fn in_home(name: &str) -> Option<PathBuf> {
     Some(PathBuf::from(home).join(name))
 }
 
-/// Removes the prompts from a pasted session, which is a text that begins with one.
+/// Removes the prompts from a pasted session. Text counts as a session if it starts with a prompt.
 fn without_prompts(text: &str) -> String {
     // In other text, a line of a long string could look like a prompt.
     if without_prompt(text) == text {
@@ -166,7 +166,7 @@ fn without_prompts(text: &str) -> String {
     text.split('\n').map(without_prompt).collect::<Vec<_>>().join("\n")
 }
 
-/// Knows our own prompts, that of arangosh (`127.0.0.1:8529@_system> `), and those in ArangoDB's manual.
+/// Strips our own prompts, that of arangosh (`127.0.0.1:8529@_system> `), and those in ArangoDB's manual.
 fn without_prompt(line: &str) -> &str {
     let Some((prompt, code)) = line.split_once("> ") else {
         return line;

@@ -1,4 +1,4 @@
-//! Output that may be longer than the terminal is high.
+//! Pages or truncates output that does not fit on the screen.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -14,7 +14,7 @@ const RESERVED_LINES: usize = 4;
 /// Maximum length of a line in characters.
 const MAX_LINE_CHARS: usize = 2000;
 
-/// It shows colours, and leaves the text on the screen when it ends.
+/// With these flags, `less` shows colours and leaves the text on the screen when it exits.
 const DEFAULT_PAGER: &str = "less -FRX";
 
 /// Exit code of `sh` if the program does not exist.
@@ -46,7 +46,7 @@ pub(super) fn page(text: &str) -> bool {
         .is_ok_and(|status| status.code() != Some(COMMAND_NOT_FOUND))
 }
 
-/// Ctrl-C must not end the shell around a pager that goes on, or the prompt would compete with it for the keys.
+/// The shell command for a pager. If Ctrl-C ended only the shell, the pager would compete with the prompt for input.
 fn shell_line(pager: &str) -> String {
     format!("trap : INT; {pager}")
 }

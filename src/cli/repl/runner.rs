@@ -46,7 +46,7 @@ pub(super) struct EntryRunner<'o> {
     probe: TargetProbe,
     pub(super) target: TargetSummary,
     color: bool,
-    /// Set while pasted entries are waiting to be run, which a pager would hold up.
+    /// Set while pasted entries are waiting to run. A pager would block them.
     has_more_entries: bool,
     /// Entries without an error, for `:save`.
     entries: Vec<String>,
@@ -156,7 +156,7 @@ impl<'o> EntryRunner<'o> {
         ControlFlow::Continue(())
     }
 
-    /// Runs a command of the program, or reports that there is none with this name.
+    /// Runs an agencysh command, or reports that there is none with this name.
     fn run_other_command(&mut self, name: &str, arguments: &str) {
         if command::program_commands().iter().any(|known| known == name) {
             self.code = self.run_program_command(&name[1..], arguments);
@@ -178,7 +178,7 @@ impl<'o> EntryRunner<'o> {
         }
         self.show_target();
 
-        // or else `agency.set(…)` would write to another agency than the prompt shows
+        // Rebind `agency`, or `agency.set(…)` would write to a different agency than the prompt shows.
         let agency = self.session.borrow().variable("agency");
         if agency.is_some_and(|agency| agency.is::<AgencyClient>()) {
             return self.run_code("let agency = agency::current();", |_, _| {});
@@ -242,7 +242,7 @@ impl<'o> EntryRunner<'o> {
     }
 
     fn run_rhai(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
-        // The declarations are entries of their own, so that the file of `:save` has them.
+        // Run the declarations as separate entries, so that `:save` includes them.
         let declarations = self.session.borrow().missing_declarations(code);
         for declaration in declarations {
             let result = self.session.borrow_mut().eval(&declaration);
@@ -328,12 +328,12 @@ impl<'o> EntryRunner<'o> {
         }
     }
 
-    /// A pager would take the lines that have been pasted or typed ahead for its own commands.
+    /// Returns false if lines have been pasted or typed ahead, because a pager would read them as its own commands.
     fn may_page(&self) -> bool {
         !self.has_more_entries && !has_typed_ahead()
     }
 
-    /// Shows the reference of a name, or the list of all names, which `list_command` shows, too.
+    /// Shows the reference of a name, or the list of all names. `list_command` is the command that shows that list.
     fn show_reference(&mut self, name: Option<&str>, list_command: &str) {
         let text = doc::text(name).filter(|_| self.may_page());
         if !text.is_some_and(|text| pager::page_if_long(text.trim_end(), str::to_owned)) {
@@ -376,7 +376,7 @@ impl<'o> EntryRunner<'o> {
         Ok(())
     }
 
-    /// Runs a command of the program; `arguments` are separated and quoted as in a shell.
+    /// Runs an agencysh command. `arguments` are separated and quoted as in a shell.
     fn run_program_command(&self, name: &str, arguments: &str) -> ExitCode {
         let Some(words) = shlex::split(arguments) else {
             self.reporter.message("a quote is not closed", None);
@@ -425,7 +425,6 @@ fn agency_lines(client: &AgencyClient, target: &TargetSummary) -> String {
     format!("endpoints: {}\n{status}", endpoints.join(" "))
 }
 
-/// Formats a duration with a suitable unit.
 fn readable(duration: Duration) -> String {
     let seconds = duration.as_secs_f64();
     if seconds < 1e-3 {

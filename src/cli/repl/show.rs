@@ -1,4 +1,4 @@
-//! The text with which the REPL shows a value.
+//! Formats values for display in the REPL.
 //!
 //! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor; for it,
 //! `stdlib/display.rhai` asks the cluster about its present state.

@@ -18,7 +18,7 @@ use crate::host::testing::{Event, Observer, TestRun};
 pub(super) struct JsonLines {
     /// `None` for stdout.
     file: Option<(PathBuf, File)>,
-    /// The first failed write. No line follows it, so that a report with a gap does not end like a complete one.
+    /// The first write error. Nothing is written after it, so that a report with a gap does not look complete.
     error: Mutex<Option<io::Error>>,
 }
 

@@ -7,7 +7,7 @@ use crate::host::testing::{KeptCluster, TestRun};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Returns after Ctrl-C or at `ends_at`; at once if there is no such cluster.
+/// Waits until Ctrl-C or `ends_at`. Returns immediately if no cluster was kept.
 pub(super) fn wait(run: &TestRun, ends_at: Option<Instant>) {
     let kept = run.files.iter().filter_map(|file| Some((file, file.kept.as_ref()?)));
     let text: String = kept

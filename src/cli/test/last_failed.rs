@@ -1,5 +1,5 @@
-//! `last-failed.json` in the output folder: the tests that failed in their last run, as `file::test`. Files that could
-//! not be loaded or failed outside of tests are listed as `file`: all their tests run again.
+//! `last-failed.json` in the output directory: the tests that failed in their last run, as `file::test`. Files that
+//! could not be loaded or failed outside tests are listed as `file`: all their tests run again.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -16,7 +16,6 @@ fn path(folder: &Path) -> PathBuf {
     folder.join("last-failed.json")
 }
 
-/// The entries of the file.
 fn load(folder: &Path) -> io::Result<BTreeSet<String>> {
     let mut last: Value = serde_json::from_slice(&std::fs::read(path(folder))?)?;
     let failed = last.get_mut("failed").map(Value::take).unwrap_or_default();
@@ -53,7 +52,7 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
                 Verdict::Passed | Verdict::Flaky => passed_now.insert(name),
                 Verdict::Unsupported | Verdict::Skipped => continue,
             };
-            // a file whose tests have run has no entry of its own, unless it has failed outside of them again
+            // Once a file's tests have run, drop its own entry, unless it has again failed outside its tests.
             passed_now.insert(file.name());
         }
         if file.failures_outside_tests().next().is_some() {
@@ -61,7 +60,7 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
         }
     }
 
-    // a test that failed in one of several rounds has failed
+    // A test counts as failed if it failed in any round.
     failed.retain(|name| !passed_now.contains(name));
     failed.append(&mut failed_now);
 

@@ -79,7 +79,7 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
         let selection = args.selection(&paths, &files, failed.as_ref());
         run_files(options, args, &paths, builder, servers.clone(), &files, &selection)?;
 
-        // the folder may have been removed
+        // the directory may have been removed
         match watch.wait(|| paths.files(&permissions).unwrap_or_default()) {
             Some(changed) => files = changed,
             None => return Ok(ExitCode::INTERRUPTED),
@@ -202,7 +202,7 @@ fn write_reports(
     let written = args.report.iter().map(|report| report.write(run, restrictions));
     let mut problems: Vec<ReportError> = written.filter_map(Result::err).collect();
 
-    // A missing report fails the run, so those with a verdict on the whole run come last.
+    // A missing report fails the run, so reports that state the overall result are written last.
     for report in jsonl {
         problems.extend(report.end(run, success && problems.is_empty()).err());
     }
@@ -231,7 +231,7 @@ fn print_errors(options: &GlobalOptions, messages: &[String]) {
     }
 }
 
-/// The settings of a file's project, below those of the command line.
+/// The project settings for a file. Options on the command line take precedence.
 fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) -> CommandResult<FileSettings> {
     let Project {
         modules,
@@ -256,9 +256,9 @@ fn file_settings(options: &GlobalOptions, builder: &HostBuilder, file: &Path) ->
     })
 }
 
-/// The code of a run that has failed only for lack of a connection to running servers, or of valid credentials.
+/// The exit code of a run that failed only because running servers were unreachable or rejected the credentials.
 fn connection_exit_code(options: &GlobalOptions, run: &TestRun) -> Option<ExitCode> {
-    // with servers of its own, a lost connection is a result of the test
+    // If the test started its own servers, a lost connection is an ordinary test failure.
     if !matches!(
         options.connection.existing_target(),
         Ok(Some(crate::host::Target::Running { .. }))

@@ -138,12 +138,12 @@ fn common_tests(left: &BTreeSet<String>, right: &BTreeSet<String>) -> BTreeSet<S
         .collect()
 }
 
-/// Returns whether a set has a test or its file. A path may contain the separator, too.
+/// Returns whether a set contains a test or its whole file. The path itself may contain the separator.
 fn contains_test(set: &BTreeSet<String>, name: &str) -> bool {
     set.contains(name) || name.match_indices("::").any(|(at, _)| set.contains(&name[..at]))
 }
 
-/// Accepts tags as they stand in file names, such as `-slow`.
+/// Strips leading dashes, so that tags can be written as in file names, such as `-slow`.
 fn without_dashes(tags: &[String]) -> Vec<String> {
     tags.iter().map(|tag| tag.trim_start_matches('-').to_owned()).collect()
 }
@@ -160,7 +160,7 @@ impl TestArgs {
         }
 
         if !connection.is_explicit() {
-            // tests write and remove keys, so only the command line selects running servers
+            // Tests write and remove keys, so running servers must be selected explicitly, never by default.
             if connection.has_arangosh_options && self.backend.is_none() {
                 let remedy = "--server.endpoint URL, or --embedded for servers of their own";
                 return Err(UsageError::Other(format!(

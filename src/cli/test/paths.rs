@@ -1,4 +1,4 @@
-//! The arguments of `test`: files, folders, and single tests as `FILE::TEST`.
+//! The arguments of `test`: files, directories, and single tests as `FILE::TEST`.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use crate::host::testing::{FileResult, find_files, list_tests};
 
 /// What the command line names.
 pub(super) struct TestPaths {
-    /// Files and directories, in the order of the command line; each with the name of a test if only that is to run.
+    /// Files and directories in command-line order, each with a test name if only that test should run.
     entries: Vec<(PathBuf, Option<String>)>,
 }
 
@@ -20,7 +20,7 @@ impl TestPaths {
     /// Without arguments, this is the working directory.
     ///
     /// # Errors
-    /// An argument is a word that is no path.
+    /// An argument is a bare word that is not a path.
     pub(super) fn parse(arguments: &[PathBuf]) -> CommandResult<Self> {
         if arguments.is_empty() {
             return Ok(Self {
@@ -43,7 +43,7 @@ impl TestPaths {
         Ok(files)
     }
 
-    /// The files that were not found in a directory.
+    /// The files that were named directly, rather than found in a directory.
     pub(super) fn named_files(&self) -> BTreeSet<PathBuf> {
         self.entries
             .iter()
@@ -82,7 +82,7 @@ impl TestPaths {
         Some(only)
     }
 
-    /// A message for each `FILE::TEST` that the results lack: a misspelt name must not pass with the others.
+    /// A message for each `FILE::TEST` that is not in the results, so that a misspelt name does not go unnoticed.
     pub(super) fn missing_tests(&self, files: &[PathBuf], results: &[FileResult]) -> Vec<String> {
         let mut messages = Vec::new();
         for file in files {

@@ -1,4 +1,4 @@
-//! What is running, for the last line of a terminal.
+//! The progress display in the last line of a terminal.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,7 @@ const MIN_DURATION: Duration = Duration::from_millis(300);
 
 #[derive(Default)]
 pub(super) struct Progress {
-    /// In the order in which the files began.
+    /// In the order in which the files were started.
     running: Vec<RunningFile>,
     began: Option<Instant>,
     finished: usize,
@@ -18,9 +18,9 @@ pub(super) struct Progress {
 
 struct RunningFile {
     name: String,
-    /// `None` outside of tests: while its cluster starts or stops, and in its hooks.
+    /// `None` outside tests: while the file's cluster starts or stops, and during its hooks.
     test: Option<String>,
-    /// Begin of the test, or of the time outside of tests.
+    /// When the test started, or when the period outside tests did.
     since: Instant,
 }
 
@@ -48,7 +48,7 @@ impl Progress {
         }
     }
 
-    /// With `--repeat`, a file may be running several times.
+    /// Finds a running file. With `--repeat`, the same file may be running several times.
     fn position(&self, file: &str, test: Option<&str>) -> Option<usize> {
         self.running
             .iter()

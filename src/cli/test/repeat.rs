@@ -3,7 +3,7 @@
 use super::TestArgs;
 use crate::host::testing::{FileResult, TestRun, Verdict};
 
-/// Options with a value that select files or seeds; each command has its own.
+/// Options with a value that select files or seeds. They are dropped, as each repeat command sets its own.
 const SELECTING_OPTIONS: [&str; 6] = ["--seed", "--seeds", "--repeat", "--shard", "--buckets", "--testBuckets"];
 
 /// Options whose value may be the same as one of the paths with tests.
@@ -20,7 +20,7 @@ const PATH_LIKE_OPTIONS: [&str; 7] = [
 /// A file with more failed tests gets one command for all its tests.
 const MAX_COMMANDS_PER_FILE: usize = 5;
 
-/// The command line of this run, without that which selects files and seeds.
+/// The command line of this run, without the arguments that select files and seeds.
 pub(super) struct RepeatCommand {
     words: Vec<String>,
     /// Whether the tests were selected by `--failed` or `FILE::TEST`, so that the file alone would run others.
@@ -45,7 +45,7 @@ impl RepeatCommand {
                 continue;
             }
 
-            // a folder may have the name of the command, or be the value of an option, too
+            // An argument that equals a test path may instead be the command name or an option's value.
             let is_value = words
                 .last()
                 .is_some_and(|last| PATH_LIKE_OPTIONS.contains(&last.as_str()));
@@ -79,8 +79,8 @@ impl RepeatCommand {
         .concat()
     }
 
-    /// A command for each failed test. A simulation is repeated with all tests of its file instead, as those before
-    /// the failed one are part of the schedule.
+    /// A command for each failed test. A simulation is repeated with all tests of its file instead, because the earlier
+    /// tests affect the schedule.
     fn commands_for_tests(&self, file: &FileResult) -> Vec<String> {
         let failed = file
             .tests

@@ -33,7 +33,7 @@ pub(super) struct ReportOption {
     pub(super) file: Option<PathBuf>,
 }
 
-/// A text that is no [`ReportOption`].
+/// Why a string is not a valid [`ReportOption`].
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ParseReportError {
     #[error("expected a file name after =")]
@@ -96,9 +96,9 @@ pub(super) fn write_initial_legacy(folder: &Path, options: &str, restrictions: &
         .try_for_each(|(name, text)| write_file(&folder.join(name), text, restrictions))
 }
 
-/// Removes the verdict of an earlier run, which a run that cannot even begin would otherwise pass off as its own.
+/// Removes the verdict of an earlier run, so that it is not mistaken for the verdict of a run that fails to start.
 pub(super) fn remove_legacy_verdict(folder: &Path) {
-    // Usually there is none. A folder that cannot be changed is reported when the initial files are written.
+    // Usually there is none. A directory that cannot be changed is reported when the initial files are written.
     let _ = std::fs::remove_file(folder.join(legacy::VERDICT_FILE));
 }
 
@@ -114,7 +114,7 @@ pub(super) fn write_legacy(
 
     let mut errors = Vec::new();
     for (name, text) in details.chain(summaries) {
-        // The run fails without all of its reports, so the initial verdict `false` has to stay.
+        // A missing report fails the run, so the initial verdict `false` has to stay.
         if name == legacy::VERDICT_FILE && !errors.is_empty() {
             continue;
         }
@@ -127,12 +127,11 @@ pub(super) fn write_legacy(
     errors
 }
 
-/// An error without colours.
 fn render(error: &ScriptError) -> String {
     Reporter::new(false).render(error)
 }
 
-/// Fails if a restricted test has put a link to elsewhere in the path of a file of the runner.
+/// Fails if a restricted test has planted a link that redirects the path of one of the runner's files.
 pub(super) fn check_path(file: &Path, restrictions: &NativeContext) -> io::Result<()> {
     let checked = restrictions.permitted_host_path(file);
     checked

@@ -35,7 +35,7 @@ pub(super) struct TextReport {
     repeat: RepeatCommand,
     /// Set when another report uses stdout.
     to_stderr: bool,
-    /// Its lock also prevents that lines of files running in parallel are mixed.
+    /// This lock also keeps the lines of parallel files from being interleaved.
     progress: Mutex<Progress>,
 }
 
@@ -226,7 +226,6 @@ impl Observer for TextReport {
     }
 }
 
-/// The last line of the summary.
 fn totals(run: &TestRun) -> String {
     let verdicts = [
         Verdict::Passed,
