@@ -97,7 +97,7 @@ fn send(agency, transactions, options) {
         let preview = agency.preview(transactions);
         if !options.force { check_losses(preview.lost); }
 
-        // of several transactions, a failed guard would leave some applied
+        // With several transactions, a failed guard would leave some of them applied, so do not guard them.
         if transactions.len() > 1 { return write(agency, transactions, preview.undo, options.undo); }
         if !preview.failed.is_empty() {
             return #{ applied: false, results: [0], client_ids: [transactions[0].get(2)] };

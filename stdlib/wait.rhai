@@ -57,7 +57,7 @@ fn poll(check, options) {
             throw wait_error("wait.timeout", "timeout", options.label, elapsed, seen);
         }
 
-        // A pause throws if the deadline has passed during the check. The error below says more.
+        // A pause throws if the deadline passed during the check. The error below is more informative.
         try {
             pause.call(pause_seconds(elapsed, options.timeout));
         } catch {
@@ -122,7 +122,7 @@ private fn observe(check) {
 }
 
 private fn is_temporary(error) {
-    // Whatever their status: the first could apply a write twice, and the second has had its retries.
+    // Never retry these: the first could apply a write twice, and the second has already been retried.
     if error.kind in ["agency.unknown_outcome", "agency.redirect_loop"] {
         return false;
     }

@@ -36,12 +36,12 @@ fn move_shard(shard, options) {
         throw errors::of_kind("argument.invalid", `the option 'to' must say where to move shard ${shard.name}`);
     }
 
-    // The coordinator looks for `from` in the shard's list of servers, which is late after a change of its log.
+    // The coordinator looks for `from` in the shard's server list, which lags behind changes of the log.
     let cluster = shard.cluster;
     let is_listed = || readiness::stale_shard(cluster, shard.database, |planned| planned.name == shard.name) ?? true;
     wait::poll(is_listed, #{ label: `shard ${shard.name} to follow its log` });
 
-    // The coordinator would accept such a job, and it would never end.
+    // The coordinator would accept a move from a server to itself, and that job would never end.
     let source = store::dbserver_id(cluster, options.from ?? shard.leader());
     let destination = store::dbserver_id(cluster, options.to);
     if source == destination {

@@ -29,7 +29,7 @@ import "wait" as wait;
 const WAIT_OPTIONS = #{ timeout: 120 };
 const CHANGE_OPTIONS = WAIT_OPTIONS + #{ wait: true };
 
-// The leader that the script saw last, by log. Rhai copies a handle whenever it is passed, so this cannot be in there.
+// The leader that the script last saw, by log. It cannot be in the handle, which Rhai copies whenever it is passed.
 const KNOWN_LEADERS = js::object();
 
 /// Returns the handle of a log, whether it exists or not. Scripts use `logs::get`.

@@ -324,7 +324,7 @@ private fn upgrade_data(server, timeout) {
 }
 
 private fn fail_point_path(point) {
-    // Without a name, the path would mean all points.
+    // Without a name, the request would apply to all failure points.
     if type_of(point) != "string" || point == "" {
         throw errors::of_kind("argument.invalid", `a failure point needs a name, not ${term::compact(point)}`);
     }

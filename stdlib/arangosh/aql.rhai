@@ -18,7 +18,7 @@ fn aql(strings, rest) {
     let built = js::object(#{ query: "", bindVars: #{} });
     append_template(built, js::map_of(), template);
 
-    // not enumerable; the parameters are numbered anew when this is part of another query
+    // Not enumerable. The template is kept so that a query that embeds this one can renumber the parameters.
     js::define_property(built, "_template", #{ value: template })
 }
 

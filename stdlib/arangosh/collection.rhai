@@ -18,7 +18,7 @@ import "arangosh/support/values" as values;
 
 export const isArangoCollection = true;
 
-// Each handle has its own.
+// A placeholder: each handle has its own value.
 export const _id = ();
 export const _dbName = ();
 

@@ -8,7 +8,7 @@
 
 import "arangosh/support/api" as api;
 
-// Each handle has its own. `data` is the response with the latest batch.
+// A placeholder: each handle has its own value. `data` is the response with the latest batch.
 export const data = ();
 export const planCacheKey = ();
 export const _cached = ();

@@ -332,7 +332,7 @@ fn haveOwnProperty(name, message) { this.ownProperty(name, message) }
 fn property(name, rest) {
     let expectation = noted(this, rest[1]);
     let state = this._state;
-    // only a path may lead through a missing value, also after `not`
+    // Only a deep path may pass through a missing value, even after `not`.
     let value = if state.is_deep == true { js::get(state.subject, name) } else { js::property(state.subject, name) };
     let exists = value != () || if state.is_deep == true {
         js::has(state.subject, name)
@@ -343,7 +343,7 @@ fn property(name, rest) {
     if js::is_empty(rest) {
         expectations::verify(expectation, exists, "have the property", [name]);
     } else {
-        // `not` is about the value only
+        // `not` negates only the comparison of the value.
         let has_value = if state.is_negated == true { value != () } else { exists };
         expectations::verify(precondition(expectation), has_value, "have the property", [name]);
         expectations::verify(expectation, js::identical(value, rest[0]), `have the property '${name}' of`, [rest[0]]);
@@ -370,7 +370,7 @@ fn keys(rest) {
     let holds = if state.needs_any == true {
         matches > 0
     } else {
-        // after `not`, other keys do not make up for the presence of these
+        // After `not`, having all these keys fails the assertion even if there are others.
         let allows_others = state.allows_others == true || state.is_negated == true;
         matches == js::size(names) && (allows_others || matches == js::size(actual))
     };
@@ -388,7 +388,7 @@ fn throw_(expected, text, message) {
         js::invoke(this._state.subject);
     } catch (error) {
         let error = js::caught(error);
-        // after `not`, chai requires each of class and text to differ
+        // After `not`, chai requires both the class and the message to differ.
         let is_either = this._state.is_negated == true && js::is_function(expected) && js::truthy(text);
         let results = [fits(error, expected), fits(error, text)];
         let holds = if is_either { true in results } else { false !in results };

@@ -226,7 +226,7 @@ fn debugResetRaceControl(role, server) {
 /// `instance_manager::debugTerminate() -> ()`
 fn debugTerminate() {
     for server in servers::with_role() {
-        // `server.debugTerminate()` would mean this function
+        // `server.debugTerminate()` would call this very function.
         js::apply_method(server, "debugTerminate", []);
     }
 }

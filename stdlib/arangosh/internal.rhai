@@ -297,7 +297,7 @@ fn killExternal(pid, signal) {
         return status_of(process::kill(pid, signal));
     }
 
-    // the cluster would take a signal that it does not know of for a crash
+    // The cluster would mistake a signal that it did not send for a crash.
     if signal == process::SIGTERM { instance.stop() } else { instance.kill(signal) }
     let status = if signal == process::SIGTERM { "TERMINATED" } else { "ABORTED" };
     js::object(#{ pid: pid, status: status } + (instance.exit_status ?? #{}))

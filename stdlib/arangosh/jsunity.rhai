@@ -54,7 +54,7 @@ fn run(suite) {
 
     let tests = [];
     for name in js::keys_in(members).filter(|name| name.starts_with("test")) {
-        // the closures of all rounds would share the variable of the loop
+        // Copy the loop variable, or the closures of all iterations would share it.
         let name = name;
         tests.push([name, || js::apply_method(members, name, [])]);
     }

@@ -37,7 +37,7 @@ fn it(title, body) {
     let groups = js::clone(global::OPEN_GROUPS);
     let titles = js::concat(js::compact(js::map(groups, "title")), [title]);
 
-    // mocha allows a title twice
+    // mocha allows duplicate titles.
     let tests = global::TESTS;
     let first_name = "test: " + js::join(titles, " ");
     let name = first_name;
@@ -169,7 +169,7 @@ private fn start_test(name) {
 private fn finish_test(name) {
     let groups = js::reverse(js::clone(global::TESTS[name].groups));
     let run_after_each = || {
-        // without its `before`, a test has not begun
+        // If a `before` hook failed, the test never started, so `afterEach` is skipped.
         if js::every(groups, |group| group.failure == ()) {
             for group in groups {
                 run_hooks(group, "afterEach");
@@ -183,7 +183,7 @@ private fn enter_group(group) {
     let entered = global::ENTERED_GROUPS;
     if !js::includes(entered, group) {
         entered.push(group);
-        // this stays if the hook ends in a way that no `catch` gets, such as at a place without a translation
+        // This error remains if the hook ends in an uncatchable way, for example at untranslated code.
         group.failure = js::error(`the hook before of "${js::text(group.title)}" has failed in an earlier test`);
         try {
             run_hooks(group, "before");
@@ -194,7 +194,7 @@ private fn enter_group(group) {
         group.unsupported = test::unsupported([]);
     }
 
-    // what the emulator has lacked in `before` counts for each test of the group
+    // Unsupported features that `before` has requested count for each test of the group.
     test::unsupported(js::plain(group.unsupported) ?? []);
     if group.failure != () {
         throw group.failure;

@@ -13,7 +13,7 @@ import "arangosh/support/fail_points" as fail_points;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
 
-// Each handle has its own.
+// A placeholder: each handle has its own value.
 export const endpoint = ();
 export const id = ();
 export const instanceRole = ();
@@ -123,7 +123,7 @@ fn checkArangoAlive() { is_running(servers::instance_of(this)) }
 fn suspend() {
     let instance = servers::instance_of(this);
     if instance.state != "suspended" {
-        // `instance.suspend()` would mean this function
+        // `instance.suspend()` would call this very function.
         server::suspend(instance);
     }
     true
@@ -135,7 +135,7 @@ fn suspend() {
 fn resume() {
     let instance = servers::instance_of(this);
     if instance.state != "running" {
-        // `instance.resume()` would mean this function
+        // `instance.resume()` would call this very function.
         server::resume(instance);
         fail_points::clear_postponed(instance);
     }

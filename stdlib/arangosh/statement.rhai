@@ -10,7 +10,7 @@
 import "arangosh/support/api" as api;
 import "arangosh/support/queries" as queries;
 
-// Each handle has its own.
+// A placeholder: each handle has its own value.
 export const _batchSize = ();
 export const _bindVars = ();
 export const _cache = ();

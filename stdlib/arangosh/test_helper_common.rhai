@@ -515,11 +515,11 @@ private fn sortable_revision(id) {
 private fn sum_of_samples(texts, name) {
     let samples = [];
     for text in texts {
-        // A real server has thousands of lines, too many to look at each in a script.
+        // A real server returns thousands of lines, too many for a script to examine one by one.
         samples += ("\n" + text).split("\n" + name).extract(1).map(|rest| name + rest.split("\n", 2)[0]);
     }
     if samples.is_empty() {
-        // An emulated server records the metric as unsupported; arangod ignores the parameter.
+        // This makes an emulated server record the metric as unsupported. arangod ignores the parameter.
         connection::GET_RAW(`/_admin/metrics?missing=${values::encoded(name)}`);
         throw js::error(`there is no metric '${name}'`);
     }

@@ -11,7 +11,7 @@
 import "arangosh/support/api" as api;
 import "arangosh/support/queries" as queries;
 
-// Each handle has its own.
+// A placeholder: each handle has its own value.
 export const _id = ();
 
 /// Returns the id.

@@ -9,7 +9,7 @@ import "arangosh/support/api" as api;
 
 export const isArangoView = true;
 
-// Each handle has its own.
+// A placeholder: each handle has its own value.
 export const _id = ();
 
 /// Returns the name.

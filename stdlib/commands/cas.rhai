@@ -40,7 +40,7 @@ fn main(args) {
     let operations = #{};
     operations[args.path] = #{ "op": "set", "new": replacement };
     let preconditions = #{};
-    // the agency finds a missing key equal to `{}`
+    // The agency treats a missing key as equal to `{}`.
     preconditions[args.path] = if type_of(old) == "()" { #{ oldEmpty: true } } else { #{ old: old, oldEmpty: false } };
 
     let options = #{ dry_run: args.dry_run, force: args.force };

@@ -48,7 +48,7 @@ fn main(args) {
 
     if paths.len == 1 && missing.is_empty() {
         let value = values[paths[0]];
-        // the program that reads one string needs it exactly
+        // A program that reads a single string from a pipe needs it verbatim.
         let is_exact = type_of(value) == "string" && !term::is_tty() && env::options().format in ["text", "table"];
         if is_exact && value != "" { print(value); } else { output::show(value, output::plain(value)); }
     } else if !values.is_empty() {

@@ -60,7 +60,7 @@ fn change(collection, method, selector, data, options) {
 
     let target = target_of(collection, selector);
     if method != "DELETE" {
-        // `requests::raw` would take a string for JSON text
+        // `requests::raw` would treat a plain string as JSON text.
         parts.body = js::stringify(data);
     }
     if !ignores_revisions {

@@ -9,7 +9,7 @@ import "agency/servers" as procedures;
 import "arangosh/support/servers" as servers;
 import "wait" as wait;
 
-// `name` of the server and `point` for each request to clear that a suspended server could not get.
+// Requests to clear a failure point that a suspended server could not receive: the server's `name` and the `point`.
 const POSTPONED = js::list();
 
 /// Sets a failure point on the running servers that match a role and a server, both optional.
@@ -68,7 +68,7 @@ fn list_on(server) {
 ///
 /// Errors: `cluster.unsupported` for a server of another process that has no failure points; `wait.timeout`.
 fn crash(instance) {
-    // the cluster would take an end that it does not know of for a failure of the run
+    // The cluster would treat an unannounced exit as a failure of the run.
     try {
         instance.kill();
         return;
