@@ -48,7 +48,7 @@ impl Cluster {
 
         let mut line = String::new();
         let read = BufReader::new(process.stdout.as_mut().expect("stdout is a pipe")).read_line(&mut line);
-        // before the check, so that its drop also stops a cluster that is not ready
+        // Construct this before the check, so that dropping it also stops a cluster that never became ready.
         let cluster = Self {
             process,
             topology_file: folder.join("topology.json"),
@@ -82,7 +82,7 @@ impl Drop for Cluster {
 
 /// Sends a signal such as `TERM` to a process.
 pub(crate) fn send_signal(pid: u32, signal: &str) -> Result<()> {
-    // the built-in command of the shell, as minimal systems lack the program `kill`
+    // Use the shell's built-in, since minimal systems have no `kill` binary.
     let status = Command::new("sh")
         .args(["-c", &format!("kill -s {signal} {pid}")])
         .status()?;

@@ -158,7 +158,7 @@ impl Statement {
     }
 }
 
-/// The `W` of `W41`; `None` for a word that has not the form of a statement's number.
+/// Returns the `W` of `W41`; `None` if the word is not a statement number.
 fn letters_of(number: &str) -> Option<&str> {
     let letters = number.trim_end_matches(|c: char| c.is_ascii_digit());
     let has_digits = letters.len() < number.len();
@@ -180,7 +180,7 @@ fn repeated_numbers(pages: &[Page]) -> Vec<String> {
     problems
 }
 
-/// Adds a test to the statements whose numbers its name begins with.
+/// Adds a test to each statement whose number appears at the start of the test's name.
 fn record_citations(pages: &mut [Page], test: &Test) -> Result<()> {
     let name = test.name.trim_start_matches("test_").to_uppercase();
     let mut words = name.split('_').peekable();

@@ -32,25 +32,25 @@ pub(crate) fn run() -> Result<()> {
     let sh = workspace::shell()?;
     let names = publishable_crates(&sh)?;
 
-    // not verified one by one: the build below compiles them all
+    // Skip the verification of each package, because the build below compiles them all.
     let selection = names.iter().map(|name| format!("--package={name}"));
     cmd!(sh, "cargo package --quiet --locked --no-verify --allow-dirty")
         .args(selection)
         .quiet()
         .run()?;
 
-    // outside of the checkout, where no path leads to a file that a package lacks
+    // Work outside the checkout, so that no relative path can reach a file that is missing from a package.
     let folder = sh.create_temp_dir()?;
     unpack(&sh, &names, &folder.path().join(PACKAGES))?;
 
     sh.change_dir(folder.path());
     sh.write_file("Cargo.toml", manifest(&names))?;
-    // the versions of the dependencies that the tests have run with
+    // Use the dependency versions that the tests have run with.
     sh.copy_file(workspace::root().join("Cargo.lock"), "Cargo.lock")?;
     sh.create_dir("src")?;
     sh.copy_file(format!("{PACKAGES}/agencysh-{VERSION}/{EXAMPLE}"), "src/main.rs")?;
 
-    // kept, so that the next run need not build the dependencies
+    // This directory is kept, so that the next run need not rebuild the dependencies.
     sh.set_var("CARGO_TARGET_DIR", workspace::target_dir().join("crates"));
     let output = cmd!(sh, "cargo run").read()?;
     ensure!(
@@ -73,7 +73,7 @@ fn unpack(sh: &Shell, names: &[String], folder: &Path) -> Result<()> {
     sh.create_dir(folder)?;
     for name in names {
         let archive = workspace::target_dir().join(format!("package/{name}-{VERSION}.crate"));
-        // `-m`: with the fixed date that all files have in a package, Cargo would take them for unchanged
+        // All files in a package have the same fixed date. Without `-m`, Cargo would consider them unchanged.
         cmd!(sh, "tar -xzmf {archive} -C {folder}").quiet().run()?;
     }
     Ok(())

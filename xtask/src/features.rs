@@ -1,11 +1,11 @@
-//! `cargo xtask features`: lints library and program with each combination of features.
+//! `cargo xtask features`: lints the library and the binary with each combination of features.
 
 use anyhow::Result;
 use xshell::cmd;
 
 use crate::workspace;
 
-/// `cli` includes `emulator`, so these are all.
+/// `cli` includes `emulator`, so there are no other combinations.
 const COMBINATIONS: [&str; 3] = ["", "emulator", "cli"];
 
 pub(crate) fn run() -> Result<()> {

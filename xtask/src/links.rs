@@ -80,12 +80,12 @@ impl Checkout {
             return Ok(path);
         }
 
-        // not the file system: it also has ignored files, and may ignore case
+        // Check Git's list, not the file system, which also has ignored files and may be case-insensitive.
         if !self.files.iter().any(|file| file.starts_with(&path)) {
             return Err(Fault::NoFile);
         }
 
-        // a forge shows a folder and the summary; the book has no page for them
+        // A forge can show a directory or the summary, but the book has no page for either.
         let is_in_book = path.starts_with(BOOK_FOLDER) && self.files.contains(&path) && path != Path::new(SUMMARY);
         if from.starts_with(BOOK_FOLDER) && !is_in_book {
             return Err(Fault::LeavesBook);
@@ -154,7 +154,7 @@ struct Page {
 impl Page {
     fn parse(markdown: &str) -> Self {
         let line_ends: Vec<usize> = markdown.match_indices('\n').map(|(offset, _)| offset).collect();
-        // without `{#id}` after a heading, which only mdBook understands
+        // Do not enable `{#id}` after a heading, which only mdBook understands.
         let options = Options::ENABLE_TABLES | Options::ENABLE_FOOTNOTES | Options::ENABLE_STRIKETHROUGH;
 
         let mut page = Self::default();

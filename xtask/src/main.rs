@@ -91,7 +91,7 @@ fn main() -> ExitCode {
 fn run() -> Result<()> {
     restart_without_package_variables()?;
 
-    // in this order, as paths in arguments are relative to the caller's directory
+    // Parse before changing the directory, since paths in arguments are relative to the caller's.
     let task = Task::parse();
     #[allow(clippy::disallowed_methods, reason = "a program owns its working directory")]
     env::set_current_dir(workspace::root())?;

@@ -34,7 +34,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         .args(["install", "--requirement", "python/requirements-test.txt"])
         .run()?;
 
-    // before the build, which takes minutes
+    // Lint before the build, which takes minutes.
     lint(&sh, &environment.python())?;
 
     environment
@@ -96,7 +96,7 @@ impl VirtualEnvironment {
         self.program("python")
     }
 
-    /// A call of pip, still without its subcommand.
+    /// A pip command. The caller appends the subcommand.
     pub(crate) fn pip<'a>(&self, sh: &'a Shell) -> Cmd<'a> {
         let python = self.python();
         cmd!(sh, "{python} -m pip --quiet --disable-pip-version-check")

@@ -57,7 +57,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         selected => selected,
     };
 
-    // A run takes long, so one failure does not hide the results of the other parts.
+    // A run takes a long time, so continue after a failure to get the results of the other parts.
     let mut failed = Vec::new();
     for part in parts {
         let result = match part {
@@ -78,7 +78,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// The directory for the dumps of the play and of failed tests.
+/// The directory for the dumps of `play` and of failed tests.
 fn output_dir() -> PathBuf {
     workspace::target_dir().join("real")
 }
@@ -112,7 +112,7 @@ fn exchanges(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
     run_on_servers(command, options)
 }
 
-/// Runs a file of `xtask/real`, which judges the live cluster. Then its dumps are judged like the committed recordings.
+/// Runs a file from `xtask/real` that checks the live cluster, then checks its dumps like the committed recordings.
 fn play(sh: &Shell, program: &Path, name: &str, options: &Options) -> Result<()> {
     let dumps = output_dir().join(name);
     sh.remove_path(&dumps)?;
@@ -121,7 +121,7 @@ fn play(sh: &Shell, program: &Path, name: &str, options: &Options) -> Result<()>
     let _recordings = sh.push_env("AGENCYSH_RECORDINGS", &dumps);
 
     let played = test(sh, program, &format!("xtask/real/{name}_test.rhai"), options);
-    // A state that is judged wrongly makes the most useful recording.
+    // Record before checking, since a misdiagnosed state makes the most useful recording.
     if let Some(folder) = &options.record {
         let folder = folder.as_deref().unwrap_or(Path::new("tests/recordings/dumps"));
         workspace::copy_contents(sh, &dumps, folder)?;

@@ -18,7 +18,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     let sh = workspace::shell()?;
     let output = sh.create_dir(options.output.clone().unwrap_or_else(workspace::packages_dir))?;
 
-    // in a copy, so that npm leaves nothing in the checkout
+    // Work in a copy, so that npm leaves nothing in the checkout.
     let work = sh.create_temp_dir()?;
     workspace::copy_contents(&sh, "editors/vscode", work.path())?;
     sh.copy_file("LICENSE", work.path())?;

@@ -19,7 +19,7 @@ const EXTENSIONS: [&str; 13] = [
 /// The Rhai files in this directory are snapshots of the translator's output.
 const SNAPSHOT_FOLDER: &str = "tests/port/cases";
 
-/// The program writes these pages. It wraps their paragraphs, but cannot wrap signatures and the rows of tables.
+/// These pages are generated. The generator wraps paragraphs, but cannot wrap signatures and table rows.
 const GENERATED_FOLDER: &str = "docs/reference";
 
 pub(crate) fn run() -> Result<()> {

@@ -1,4 +1,4 @@
-//! The checkout that the tasks work in: its folders, its version, and a shell for it.
+//! The checkout that the tasks work in: its directories, its version, and a shell for it.
 
 use std::path::{self, Path, PathBuf};
 use std::{env, io};
@@ -45,14 +45,14 @@ pub(crate) fn packages_dir() -> PathBuf {
 pub(crate) fn shell() -> Result<Shell> {
     let sh = Shell::new()?;
     sh.change_dir(root());
-    // maturin starts Cargo in another directory, where a relative path would name another folder
+    // maturin starts Cargo in another directory, where a relative path would point somewhere else
     sh.set_var("CARGO_TARGET_DIR", target_dir());
     Ok(sh)
 }
 
 /// The files of the checkout that Git does not ignore, by their paths from the root.
 pub(crate) fn files(sh: &Shell) -> Result<Vec<PathBuf>> {
-    // with new files, so that the result is the same before and after a commit
+    // Include untracked files, so that the result is the same before and after a commit.
     let list = cmd!(sh, "git ls-files -z --cached --others --exclude-standard").read()?;
 
     // Git also lists files whose deletion is not staged yet
@@ -60,7 +60,7 @@ pub(crate) fn files(sh: &Shell) -> Result<Vec<PathBuf>> {
     Ok(paths.filter(|path| path.is_file()).collect())
 }
 
-/// Builds the program `agencysh`, and returns its path.
+/// Builds the `agencysh` binary, and returns its path.
 pub(crate) fn build_program(sh: &Shell, profile: &str) -> Result<PathBuf> {
     cmd!(sh, "cargo build --locked --profile {profile} --package agencysh").run()?;
     Ok(profile_dir(profile).join("agencysh"))

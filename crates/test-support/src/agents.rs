@@ -30,7 +30,7 @@ pub fn client_with(urls: &[&str], configure: impl FnOnce(&mut ClientOptions)) ->
     let mut options = ClientOptions {
         endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
         timeout: Duration::from_secs(20),
-        // most mock agents know no terms
+        // Most mock agents do not report a term.
         fence_writes: false,
         ..ClientOptions::default()
     };

@@ -11,7 +11,7 @@ use crate::program::{Folder, binary};
 /// A name that would add an image to the page if it were not escaped.
 pub const MARKUP: &str = "<img src=x onerror=alert(1)>";
 
-/// The page in a running program.
+/// A running `agencysh ui`.
 pub struct RunningPage {
     program: Child,
     pub address: String,

@@ -1,4 +1,4 @@
-//! Runs the program and captures its output.
+//! Runs agencysh and captures its output.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ pub(crate) fn binary() -> PathBuf {
     test.ancestors().nth(2).unwrap().join("agencysh")
 }
 
-/// The program, without environment variables that configure it.
+/// A command for the agencysh binary, without the environment variables that configure it.
 pub fn program() -> Command {
     let mut command = Command::new(binary());
     for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("AGENCYSH_")) {
@@ -36,7 +36,7 @@ pub fn program() -> Command {
     command
 }
 
-/// Runs the program with these arguments.
+/// Runs agencysh with these arguments.
 pub fn agencysh(args: &[&str]) -> ProgramOutput {
     output_of(program().args(args))
 }
@@ -50,14 +50,14 @@ pub fn output_of(command: &mut Command) -> ProgramOutput {
     }
 }
 
-/// For a time limit that is meant to expire, but only after the program has reached a certain point: doubles the limit,
-/// up to 8 s or more, while the result shows that it expired before. Returns the last result.
+/// Tests a time limit that should expire only after agencysh has reached a certain point. While the result shows that
+/// it expired too early, retries with twice the limit, up to 8 s or more. Returns the last result.
 pub fn with_enough_time<T>(seconds: f64, mut run: impl FnMut(&str) -> T, was_enough: impl Fn(&T) -> bool) -> T {
     let attempt = |limit: Duration| run(&limit.as_secs_f64().to_string());
     crate::wait::with_doubled_timeout((seconds * 1000.0) as u64, attempt, was_enough)
 }
 
-/// A temporary folder for scripts.
+/// A temporary directory for scripts.
 pub struct Folder(tempfile::TempDir);
 
 impl Folder {
@@ -69,7 +69,7 @@ impl Folder {
         self.0.path()
     }
 
-    /// The path of an entry, which need not exist, as an argument for the program.
+    /// The path of an entry, which need not exist, as a command-line argument.
     pub fn path_of(&self, name: &str) -> String {
         self.path().join(name).to_string_lossy().into_owned()
     }
@@ -90,15 +90,15 @@ impl Folder {
     }
 }
 
-/// Clusters of script tests that only need an agency.
+/// The cluster declaration for script tests that need only an agency.
 pub const AGENT: &str = "fn cluster() { #{ agents: 1 } }\n";
 
-/// Runs the program in a folder.
+/// Runs agencysh in a directory.
 pub fn agencysh_in(folder: &Folder, args: &[&str]) -> ProgramOutput {
     output_of(program().current_dir(folder.path()).args(args))
 }
 
-/// Runs `agencysh test` in a folder.
+/// Runs `agencysh test` in a directory.
 pub fn test(folder: &Folder, args: &[&str]) -> ProgramOutput {
     output_of(program().current_dir(folder.path()).arg("test").args(args))
 }
@@ -107,7 +107,7 @@ pub fn pid_of(child: &Child) -> Pid {
     Pid::from_raw(i32::try_from(child.id()).unwrap())
 }
 
-/// Returns false for a zombie as well, as far as `/proc` exists.
+/// Returns whether a process is running. Where `/proc` exists, a zombie does not count.
 pub fn is_running(pid: Pid) -> bool {
     if !Path::new("/proc/self").exists() {
         return nix::sys::signal::kill(pid, None).is_ok();
@@ -120,13 +120,13 @@ pub fn is_running(pid: Pid) -> bool {
     !stat.rsplit(") ").next().unwrap_or_default().starts_with('Z')
 }
 
-/// Asserts that a text has this part, and shows the text if not.
+/// Asserts that `text` contains `part`, and shows the text if it does not.
 #[track_caller]
 pub fn assert_contains(text: &str, part: &str) {
     assert!(text.contains(part), "no {part:?} in:\n{text}");
 }
 
-/// Asserts that a text has these parts, in this order.
+/// Asserts that `report` contains these parts, in this order.
 #[track_caller]
 pub fn assert_in_order(report: &str, parts: &[&str]) {
     let mut rest = report;

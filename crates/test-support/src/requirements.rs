@@ -56,7 +56,7 @@ pub fn run(tables: &[&[Test]]) -> ExitCode {
 }
 
 fn trial(test: &Test) -> Trial {
-    // as in Rust's harness, a name does not begin with that of the test program
+    // As in Rust's harness, a test's name does not include the name of the test binary.
     let name = test.path.split_once("::").map_or(test.path, |(_, name)| name);
 
     let missing = test.requirements.iter().filter(|requirement| !requirement.is_met());
@@ -69,7 +69,7 @@ fn trial(test: &Test) -> Trial {
         });
     }
 
-    // The flag, unlike a result of the test, is also seen by nextest. `--include-ignored` gets the failure.
+    // nextest understands the ignored flag, but not a result of "ignored". With `--include-ignored` the test fails.
     let reason = format!("needs {}", missing.join(", "));
     let failure = reason.clone();
     Trial::test(name, move || Err(failure.into()))

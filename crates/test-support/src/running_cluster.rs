@@ -60,7 +60,7 @@ impl RunningCluster {
         self.topology.to_str().unwrap()
     }
 
-    /// The data folder.
+    /// The data directory.
     pub fn data(&self) -> PathBuf {
         self.folder.as_ref().unwrap().path().join("data")
     }
@@ -93,7 +93,7 @@ impl RunningCluster {
         Pid::from_raw(i32::try_from(self.agents()[index]["pid"].as_u64().unwrap()).unwrap())
     }
 
-    /// Stops the cluster; returns its folder.
+    /// Stops the cluster; returns its directory.
     pub fn down(mut self) -> Folder {
         assert_eq!(self.control(&["down"]).code, Some(0));
         assert_eq!(self.process.wait().unwrap().code(), Some(0));

@@ -151,8 +151,8 @@ fn reserve_port(port: u16) -> nix::Result<u16> {
     let socket = socket::socket(AddressFamily::Inet, SockType::Stream, SockFlag::empty(), None)?;
     fcntl(&socket, FcntlArg::F_SETFD(FdFlag::FD_CLOEXEC))?;
     socket::bind(socket.as_raw_fd(), &SockaddrIn::new(127, 0, 0, 1, port))?;
-    // only after the bind, so that the port is one that nothing uses; a server that sets this option too can listen on
-    // it
+    // Set the option only after the bind, so that the bind succeeds only on an unused port. A server that also sets the
+    // option can then listen on it.
     socket::setsockopt(&socket, sockopt::ReuseAddr, &true)?;
     Ok(socket::getsockname::<SockaddrIn>(socket.into_raw_fd())?.port())
 }

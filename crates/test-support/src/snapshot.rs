@@ -8,7 +8,7 @@ use snapbox::{Assert, Data};
 
 /// Compares a string with a file, byte for byte. Returns the message of a mismatch.
 pub fn mismatch(actual: &str, file: &Path) -> Option<String> {
-    // in text, snapbox would normalize line endings even after `raw`
+    // In text format, snapbox would normalize line endings even after `raw`.
     let expected = Data::read_from(file, Some(DataFormat::Binary)).raw();
     let assert = Assert::new().action_env(DEFAULT_ACTION_ENV);
     let result = assert.try_eq(None, Data::binary(actual), expected);

@@ -7,7 +7,7 @@ use agencysh_control::RunControl;
 const STOP_AFTER: Duration = Duration::from_millis(60);
 /// Accepted delay after the deadline.
 const TOLERANCE: Duration = Duration::from_millis(50);
-/// The shortest delay counts, as other load on the machine only adds time.
+/// The shortest delay of this many attempts counts, since other load on the machine can only add time.
 const MAX_ATTEMPTS: usize = 20;
 
 /// Cause for the end of a blocking call.

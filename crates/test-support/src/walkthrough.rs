@@ -18,7 +18,7 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(180);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Follows a page in a folder, with these variables in the environment.
+/// Follows a page in a directory, with these variables in the environment.
 pub fn run_page(page: &str, folder: &Folder, variables: &[(&str, &str)]) {
     let mut terminal = Terminal::new(folder.path(), variables);
 
@@ -75,7 +75,7 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
 }
 
 impl Block<'_> {
-    /// The path with which the introduction ends.
+    /// The path at the end of the introduction.
     fn path(&self) -> Option<&str> {
         Some(self.introduction.strip_suffix("`:")?.rsplit_once('`')?.1)
     }
@@ -117,7 +117,6 @@ impl Block<'_> {
     }
 }
 
-/// A command of the page.
 struct Step {
     command: String,
     comment: String,
@@ -207,7 +206,7 @@ impl Terminal {
         let command = step.command.trim_end_matches('&');
         let shown = step.output.as_deref().unwrap_or("…ready: …");
 
-        // with `exec`, the signal at the end of the page reaches the program instead of the shell
+        // With `exec`, the signal at the end of the page reaches the command instead of the shell.
         let mut process = self.start(&format!("exec {command}"));
         process.wait_for_exit_or(|output| is_shown(output, shown));
 
@@ -248,7 +247,7 @@ fn is_shown(output: &str, shown: &str) -> bool {
     fits(&normalize(output), &normalize(shown))
 }
 
-/// Returns whether an output is the shown one, in which `…` stands for any text.
+/// Returns whether `output` matches `shown`, in which `…` stands for any text.
 fn fits(mut output: &str, shown: &str) -> bool {
     let mut parts = shown.trim_end().split('…').peekable();
     let first = parts.next().unwrap_or_default();
@@ -272,7 +271,7 @@ fn fits(mut output: &str, shown: &str) -> bool {
     true
 }
 
-/// The `PATH`, preceded by the folder of the program under test.
+/// The `PATH`, preceded by the directory of the binary under test.
 fn search_path() -> OsString {
     let program_folder = binary().parent().unwrap().to_owned();
     let inherited = std::env::var_os("PATH").unwrap_or_default();

@@ -1,6 +1,6 @@
-//! `cargo xtask bench`: measures the program beside its peers, and prints the table of `docs/performance.md`.
+//! `cargo xtask bench`: compares agencysh with other programs, and prints the table of `docs/performance.md`.
 //!
-//! Begin with [`BENCHMARKS`]. Each one returns rows of the table; the scripts that they run are in `benches/`.
+//! Start with [`BENCHMARKS`]. Each one returns rows of the table; the scripts that they run are in `benches/`.
 //!
 //! * `programs`: benchmarks that time whole processes
 //! * `agency`: throughput and failover of the agency and of etcd
@@ -77,11 +77,11 @@ struct Bench {
 /// How much work the benchmarks do.
 struct Size {
     rounds: usize,
-    /// In the large tree.
+    /// Number of collections in the large tree.
     collections: usize,
-    /// Created in a simulated cluster, in a smaller and a larger run.
+    /// Numbers of collections created in a simulated cluster, in a smaller and a larger run.
     simulated_collections: [usize; 2],
-    /// Sent by a script in each round.
+    /// Number of requests that a script sends in each round.
     requests: usize,
     /// The duration of a round of load.
     load_seconds: f64,
@@ -154,7 +154,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         versions.join(", ")
     );
 
-    // after a failure the folder remains, with the logs of the servers
+    // after a failure the directory remains, with the logs of the servers
     Ok(bench.sh.remove_path(&bench.folder)?)
 }
 
@@ -165,7 +165,7 @@ fn prepare(options: &Options) -> Result<Bench> {
         None => workspace::build_program(&sh, "dist")?,
     };
 
-    // not in the system's temporary folder: that may be in memory, where fsync costs nothing
+    // not in the system's temporary directory: that may be in memory, where fsync costs nothing
     let folder = workspace::target_dir().join("bench");
     sh.remove_path(&folder)?;
     sh.create_dir(&folder)?;

@@ -9,7 +9,7 @@ use super::stores::{Agency, Store};
 use super::table::{Row, Unit};
 use super::{Bench, large_tree};
 
-/// A start takes milliseconds, so it varies more than other tasks, and more rounds cost little.
+/// Start-up takes only milliseconds, so it varies more than other tasks, and extra rounds are cheap.
 const STARTUP_ROUNDS_FACTOR: usize = 5;
 
 pub(super) fn startup(bench: &Bench) -> Result<Vec<Row>> {
@@ -192,7 +192,6 @@ fn compare_commands(task: &str, rounds: usize, own: &Cmd, peer_name: &str, peer:
     )
 }
 
-/// Runs a command, which must succeed, and returns the elapsed time.
 fn seconds(command: &Cmd) -> Result<f64> {
     let start = Instant::now();
     command.output()?;

@@ -70,7 +70,7 @@ pub(super) struct Agency {
 }
 
 impl Agency {
-    /// `name` is that of the directory for the data; `options` are those of `cluster up`.
+    /// Starts the agents. `name` names the data directory, and `options` are passed to `cluster up`.
     pub(super) fn start(bench: &Bench, name: &str, options: &[&str]) -> Result<Self> {
         let cluster = Cluster::start(&bench.program, &bench.folder.join(name), options)?;
         let agents = cluster.topology()?.agents;
@@ -147,7 +147,7 @@ pub(super) struct Etcd {
 }
 
 impl Etcd {
-    /// `name` is that of the directory for the data. Returns `None` if etcd is not installed.
+    /// Starts the members. `name` names the data directory. Returns `None` if etcd is not installed.
     pub(super) fn start(bench: &Bench, name: &str) -> Result<Option<Self>> {
         let Some(program) = bench.etcd.installed() else {
             return Ok(None);
@@ -241,7 +241,7 @@ impl Drop for Etcd {
 
 /// The members of etcd must know each other's ports before they start, so they cannot bind port 0 themselves.
 fn free_addresses(count: usize) -> Result<Vec<SocketAddr>> {
-    // all at once, so that they differ
+    // Hold all listeners at once, so that their ports differ.
     let listeners = (0..count)
         .map(|_| TcpListener::bind("127.0.0.1:0"))
         .collect::<Result<Vec<_>, _>>()?;

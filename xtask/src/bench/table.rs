@@ -104,7 +104,7 @@ impl Unit {
         }
     }
 
-    /// In words, because a larger value is better in one unit and worse in the other.
+    /// Describes the ratio in words, because a larger value is better for some units and worse for others.
     fn format_ratio(self, own: f64, peer: f64) -> String {
         let speedup = match self {
             Self::Seconds | Self::Megabytes => peer / own,

@@ -1,4 +1,4 @@
-//! The package for Debian and Ubuntu, `agencysh_VERSION_ARCH.deb`. Its program is static, so it depends on nothing.
+//! The package for Debian and Ubuntu, `agencysh_VERSION_ARCH.deb`. Its binary is static, so it depends on nothing.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The container image, `agencysh-VERSION-ARCH-image.tar`: one layer with the static program.
+//! The container image, `agencysh-VERSION-ARCH-image.tar`: one layer with the static binary.
 //!
 //! The archive is written without a container engine. It is an OCI image layout, with the file `manifest.json` for
 //! versions of Docker that read only their own format. The same files always give the same archive.
@@ -22,7 +22,7 @@ const LAYER_TYPE: &str = "application/vnd.oci.image.layer.v1.tar+gzip";
 /// The usual unprivileged user and group of minimal images. Kubernetes needs a number to verify `runAsNonRoot`.
 const USER_ID: u32 = 65532;
 
-/// Needs the temporary directory and the embedded agency.
+/// A smoke test that needs the temporary directory and the embedded agency.
 const TEST_SCRIPT: &str = r#"fs::is_dir(fs::temp_dir()) && agency::current().set("x", 1) > 0"#;
 
 pub(super) fn package(packager: &Packager) -> Result<()> {
@@ -171,7 +171,7 @@ fn test(packager: &Packager, archive: &Path) -> Result<()> {
     cmd!(sh, "skopeo {copy...} oci-archive:{archive} oci:{work}/oci:test").run()?;
     cmd!(sh, "umoci unpack --rootless --image {work}/oci:test {work}/bundle").run()?;
 
-    // the test's user owns the unpacked files, so running the program cannot show this
+    // The test's user owns the unpacked files, so running the binary would not reveal wrong permissions.
     let root = work.join("bundle/rootfs");
     let mode = cmd!(sh, "stat --format=%a {root}/tmp").read()?;
     ensure!(mode == "1777", "/tmp of the image has the mode {mode}");

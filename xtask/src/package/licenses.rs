@@ -1,4 +1,4 @@
-//! The licences of the crates in a package, which most of them demand with each copy.
+//! Collects the licences of the crates in a package. Most licences must be included with every copy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 use xshell::{Shell, cmd};
 
-/// How the names of files with a licence begin, in lower case.
+/// Lower-case prefixes of the names of licence files.
 const LICENSE_PREFIXES: [&str; 4] = ["license", "licence", "copying", "notice"];
 
 /// Writes `THIRD-PARTY-LICENSES` into a directory: the crates that `package` links, and the texts of their licences.
@@ -48,7 +48,7 @@ fn linked_crates(sh: &Shell, package: &str) -> Result<BTreeSet<String>> {
     let options = ["--edges", "normal,no-proc-macro", "--prefix", "none"];
     let tree = cmd!(sh, "cargo tree --locked --package {package} {options...}").read()?;
 
-    // a crate is marked with `(*)` from its second line on, so its first line is as it is needed
+    // Only repeated lines of a crate are marked with `(*)`, so its first line already has the right form.
     Ok(tree.lines().map(str::to_owned).collect())
 }
 

@@ -64,7 +64,7 @@ impl Part {
         match self {
             Self::Program => true,
             Self::Deb | Self::Image => platform.is_linux(),
-            // the tests of these two run the compiler and the Python of this machine
+            // The tests of these two parts need this machine's compiler and Python.
             Self::Library => platform.is_linux() && !platform.is_foreign(),
             Self::Wheel => !platform.is_foreign(),
         }
@@ -133,7 +133,7 @@ fn select_parts(requested: &[Part], platform: &Platform) -> Result<Vec<Part>> {
     Ok(selected.copied().collect())
 }
 
-/// The modification time of all packed files in Unix seconds. It is not the present, so that packing is reproducible.
+/// The modification time for all packed files, in Unix seconds. It is fixed, so that packing is reproducible.
 fn source_timestamp(sh: &Shell) -> Result<String> {
     let commit_time = || cmd!(sh, "git log -1 --format=%ct").read();
     let timestamp = sh.var("SOURCE_DATE_EPOCH").or_else(|_| commit_time());
@@ -152,7 +152,7 @@ struct Packager<'a> {
 }
 
 impl Packager<'_> {
-    /// The directory for the files of an archive, which is named after it.
+    /// The staging directory for an archive. It has the name of the archive.
     fn staging_folder(&self, package: &str) -> PathBuf {
         self.work.join(format!("{package}-{VERSION}-{}", self.platform))
     }
@@ -171,7 +171,7 @@ impl Packager<'_> {
         Ok(cmd!(self.sh, "chmod -R u=rwX,go=rX {folder}").quiet().run()?)
     }
 
-    /// A call of tar that packs files of a directory, still without their names.
+    /// A tar command that packs files from a directory. The caller appends the file names.
     fn tar(&self, folder: &Path, archive: &Path) -> Cmd<'_> {
         let tar = cmd!(self.sh, "tar -cf {archive} -C {folder}");
         if !self.platform.is_linux() {
@@ -219,7 +219,7 @@ impl Packager<'_> {
         Ok(self.sh.write_file(self.output.join(CHECKSUMS_FILE), lines)?)
     }
 
-    /// A command that finds only the programs of the system, and nothing of the user's environment.
+    /// A command that has only the system's `PATH`, and none of the user's environment.
     fn isolated(&self, program: impl AsRef<Path>) -> Cmd<'_> {
         self.sh
             .cmd(program)

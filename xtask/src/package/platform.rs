@@ -43,7 +43,7 @@ impl Platform {
         self.system == "linux"
     }
 
-    /// Whether this machine has another processor.
+    /// Whether the platform's processor differs from this machine's.
     pub(super) fn is_foreign(&self) -> bool {
         self.architecture != ARCH
     }

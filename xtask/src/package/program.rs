@@ -1,4 +1,4 @@
-//! The program, static on Linux, and its archive `agencysh-VERSION-ARCH-SYSTEM.tar.gz`.
+//! The binary, static on Linux, and its archive `agencysh-VERSION-ARCH-SYSTEM.tar.gz`.
 
 use std::path::{Path, PathBuf};
 
@@ -26,20 +26,20 @@ const GLIBC_LICENSES: [&str; 3] = [
 /// needs `/dev/urandom`.
 const STATIC_FLAGS: &str = r#"-C target-feature=+crt-static --cfg getrandom_backend="linux_getrandom""#;
 
-/// The commands that test the program, each with its script.
+/// The commands that test the binary, each with its script.
 const TESTS: [(&str, &str); 2] = [
     ("run", "scripts/tour.rhai"),
     ("test", "xtask/package/failover_test.rhai"),
 ];
 
-/// Builds the program, and returns its path.
+/// Builds the binary, and returns its path.
 pub(super) fn build(packager: &Packager) -> Result<PathBuf> {
     let (sh, platform, profile) = (packager.sh, packager.platform, packager.profile);
     if !platform.is_linux() {
         return workspace::build_program(sh, profile);
     }
 
-    // Cargo links again when a flag changes, so this path is the same in each run
+    // Cargo relinks whenever a flag changes, so this path has to be the same in every run.
     let (triple, compiler) = (platform.linux_triple(), platform.compiler());
     let objects = sh.create_dir(workspace::target_dir().join("static"))?;
     let object = objects.join(format!("name_services-{triple}.o"));
@@ -66,7 +66,7 @@ pub(super) fn staged_files(packager: &Packager) -> PathBuf {
     packager.staging_folder("agencysh")
 }
 
-/// Collects the files of the program's packages.
+/// Collects the files for the packages that contain the binary.
 pub(super) fn stage(packager: &Packager, built: &Path) -> Result<()> {
     let sh = packager.sh;
     let root = staged_files(packager);

@@ -1,4 +1,4 @@
-//! The Python package, `agencysh-VERSION-….whl`. Its extension module contains the command line of the program.
+//! The Python package, `agencysh-VERSION-….whl`. Its extension module contains agencysh's command line.
 
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ with agencysh.Shell(launch={"backend": "embedded", "agents": 1}) as shell:
     print("Plan/Version is", shell.agency.get("Plan/Version"))"#;
 
 pub(super) fn package(packager: &Packager, python: &Path) -> Result<()> {
-    // not temporary: Cargo builds everything again when the path of the linker changes
+    // Not a temporary directory, because Cargo rebuilds everything when the path of the linker changes.
     let folder = workspace::target_dir().join("wheel-tools");
     let tools = VirtualEnvironment::open(packager.sh, python, &folder)?;
     let install = ["install", "--requirement", "xtask/package/requirements.txt"];
@@ -56,7 +56,7 @@ fn check(packager: &Packager, tools: &VirtualEnvironment, wheel: &Path) -> Resul
         return Ok(());
     }
 
-    // it exits with 0 whatever it finds
+    // auditwheel exits with 0 whatever it finds, so its report has to be parsed.
     let report = cmd!(sh, "{python} -m auditwheel show {wheel}").read()?;
     println!("{report}");
     ensure!(
