@@ -1,4 +1,4 @@
-//! Facts from ArangoDB: number, name and standard message of each of its errors.
+//! The number, name and standard message of each of ArangoDB's errors.
 
 /// Defines [`ErrorCode`] from rows of `Variant = number, "NAME", "standard message";`.
 macro_rules! error_codes {

@@ -12,13 +12,13 @@ use super::{CancelCheck, Value, ValueVisitor};
 /// Maximum nesting of arrays and objects, also in VelocyPack.
 pub(crate) const MAX_DEPTH: usize = 200;
 
-/// Maximum number of values in a response that is parsed. A value takes up to 150 bytes in memory, but
-/// may take two in the text.
+/// Maximum number of values in a response that is parsed. A value can take up to 150 bytes in memory, but as few as two
+/// in the text.
 pub const MAX_VALUES: usize = 1 << 24;
 
 const UTF8_BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// 2^53: whole doubles below are written without fraction.
+/// 2^53. Whole doubles below this limit are written without a fraction.
 const MAX_WHOLE_DOUBLE: f64 = 9_007_199_254_740_992.0;
 
 /// Parses one JSON value with an optional byte order mark.
@@ -69,7 +69,7 @@ pub enum LenientParseError {
 /// Maximum nesting of responses and recorded texts: values of up to 200 levels at paths of any length.
 pub(crate) const MAX_LENIENT_DEPTH: usize = 500;
 
-/// Parses a response or a file, which any program may have written: of duplicate keys the last one counts.
+/// Parses a response or a file that any program may have written. If a key is repeated, the last value wins.
 ///
 /// # Errors
 /// [`LenientParseError`].
@@ -160,7 +160,7 @@ pub fn to_string(value: &Value) -> String {
     String::from_utf8_lossy(&text).into_owned()
 }
 
-/// Appends compact JSON: keys in byte order, other characters than ASCII as `\uXXXX`, whole doubles below 2^53 without
+/// Appends compact JSON: keys in byte order, non-ASCII characters as `\uXXXX`, whole doubles below 2^53 without
 /// fraction, other doubles with the shortest exact notation.
 pub fn write(value: &Value, text: &mut Vec<u8>) {
     let mut serializer = serde_json::Serializer::with_formatter(text, AgencyFormatter);

@@ -1,6 +1,6 @@
 //! Values, JSON, VelocyPack and the key-value store of the agency; no I/O.
 //!
-//! Begin with [`Store`], which applies transactions to a tree of [`Value`]s.
+//! Start with [`Store`], which applies transactions to a tree of [`Value`]s.
 //!
 //! * [`value`], `object`: values whose copies share their parts; [`de`] turns them into typed structures
 //! * [`json`], [`vpack`]: their encodings

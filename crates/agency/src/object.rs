@@ -28,7 +28,7 @@ impl Object {
         Self(ObjectStorage::Vector(Arc::default()))
     }
 
-    /// Returns whether both share their memory; O(1). Equal objects need not.
+    /// Returns whether both objects share the same memory, in O(1). This may be false for equal objects.
     pub fn ptr_eq(&self, other: &Self) -> bool {
         self.address() == other.address()
     }
@@ -70,7 +70,7 @@ impl Object {
                 Some(&mut Arc::make_mut(children)[position].1)
             }
             ObjectStorage::Tree(children) => {
-                // a missing key must not copy the object
+                // Check first, so that a missing key does not cause a copy of the object.
                 children.get(key)?;
                 Arc::make_mut(children).get_mut(key)
             }
@@ -114,7 +114,7 @@ impl Object {
                 Some(Arc::make_mut(children).remove(position).1)
             }
             ObjectStorage::Tree(children) => {
-                // a missing key must not copy the object
+                // Check first, so that a missing key does not cause a copy of the object.
                 children.get(key)?;
                 Arc::make_mut(children).remove(key)
             }
@@ -230,7 +230,7 @@ impl fmt::Debug for Object {
     }
 }
 
-/// Of duplicate keys the last value counts.
+/// If a key is repeated, the last value wins.
 impl FromIterator<(Arc<str>, Value)> for Object {
     fn from_iter<T: IntoIterator<Item = (Arc<str>, Value)>>(children: T) -> Self {
         let mut children: Vec<_> = children.into_iter().collect();

@@ -25,7 +25,7 @@ pub fn extract_tree(recorded: &Value) -> Option<Value> {
     }
 
     let tree = find_tree(value, MAX_WRAPPERS)?;
-    // a recording of `/arango` alone gets its root back
+    // If only the contents of `/arango` were recorded, add the root back.
     let is_below_arango = ["Plan", "Current", "Target", "Supervision"]
         .iter()
         .any(|key| tree.get(key).is_some());
@@ -36,7 +36,7 @@ pub fn extract_tree(recorded: &Value) -> Option<Value> {
     Some(tree.clone())
 }
 
-/// Finds the tree inside at most `wrappers` levels of `{"result": …}`. An object that has a log but no tree is `None`.
+/// Finds the tree inside at most `wrappers` levels of `{"result": …}`. Returns `None` for a log without a tree.
 fn find_tree(value: &Value, wrappers: usize) -> Option<&Value> {
     let object = value.as_object()?;
     if object.get("arango").is_some() {

@@ -177,7 +177,7 @@ impl<'de> Deserialize<'de> for Value {
 /// Builds a value within limits.
 #[derive(Clone, Copy)]
 pub(super) struct ValueVisitor<'c> {
-    /// Levels of arrays and objects that may follow.
+    /// The number of further nesting levels allowed.
     pub(super) max_depth: usize,
     /// Rejects objects with duplicate keys; otherwise the last value counts.
     pub(super) unique_keys: bool,
@@ -188,7 +188,7 @@ pub(super) struct ValueVisitor<'c> {
 }
 
 impl ValueVisitor<'_> {
-    /// The visitor for the members of an array or object; `container` names it in the error.
+    /// The visitor for the members of an array or object; `container` describes it in errors.
     fn nested<E: Error>(self, container: &str) -> Result<Self, E> {
         if self.cancel.is_some_and(|cancel| cancel().is_break()) {
             return Err(E::custom("cancelled"));
@@ -292,7 +292,7 @@ impl Default for RecentContainers {
 impl RecentContainers {
     /// Returns a recent container if it is equal.
     fn share(&self, container: Value) -> Value {
-        // members have been shared before their container, so their addresses are enough
+        // Members are deduplicated before their container, so hashing their addresses is enough.
         let mut hasher = DefaultHasher::default();
         match &container {
             Value::Array(elements) if elements.len() <= MAX_SHARED_MEMBERS => {

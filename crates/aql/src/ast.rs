@@ -1,4 +1,4 @@
-//! A parsed query. Bind parameters have become constants, and variables positions in a row.
+//! A parsed query. Bind parameters have been replaced by constants, and variables by their positions in a row.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,8 +16,8 @@ pub struct Query {
     pub(crate) projection: Option<Projection>,
     pub(crate) read_collections: BTreeSet<String>,
     pub(crate) written_collections: BTreeSet<String>,
-    /// The first name that is used as a value, but is no variable. Which error that is depends on whether such a
-    /// collection exists, so it is reported only when the query is executed.
+    /// The first name that is used as a value but is not a variable. The right error depends on whether a collection
+    /// has this name, so it is reported only when the query is executed.
     pub(crate) collection_operand: Option<String>,
     pub(crate) counts_collection: bool,
     /// The warnings of the parser.
@@ -55,7 +55,7 @@ pub(crate) enum Operation {
         offset: usize,
         count: usize,
     },
-    /// Replaces all rows by one that has only their number.
+    /// Replaces all rows with a single row that holds their count.
     Count,
     /// Appends `OLD` and `NEW` to each row.
     Write(Write),
@@ -153,7 +153,7 @@ impl Default for WriteOptions {
     }
 }
 
-/// Chains of operators and accessors are lists, so that their length needs no stack.
+/// Chains of operators and accessors are stored as lists, so that a long chain does not cause deep recursion.
 #[derive(Debug)]
 pub(crate) enum Expression {
     Constant(Value),

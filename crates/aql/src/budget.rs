@@ -4,19 +4,19 @@ use agencysh_agency::Value;
 
 use crate::error::{QueryError, Result};
 
-/// Rows after any operation, and elements of a range.
+/// Maximum number of rows after any operation, and of elements in a range.
 const MAX_ROWS: usize = 1_000_000;
 
-/// Size of all values that a query builds, writes and returns, whether or not it keeps them.
+/// Maximum total size of the values that a query builds, writes and returns, whether or not it keeps them.
 const MAX_BYTES: usize = 512 << 20;
 
 /// Bytes of a string that count as one step.
 const BYTES_PER_STEP: usize = 64;
 
-/// Values that the operators of a query visit.
+/// Maximum number of values that the operators of a query may visit.
 const MAX_STEPS: usize = 500_000_000;
 
-/// Levels of arrays and objects. A message around such a value stays within the 200 levels that servers parse.
+/// Maximum nesting of a value. A message that wraps such a value stays within the 200 levels that servers parse.
 const MAX_VALUE_DEPTH: usize = 190;
 
 pub(crate) fn check_row_count(rows: usize) -> Result<()> {

@@ -19,7 +19,7 @@ pub enum QueryError {
     /// An object that selects a document has no string `_key`.
     #[error("AQL: missing document key")]
     KeyMissing,
-    /// A write got something else than an object or a key.
+    /// A write got something other than an object or a key.
     #[error("AQL: invalid document type")]
     DocumentType,
     /// The text is not AQL.
@@ -41,7 +41,7 @@ pub enum QueryError {
     /// A variable is bound twice.
     #[error("AQL: variable '{0}' is assigned multiple times")]
     VariableRedeclared(String),
-    /// A variable is not bound at this place, so that ArangoDB takes its name for a collection.
+    /// A variable is not in scope here, so ArangoDB treats its name as a collection.
     #[error("AQL: collection or view not found: {0}; no variable of this name is bound here")]
     UnknownVariable(String),
     /// Expressions or values have more levels than this.
@@ -71,7 +71,7 @@ pub enum QueryError {
     /// The source of a loop is neither a collection nor an array.
     #[error("AQL: collection or array expected as operand to FOR loop")]
     ArrayExpected,
-    /// A collection stands in the place of a value.
+    /// A collection is used where a value is expected.
     #[error("AQL: collection '{0}' used as expression operand")]
     CollectionAsOperand(String),
     /// A collection is used after the query has written to it.

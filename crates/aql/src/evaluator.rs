@@ -19,7 +19,7 @@ pub const MAX_WARNINGS: usize = 1000;
 /// The documents of collections, by the names that a query uses. A collection without an entry is empty.
 pub type Collections = BTreeMap<String, Vec<Value>>;
 
-/// The source of `RAND()`: numbers from 0 up to, but without 1.
+/// The source of `RAND()`: numbers from 0 (inclusive) to 1 (exclusive).
 pub type Random = Box<dyn FnMut() -> f64 + Send + Sync>;
 
 /// Evaluates the expressions of one query within its budget.
@@ -158,7 +158,7 @@ impl Evaluator {
         })
     }
 
-    /// Evaluates `value IN array`; `None` if that is no array, for which both `IN` and `NOT IN` are false.
+    /// Evaluates `value IN array`. Returns `None` for a non-array, for which both `IN` and `NOT IN` are false.
     fn is_element(&mut self, value: &Value, array: &Expression, row: &[Value]) -> Result<Option<bool>> {
         // a filter would otherwise build the range again for each row
         if let Some((from, to)) = array.as_range() {

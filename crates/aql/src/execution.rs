@@ -15,11 +15,11 @@ use crate::values::{compare, from_count, is_true};
 /// The values of the variables, in the order of their declaration.
 type Row = Vec<Value>;
 
-/// How far a query has come.
+/// The state in which a query has stopped.
 pub enum Progress {
-    /// It has ended.
+    /// The query has ended.
     Done(QueryResult),
-    /// It waits for the caller to write documents.
+    /// The query is waiting for the caller to write documents.
     Write(Box<PendingWrite>),
 }
 
@@ -59,7 +59,7 @@ pub struct PendingWrite {
     pub elements: Vec<Value>,
     /// The options of the operation.
     pub options: WriteOptions,
-    /// Whether the query goes on, so that the results need `old` and `new`.
+    /// Whether the query continues after this write, so that the results need `old` and `new`.
     pub needs_documents: bool,
     execution: Execution,
 }
@@ -87,7 +87,7 @@ impl PendingWrite {
 }
 
 impl Query {
-    /// Runs the query up to its end or its first write. `collections` has those of [`Self::read_collections`].
+    /// Runs the query up to its end or its first write. `collections` must match [`Self::read_collections`].
     ///
     /// # Errors
     /// An operation gets a value of the wrong type, or a limit is exceeded.
@@ -112,7 +112,7 @@ impl Query {
     }
 }
 
-/// The state of a running query, which outlives its stops at writes.
+/// The state of a running query, which is kept while the query waits for a write.
 struct Execution {
     query: Arc<Query>,
     next_operation: usize,
@@ -205,7 +205,7 @@ impl Execution {
             .budget
             .charge_slots(self.rows.len().saturating_mul(keys.len()))?;
 
-        // each key is evaluated once: that is quicker, and `RAND()` would give no order otherwise
+        // Each sort key is evaluated once. That is faster, and otherwise `RAND()` would give no consistent order.
         let mut keyed_rows = Vec::with_capacity(self.rows.len());
         for row in mem::take(&mut self.rows) {
             let values = keys.iter().map(|key| self.evaluator.visit(&key.value, &row));
@@ -282,7 +282,7 @@ fn compare_keys(keys: &[SortKey], left: &[Value], right: &[Value]) -> Ordering {
     Ordering::Equal
 }
 
-/// Keeps the first of equal values, in their order.
+/// Removes duplicates, keeping the first occurrence of each value in the original order.
 fn distinct(values: Vec<Value>) -> Vec<Value> {
     let mut numbered: Vec<(usize, Value)> = values.into_iter().enumerate().collect();
     // the sort is stable, so the first of equal values stays

@@ -1,4 +1,4 @@
-//! Splits a query into tokens. It knows those of all AQL, so that the parser can name what it does not support.
+//! Splits a query into tokens. All AQL tokens are recognized, so that the parser can name what it does not support.
 
 use std::fmt;
 
@@ -17,7 +17,7 @@ const KEYWORDS: &[&str] = &[
     "WINDOW", "WITH",
 ];
 
-/// A symbol precedes those that it begins with.
+/// Each symbol must come before its prefixes, such as `<=` before `<`.
 const SYMBOLS: &[&str] = &[
     "...", "..", "::", "==", "!=", "<=", ">=", "&&", "||", "=~", "!~", ".", ",", ":", "?", "=", "!", "<", ">", "+",
     "-", "*", "/", "%", "(", ")", "[", "]", "{", "}",

@@ -124,7 +124,7 @@ pub(crate) fn apply_unary(operator: UnaryOperator, operand: &Value) -> Value {
     }
 }
 
-/// `base[index]`, which takes a number for its digits and vice versa.
+/// Evaluates `base[index]`. An object also accepts a number as its key, and an array a string of digits as its index.
 pub(crate) fn element<'a>(base: &'a Value, index: &Value) -> Option<&'a Value> {
     match (base, index) {
         (Value::Object(object), Value::String(name)) => object.get(name),

@@ -42,9 +42,9 @@ pub enum StartError {
 /// Configuration of any server.
 #[derive(Clone, Debug)]
 pub enum ServerConfig {
-    /// That of an agent.
+    /// The configuration of an agent.
     Agent(Box<AgentConfig>),
-    /// That of a DB-server or coordinator.
+    /// The configuration of a DB-server or coordinator.
     Member(Box<MemberConfig>),
 }
 
@@ -123,8 +123,8 @@ pub struct InProcessServer {
 }
 
 impl InProcessServer {
-    /// Starts a server; a member has registered in the agency when this returns. It also ends when a client requests
-    /// that. The supervision of an agent begins with [`Self::supervise`].
+    /// Starts a server; a member has registered in the agency when this returns. The server also ends when a client
+    /// requests a shutdown. An agent's supervision is started by [`Self::supervise`].
     ///
     /// # Errors
     /// [`StartError`]; nothing of the server runs then, nor after this future is dropped.
@@ -152,7 +152,7 @@ impl InProcessServer {
             handle: Arc::new(Mutex::new(Some(handle))),
         };
 
-        // not a task of the server, which could not wait for its own end
+        // This must not be a task of the server, because it could not wait for its own end.
         let watched = server.clone();
         environment::spawn(async move {
             tokio::select! {
@@ -203,7 +203,7 @@ impl InProcessServer {
         }
     }
 
-    /// Suspends the server, as SIGSTOP does a process: it sends nothing, and requests wait.
+    /// Suspends the server, like SIGSTOP: it sends nothing, and requests to it wait.
     pub fn suspend(&self) {
         self.node.suspend();
     }
@@ -213,7 +213,7 @@ impl InProcessServer {
         self.node.resume();
     }
 
-    /// Shuts the server down, also a suspended one, as SIGTERM does; a member unregisters from the agency.
+    /// Shuts the server down like SIGTERM, even if it is suspended. A member unregisters from the agency.
     pub async fn stop(&self) {
         self.shut_down(ShutdownMode::KeepRegistered).await;
     }
@@ -236,7 +236,7 @@ impl InProcessServer {
         self.node.kill().await;
     }
 
-    /// Ends the server at once, as SIGKILL does a process.
+    /// Ends the server at once, like SIGKILL.
     pub async fn kill(&self) {
         self.node.kill().await;
         drop(lock(&self.handle).take());

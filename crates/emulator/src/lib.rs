@@ -1,6 +1,6 @@
 //! An emulator of `arangod`: agents with the agency's HTTP API, DB-servers and coordinators.
 //!
-//! Begin with [`in_process`], which starts a server of any role, and follow it to that role.
+//! Start with [`in_process`], which starts a server of any role, and follow it to that role.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -11,9 +11,9 @@
 //! | [`environment`], `tasks` | tasks, clock, randomness, network and disk, real or simulated |
 //! | [`in_process`], [`process`] | a server in this process, and as a process |
 //!
-//! Three circles are intended. `member` starts the role that is built on it. The agent runs the supervision, which
-//! writes through the agent. `environment` stands in for the network and the disks of the modules that use it, so it
-//! knows their types.
+//! Three dependency cycles are intentional. `member` starts the role that is built on it. The agent runs the
+//! supervision, which writes through the agent. `environment` stands in for the network and the disks of the modules
+//! that use it, so it knows their types.
 
 use tokio::runtime::{Builder, Runtime};
 

@@ -1,4 +1,4 @@
-//! Keeps the port of a server from other sockets before the server starts and while it is stopped.
+//! Reserves a server's port against other sockets before the server starts and while it is stopped.
 //!
 //! A reservation is a socket that is bound with `SO_REUSEADDR` and does not listen. Linux then assigns the port
 //! neither to `bind` with port 0 nor to an outgoing connection, and refuses connections to it. A server that sets

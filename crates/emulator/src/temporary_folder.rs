@@ -1,4 +1,4 @@
-//! Temporary folders. Those of killed processes are removed by the next process that creates one.
+//! Temporary directories. Those of killed processes are removed by the next process that creates one.
 
 use std::path::{Path, PathBuf};
 use std::sync::Once;
@@ -7,13 +7,13 @@ use std::{fs, io};
 use agencysh_os::process_identity::{has_ended, own_identity};
 use tempfile::TempDir;
 
-/// Beginning of the names of all folders.
+/// The name prefix of all temporary directories.
 const FOLDER_PREFIX: &str = "agencysh-";
 
-/// File in each folder that identifies the process which removes it.
+/// The file in each directory that identifies the process responsible for removing it.
 const OWNER_FILE: &str = ".owner";
 
-/// Creates a temporary folder; `name` is a part of its name.
+/// Creates a temporary directory; `name` is a part of its name.
 ///
 /// # Errors
 /// It cannot be created.
@@ -30,21 +30,21 @@ pub fn create(name: &str) -> io::Result<TempDir> {
     Ok(folder)
 }
 
-/// Keeps a folder for the user.
+/// Keeps a directory for the user, so that it is never cleaned up.
 pub fn keep(folder: TempDir) -> PathBuf {
     let path = folder.keep();
-    // without this file it is never removed; it may be missing
+    // A directory without this file is never removed. The file may be missing already.
     let _ = fs::remove_file(path.join(OWNER_FILE));
     path
 }
 
-/// Removes the folders whose owner has ended; those that cannot be read are left alone.
+/// Removes the directories whose owner has ended; those that cannot be read are left alone.
 fn remove_abandoned(parent: &Path) {
     let entries = fs::read_dir(parent).into_iter().flatten().flatten();
     for entry in entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(FOLDER_PREFIX)) {
         let owner = fs::read_to_string(entry.path().join(OWNER_FILE));
         if owner.is_ok_and(|owner| has_ended(&owner)) {
-            // it may belong to another user
+            // Ignore errors: the directory may belong to another user.
             let _ = fs::remove_dir_all(entry.path());
         }
     }

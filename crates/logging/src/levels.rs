@@ -59,7 +59,7 @@ pub enum LogLevelError {
     Topic { topic: String },
 }
 
-/// Facts from ArangoDB: all log topics of `arangod`, by their default level.
+/// All log topics of `arangod`, grouped by their default level.
 const TOPICS: [(LogLevel, &str); 4] = [
     (LogLevel::Default, "authorization backup bench config crash"),
     (LogLevel::Fatal, "development requests views"),

@@ -1,6 +1,6 @@
 //! Logging as ArangoDB does it, for scripts and emulated servers alike.
 //!
-//! Begin with [`TopicLevels`], which decides whether a message is logged. [`server_log`] carries the messages of
+//! Start with [`TopicLevels`], which decides whether a message is logged. [`server_log`] carries the messages of
 //! servers in this process to the log of a script.
 
 mod levels;

@@ -15,7 +15,7 @@ use crate::LogLevel;
 /// Log topic of the lines.
 pub const TOPIC: &str = "agency";
 
-/// Limits the memory for a host that runs no script.
+/// Bounds the memory used while the host runs no script, and so takes no lines.
 const MAX_LINES: usize = 100_000;
 
 /// One log line of a server.
@@ -33,7 +33,7 @@ pub struct ServerLogLine {
 #[derive(Debug, Default)]
 pub struct ServerLog {
     level: AtomicU8,
-    /// Mirrors the queue, so that asking needs no lock.
+    /// True if the queue is not empty; can be checked without a lock.
     has_lines: AtomicBool,
     queue: Mutex<LineQueue>,
 }

@@ -1,8 +1,8 @@
 //! The rule that says whether a shard or a replicated log can be read and written.
 //!
 //! [`Shard::outage`] and [`Log::outage`] give the reason why requests fail or wait. Ordinary work, such as a move, goes
-//! through some of these states for a moment; `is_in_transition` tells that from an incident. The recordings of real
-//! clusters in `tests/recordings/dumps` are the evidence for both.
+//! through some of these states for a moment; `is_in_transition` distinguishes that from an incident. The recordings of
+//! real clusters in `tests/recordings/dumps` are the evidence for both.
 //!
 //! Events, findings and `can-restart` all use this rule, so that they cannot disagree.
 
@@ -56,7 +56,7 @@ impl Outage {
 }
 
 impl Server<'_> {
-    /// Returns whether it is known to serve no requests. A server that is only `BAD` may just be slow.
+    /// Returns whether the server is known to serve no requests. A server that is only `BAD` may just be slow.
     pub fn is_down(&self) -> bool {
         self.is_failed()
             || self.is_removed(self.role().unwrap_or(Role::DbServer))
@@ -64,7 +64,7 @@ impl Server<'_> {
             || self.has_shut_down()
     }
 
-    /// Returns whether it has withdrawn its registration, as it does in an orderly shutdown.
+    /// Returns whether the server has withdrawn its registration, as it does in an orderly shutdown.
     pub fn has_shut_down(&self) -> bool {
         let registration = self.entry(paths::REGISTERED_SERVERS).unrecorded();
         let tree = registration.tree();
@@ -76,8 +76,8 @@ impl Server<'_> {
             && !Role::ALL.into_iter().any(is_listed)
     }
 
-    /// Returns whether leaders keep waiting for it although it is down. They give up on a follower only once it has
-    /// lost its registration or is in `Target/FailedServers`, and neither happens if it dies during a maintenance.
+    /// Returns whether leaders keep waiting for this server although it is down. They give up on a follower only once
+    /// it has lost its registration or is in `Target/FailedServers`, and neither happens if it dies during maintenance.
     pub fn blocks_writes(&self) -> bool {
         // A server that returns from an orderly shutdown registers before its health record changes.
         if self.health().at("SyncStatus").string() == Some(STATUS_SHUTDOWN) && self.silence().is_none() {
@@ -90,7 +90,7 @@ impl Server<'_> {
     }
 }
 
-/// Returns whether a server is down. An excerpt without health records does not tell.
+/// Returns whether a server is known to be down, which an excerpt without health records cannot show.
 fn is_known_down(tree: &Tree, id: &str) -> bool {
     (tree.is_whole() || tree.node(paths::HEALTH).unrecorded().exists()) && tree.server(id).is_down()
 }
@@ -101,14 +101,14 @@ fn are_healthy(tree: &Tree, ids: &[&str]) -> bool {
 }
 
 impl Shard<'_> {
-    /// The reason why it cannot be read or written at present.
+    /// The reason why the shard cannot be read or written at present.
     pub fn outage(&self) -> Option<Outage> {
         self.outage_if(&mut |id| is_known_down(self.tree(), id))
     }
 
-    /// The outage that it has if just these servers are down, before any failover.
+    /// The outage that the shard would have if exactly these servers were down, before any failover.
     pub fn outage_if(&self, is_down: &mut dyn FnMut(&str) -> bool) -> Option<Outage> {
-        // The lists of servers in Plan and Current only trail the log, and may begin with a server that never led.
+        // The server lists in Plan and Current lag behind the log, and may start with a server that never led.
         if self.is_replicated_by_log() {
             let of_log = self.log().map_or(Some(Outage::NoLog), |log| log.outage_if(is_down));
             return of_log.or_else(|| self.reported_error());
@@ -153,8 +153,8 @@ impl Shard<'_> {
         (1..required).contains(&(self.failover_candidates().len() as u64)) && (self.in_sync().len() as u64) < required
     }
 
-    /// Returns whether healthy servers are creating it or handing over its leadership, so that an outage ends in a
-    /// moment. Coordinators hold requests back meanwhile.
+    /// Returns whether healthy servers are creating the shard or handing over its leadership, so that an outage will
+    /// end in a moment. Coordinators hold requests back meanwhile.
     pub fn is_in_transition(&self, snapshot: &Snapshot) -> bool {
         let tree = self.tree();
         if self.is_replicated_by_log() {
@@ -177,14 +177,14 @@ impl Shard<'_> {
             && are_healthy(tree, &self.planned())
     }
 
-    /// Returns whether a job has just changed its planned servers, which are healthy, so that Current may lag behind.
+    /// Returns whether Current may lag because a job has just changed the shard's planned servers, which are healthy.
     pub fn is_settling(&self, snapshot: &Snapshot) -> bool {
         let end = self.tree().settling_end(self.prototype().name);
         snapshot.until(end).is_some() && are_healthy(self.tree(), &self.planned())
     }
 }
 
-/// By the name of a shard, the time until which its servers may still be carrying out a job that has ended.
+/// Maps each shard name to the time until which its servers may still be carrying out a job that has ended.
 pub(crate) fn settling_ends(tree: &Tree) -> HashMap<String, SystemTime> {
     let lists = [paths::FINISHED_JOBS, paths::FAILED_JOBS].map(|path| tree.node(path).unrecorded());
 
@@ -209,12 +209,12 @@ pub(crate) fn settling_ends(tree: &Tree) -> HashMap<String, SystemTime> {
 }
 
 impl<'a> Log<'a> {
-    /// The reason why it cannot be read or written at present.
+    /// The reason why the log cannot be read or written at present.
     pub fn outage(&self) -> Option<Outage> {
         self.outage_if(&mut |id| is_known_down(self.tree(), id))
     }
 
-    /// The outage that it has if just these servers are down, before the supervision reacts.
+    /// The outage that the log would have if exactly these servers were down, before the supervision reacts.
     pub fn outage_if(&self, is_down: &mut dyn FnMut(&str) -> bool) -> Option<Outage> {
         let Some(leader) = self.leader() else {
             return Some(Outage::NoLeader);
@@ -262,7 +262,7 @@ impl<'a> Log<'a> {
         self.target.at("version").number() > self.current.at("supervision/targetVersion").number()
     }
 
-    /// Returns whether it is in its first term, and has never reached its Target.
+    /// Returns whether the log is in its first term, and has never reached its Target.
     pub fn is_new(&self) -> bool {
         self.term() == Some(1) && self.has_pending_request() && !self.current.at("supervision/targetVersion").exists()
     }
@@ -298,7 +298,7 @@ impl Snapshot {
             server.is_listed_as_failed() || self.since(registered) > Some(MAX_BOOTSTRAP_DURATION)
         });
 
-        // DB-servers without a coordinator, as tests use them, get no further than to serve.
+        // Without a coordinator, as in some tests, the start is complete once the DB-servers are serving.
         let is_on_its_way = |server: &Server<'_>| {
             server.role() == Some(Role::Coordinator)
                 || server.health().at("SyncStatus").string() != Some(STATUS_SERVING)

@@ -1,6 +1,6 @@
 //! Entries of collections, and of collection groups, whose members share their replicated logs.
 //!
-//! Readers are strict, except for properties that mean nothing here: these are kept unchanged.
+//! Deserialization is strict, except that properties which are not interpreted here are kept unchanged.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -75,7 +75,7 @@ pub struct CollectionEntry {
 }
 
 impl CollectionEntry {
-    /// Returns whether its shards belong to hidden collections instead, as with smart edge collections.
+    /// Returns whether the shards belong to hidden collections rather than this one, as with smart edge collections.
     pub fn is_virtual(&self) -> bool {
         let shadows = self.rest.get("shadowCollections").and_then(Value::as_array);
         self.kind == EDGE_COLLECTION
@@ -141,7 +141,7 @@ pub struct GroupTarget {
     pub collections: GroupMembers,
     /// Properties that its collections share.
     pub attributes: GroupAttributes,
-    /// Servers that get none of its logs when it is created.
+    /// Servers on which no log is placed when the group is created.
     #[serde(default, rename = "avoidServers", skip_serializing_if = "Vec::is_empty")]
     pub avoid_servers: Vec<ServerId>,
 }
@@ -207,7 +207,7 @@ impl MutableAttributes {
 pub struct ImmutableAttributes {
     /// Number of shards of each collection.
     pub number_of_shards: u64,
-    /// All others.
+    /// All other properties.
     #[serde(flatten)]
     pub rest: BTreeMap<Arc<str>, Value>,
 }

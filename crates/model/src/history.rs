@@ -1,4 +1,4 @@
-//! The tree over time, and what could not be read of it.
+//! Revisions of the tree over time, and the gaps in what could be read.
 
 use std::fmt;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub struct Revision {
 pub struct Gap {
     /// What is missing, such as `the agency's log`.
     pub what: String,
-    /// Why, and what is shown instead.
+    /// Why it is missing, and what is shown instead.
     pub reason: String,
     /// How to get it.
     pub next_step: String,

@@ -115,7 +115,7 @@ impl Serialize for JobKind {
 /// A job; its attributes depend on its type.
 #[derive(Clone, Debug)]
 pub struct Job {
-    /// The key.
+    /// The job's id, which is its key in the agency.
     pub id: String,
     /// The state.
     pub state: JobState,
@@ -171,7 +171,7 @@ impl Job {
         self.attributes.get(key)
     }
 
-    /// Returns whether the supervision cannot read it, and so runs no job at all.
+    /// Returns whether the job is unreadable for the supervision, which then runs no jobs at all.
     pub fn blocks_all_jobs(&self) -> bool {
         self.string("type").is_none() || self.string("jobId").is_none()
     }
@@ -278,7 +278,7 @@ impl Transaction {
     /// Writes a job as ArangoDB's supervision does: as a plain value, which is how readers of the log get it.
     pub fn set_job(self, state: JobState, id: &str, job: Json) -> Self {
         let path = paths::job(state, id);
-        // the agency would take a value with one of these attributes for an operation
+        // The agency would mistake a value with one of these attributes for an operation.
         if job.get("op").is_some() || job.get("new").is_some() {
             return self.set(path, job);
         }

@@ -12,8 +12,8 @@
 //! | [`Outage`] | why a shard or log cannot be read or written |
 //! | [`Job`], [`Lock`], [`Lease`] | jobs and their locks; maintenance and hot backups |
 //!
-//! These views are lenient, as a cluster in trouble has invalid entries. The types in [`collection`] and [`log`] are
-//! the entries themselves, for those who write them, and strict.
+//! These views are lenient, because a cluster in trouble has invalid entries. The types in [`collection`] and [`log`]
+//! are strict: they represent the entries themselves, for code that writes them.
 
 mod availability;
 pub mod collection;

@@ -9,11 +9,11 @@ use crate::paths::{SERVER_LOCKS, SHARD_LOCKS};
 /// The jobs that hold a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Lock<'a> {
-    /// No job.
+    /// No job holds the lock.
     Free,
-    /// Jobs that move shards to a server.
+    /// Held together by jobs that move shards to a server.
     Shared(Vec<&'a str>),
-    /// One job; an invalid entry has an empty id.
+    /// Held by one job. If the lock's entry is invalid, the id is empty.
     Exclusive(&'a str),
 }
 

@@ -1,7 +1,7 @@
 //! Entries of replicated logs: requested state (Target), planned state (Plan), reported state (Current).
 //!
-//! Readers are strict: an unknown or missing attribute makes an entry unreadable. Unset attributes are omitted when
-//! written.
+//! Deserialization is strict: an unknown or missing attribute makes an entry unreadable. Unset attributes are omitted
+//! when written.
 //!
 //! The supervision needs that, because it writes the entries back. The diagnosis has to read broken entries too, and
 //! uses the lenient `Log` instead. `tests/servers/cluster/restarts.rs` checks that the two agree.
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{ServerId, Transaction, paths};
 
-/// Maximum size of an insert request; as log entries it still fits into a message between servers.
+/// Maximum size of an insert request, chosen so that its log entries still fit into one message between servers.
 pub const MAX_INSERT_BYTES: usize = 8 << 20;
 
 /// Identifies a replicated log.
@@ -90,7 +90,7 @@ pub struct LogTarget {
     /// Requested leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leader: Option<ServerId>,
-    /// Informational.
+    /// The owner of the log; for information only.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owner: Option<String>,
     /// Requested participants.
@@ -147,7 +147,7 @@ impl Transaction {
 pub struct LogTargetConfig {
     /// Number of participants that must acknowledge a write.
     pub write_concern: u64,
-    /// Number of participants that must acknowledge a write if so many are usable; defaults to the write concern.
+    /// The write concern that applies while enough participants are usable; defaults to `write_concern`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub soft_write_concern: Option<u64>,
     /// True if a write is acknowledged only once it is on disk.
@@ -233,7 +233,7 @@ pub struct LogTerm {
     pub leader: Option<ServerInstance>,
 }
 
-/// A server between two restarts.
+/// One run of a server, from a start to the next restart.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ServerInstance {
@@ -318,7 +318,7 @@ pub struct LocalStatus {
     pub spearhead: TermIndex,
     /// Its state.
     pub state: ParticipantState,
-    /// True if it has the compacted entries, as a snapshot.
+    /// True if the participant has the snapshot that replaces the compacted entries.
     pub snapshot_available: bool,
     /// The reboot id with which the server was running.
     pub reboot_id: u64,

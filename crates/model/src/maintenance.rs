@@ -1,4 +1,4 @@
-//! States that hold the whole cluster: maintenance of the supervision, hot backups, incoming replication.
+//! States that affect the whole cluster: supervision maintenance, hot backups and incoming replication.
 
 use std::time::SystemTime;
 
@@ -7,7 +7,7 @@ use agencysh_agency::Value;
 use crate::timestamp::parse_timestamp;
 use crate::{Tree, paths};
 
-/// Shorter strings, such as `on`, have no end.
+/// A shorter value, such as `on`, is not a timestamp and never expires.
 const MIN_TIMESTAMP_LENGTH: usize = 18;
 
 /// The state of a key whose value is the time at which it expires.
@@ -15,20 +15,20 @@ const MIN_TIMESTAMP_LENGTH: usize = 18;
 pub enum Lease {
     /// The key does not exist.
     Absent,
-    /// It is in force; without a time, until it is removed.
+    /// The key is in force.
     Active {
-        /// Its end.
+        /// When it expires; `None` if it lasts until it is removed.
         until: Option<SystemTime>,
     },
-    /// It has no effect any more.
+    /// The key exists, but no longer has any effect.
     Expired {
-        /// Its end; `None` for an invalid timestamp.
+        /// When it expired; `None` for an invalid timestamp.
         since: Option<SystemTime>,
     },
 }
 
 impl Lease {
-    /// Without the present time, nothing counts as expired.
+    /// If the current time is unknown, nothing counts as expired.
     fn until(end: Option<SystemTime>, now: Option<SystemTime>) -> Self {
         if end.zip(now).is_some_and(|(end, now)| end < now) {
             return Self::Expired { since: end };
@@ -58,7 +58,7 @@ impl Tree {
         }
     }
 
-    /// The lock of a hot backup that is being created. The backup holds the supervision in maintenance meanwhile.
+    /// The lock of a hot backup that is being created. The backup keeps the supervision in maintenance meanwhile.
     pub fn hot_backup_lock(&self, now: Option<SystemTime>) -> Lease {
         match self.get(paths::HOT_BACKUP_LOCK).map(Value::as_str) {
             None => Lease::Absent,

@@ -11,8 +11,8 @@ use crate::{Read, Tree, is_valid_key, paths};
 
 /// A position in a [`Tree`]; it need not exist.
 ///
-/// Readers are lenient: a value of another type counts as missing. Going to a child reads nothing; each method that
-/// looks at a value is recorded if the tree is [recording](Tree::recording).
+/// Accessors are lenient: a value of the wrong type counts as missing. Navigating to a child reads nothing, but every
+/// method that looks at a value is recorded if the tree is [recording](Tree::recording).
 #[derive(Clone, Debug)]
 pub struct Node<'a> {
     tree: &'a Tree,
@@ -21,7 +21,7 @@ pub struct Node<'a> {
     is_recorded: bool,
 }
 
-/// The steps to a node. Its path is joined only on demand, as few of many thousand nodes need one.
+/// The steps that lead to a node. They are joined into a path only on demand, because few nodes ever need one.
 #[derive(Debug)]
 struct Trail<'a> {
     parent: Option<Rc<Trail<'a>>>,
@@ -73,7 +73,7 @@ impl<'a> Node<'a> {
         self.step(path.into(), value)
     }
 
-    /// The child with a key that comes from data. A key that no path can name leads to a node that does not exist.
+    /// The child with a key taken from data. If the key cannot be part of a path, the child does not exist.
     pub fn child(&self, key: impl Into<Cow<'a, str>>) -> Self {
         let key = key.into();
         if !is_valid_key(&key) {
@@ -98,7 +98,7 @@ impl<'a> Node<'a> {
         paths::short(&self.path()).to_owned()
     }
 
-    /// The same node for reads that no decision depends on, such as a name for a message.
+    /// Returns this node with recording off, for reads that no decision depends on, such as a name for a message.
     pub fn unrecorded(&self) -> Self {
         Self {
             is_recorded: false,
@@ -106,7 +106,7 @@ impl<'a> Node<'a> {
         }
     }
 
-    /// The same node for a search through all that is below it. Instead of each read, the version of its section, such
+    /// Returns this node for a search through its subtree. Instead of each read, only the version of its section, such
     /// as `Plan/Version`, is recorded.
     pub fn searched(&self) -> Self {
         if self.is_recorded && self.tree.is_recording() {
@@ -121,7 +121,7 @@ impl<'a> Node<'a> {
         self.unrecorded()
     }
 
-    /// The value; records the read if that is wanted.
+    /// Returns the value, and records the read if recording is on.
     fn read(&self, read: Read) -> Option<&'a Value> {
         if self.is_recorded && self.tree.is_recording() {
             self.tree.record(self.path(), read, self.value.is_some());
@@ -157,7 +157,7 @@ impl<'a> Node<'a> {
         self.read(read).is_some() && !fails
     }
 
-    /// The value, with all that is below it.
+    /// The value, including its whole subtree.
     pub fn value(&self) -> Option<&'a Value> {
         self.read(Read::Value)
     }
@@ -172,7 +172,7 @@ impl<'a> Node<'a> {
         self.value()?.as_str()
     }
 
-    /// The unsigned integer; `2.0` is one, too.
+    /// The value as an unsigned integer; `2.0` is accepted too.
     pub fn number(&self) -> Option<u64> {
         let value = self
             .value()
@@ -208,7 +208,7 @@ impl<'a> Node<'a> {
         self.elements().iter().filter_map(Value::as_str).collect()
     }
 
-    /// The keys of an object in byte order, except those that no path can name.
+    /// The keys of an object in byte order, except those that cannot be part of a path.
     pub fn keys(&self) -> Vec<&'a str> {
         self.members().map(|(key, _)| key).collect()
     }

@@ -36,10 +36,10 @@ pub const SECTIONS: [(&str, &[&str]); 5] = [
     ("Sync", &["LatestID", "UserVersion"]),
 ];
 
-/// Keys that nobody reads on their own: a tree with one of them comes from a read of all of `/arango`.
+/// Keys that nobody reads individually. If a tree has one of them, all of `/arango` must have been read.
 const KEYS_OF_A_WHOLE_READ: [&str; 4] = ["Agency", "Bootstrap", "ClusterUpgradeVersion", "InitDone"];
 
-/// The parts that a tree was not given. A key that is missing there may well exist in the agency.
+/// The parts that are not included in a tree. A key that is missing from such a part may still exist in the agency.
 #[derive(Debug, Default)]
 pub(crate) struct MissingParts {
     /// Sections such as `Current`, and standard keys such as `Plan/Databases`.
@@ -49,7 +49,7 @@ pub(crate) struct MissingParts {
 }
 
 impl MissingParts {
-    /// Finds out what a tree lacks that may be an excerpt.
+    /// Determines which parts are missing from a tree that may be an excerpt.
     pub(crate) fn of(root: &Value) -> Self {
         let get = |key: &str| root.get("arango")?.get(key);
         let lacks_top_level = KEYS_OF_A_WHOLE_READ.iter().all(|key| get(key).is_none());
@@ -62,7 +62,7 @@ impl MissingParts {
                     let missing = keys.iter().filter(|key| section.get(key).is_none());
                     paths.extend(missing.map(|key| format!("{name}/{key}")));
                 }
-                // after a whole read, a missing key is a fault of the cluster
+                // If everything was read, a missing key is really missing from the cluster.
                 Some(_) => {}
             }
         }
@@ -73,7 +73,7 @@ impl MissingParts {
         self.paths.is_empty() && !self.lacks_top_level
     }
 
-    /// Returns whether it is certain that an absolute path, which the tree does not have, is not in the agency either.
+    /// Returns whether an absolute path that is missing from the tree is certainly missing from the agency too.
     pub(crate) fn is_absence_certain(&self, root: &Value, path: &str) -> bool {
         let keys: Vec<&str> = segments(path).collect();
         let ["arango", section, below @ ..] = &keys[..] else {
@@ -91,7 +91,7 @@ impl MissingParts {
             return true;
         }
 
-        // People read as little as one server, database or collection. What is below one of these is complete.
+        // An excerpt may be as small as one server, database or collection, but each of those is complete.
         let depth = if below.first() == Some(&"Collections") { 5 } else { 4 };
         keys.len() > depth && keys[..depth].iter().try_fold(root, |node, key| node.get(key)).is_some()
     }

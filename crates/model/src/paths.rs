@@ -14,7 +14,7 @@ pub const PLAN_VERSION: &str = "/arango/Plan/Version";
 pub const CURRENT_VERSION: &str = "/arango/Current/Version";
 /// Version of the Target.
 pub const TARGET_VERSION: &str = "/arango/Target/Version";
-/// Latest of the cluster-unique ids.
+/// The latest cluster-wide unique id.
 pub const LATEST_ID: &str = "/arango/Sync/LatestID";
 
 /// The coordinator that runs the jobs of services; empty if there is none.
@@ -58,13 +58,13 @@ constants! {
     FINISHED_JOBS = "/arango/Target/Finished";
     FAILED_JOBS = "/arango/Target/Failed";
     FAILED_SERVERS = "/arango/Target/FailedServers";
-    /// Servers without data.
+    /// Servers that have been cleaned out.
     CLEANED_SERVERS = "/arango/Target/CleanedServers";
     /// Servers with a running `cleanOutServer` or `resignLeadership` job.
     TO_BE_CLEANED_SERVERS = "/arango/Target/ToBeCleanedServers";
     NUMBER_OF_DB_SERVERS = "/arango/Target/NumberOfDBServers";
     NUMBER_OF_COORDINATORS = "/arango/Target/NumberOfCoordinators";
-    /// Entries by log id or shard name.
+    /// Leaderships to return after a restart, keyed by log id or shard name.
     RETURN_LEADERSHIP = "/arango/Target/ReturnLeadership";
     SHORT_IDS = "/arango/Target/MapUniqueToShortID";
 
@@ -97,7 +97,7 @@ constants! {
     SERVER_LOCKS = "/arango/Supervision/DBServers";
     SHARD_LOCKS = "/arango/Supervision/Shards";
 
-    /// In the transient tree.
+    /// The heartbeats of all servers, in the transient tree.
     HEARTBEATS = "/arango/Sync/ServerStates";
     HEARTBEAT_INTERVAL = "/arango/Sync/HeartbeatIntervalMs";
 
@@ -125,7 +125,7 @@ paths! {
     current_group(database, id) = "/arango/Current/CollectionGroups/{database}/{id}";
     target_collection(database, id) = "/arango/Target/Collections/{database}/{id}";
     plan_collection(database, id) = "/arango/Plan/Collections/{database}/{id}";
-    /// Its children are its shards.
+    /// A collection in Current, with one child for each shard.
     current_collection(database, id) = "/arango/Current/Collections/{database}/{id}";
     /// Reserves the name of a collection.
     target_name(database, name) = "/arango/Target/CollectionNames/{database}/{name}";
@@ -138,17 +138,17 @@ paths! {
     failed_server(server) = "/arango/Target/FailedServers/{server}";
     registered_server(server) = "/arango/Current/ServersRegistered/{server}";
     short_id(server) = "/arango/Target/MapUniqueToShortID/{server}";
-    /// Grows with every restart of the server.
+    /// The reboot id of a server, which grows with every restart.
     reboot_id(server) = "/arango/Current/ServersKnown/{server}/rebootId";
     /// A job in the state `ToDo`, `Pending`, `Finished` or `Failed`.
     job(state, id) = "/arango/Target/{state}/{id}";
     jobs(state) = "/arango/Target/{state}";
     plan_collections(database) = "/arango/Plan/Collections/{database}";
     plan_logs(database) = "/arango/Plan/ReplicatedLogs/{database}";
-    /// Its children are the reports of DB-servers.
+    /// A database in Current, with one child for each DB-server's report.
     current_database(database) = "/arango/Current/Databases/{database}";
     database_report(database, server) = "/arango/Current/Databases/{database}/{server}";
-    /// `list` is `DBServers` or `Coordinators`.
+    /// The planned servers of a role; `list` is `DBServers` or `Coordinators`.
     plan_servers(list) = "/arango/Plan/{list}";
     plan_server(list, server) = "/arango/Plan/{list}/{server}";
     current_server(list, server) = "/arango/Current/{list}/{server}";
@@ -160,13 +160,13 @@ paths! {
     removed_server(server) = "/arango/Target/RemovedServers/{server}";
     target_server_maintenance(server) = "/arango/Target/MaintenanceDBServers/{server}";
     server_lock(server) = "/arango/Supervision/DBServers/{server}";
-    /// In the transient tree.
+    /// The heartbeat of a server, in the transient tree.
     heartbeat(server) = "/arango/Sync/ServerStates/{server}";
     replication_version(database) = "/arango/Plan/Databases/{database}/replicationVersion";
     plan_group_members(database, id) = "/arango/Plan/CollectionGroups/{database}/{id}/collections";
     /// For code that reads the same path in several sections, such as `Target` and `Plan`.
     in_section(section, path) = "/arango/{section}/{path}";
-    /// The begin and end of a test.
+    /// Marks the start and end of a test.
     test_marker(key) = "/arango/Testing/{key}";
 }
 

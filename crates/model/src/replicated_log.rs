@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use crate::{Node, ParticipantFlags, Shard, Tree, paths};
 
-/// The votes that the election of a leader needs, so that each quorum of a commit has a voter.
+/// The number of votes that an election needs so that every commit quorum includes at least one voter.
 pub fn required_votes(participants: u64, assumed_write_concern: u64) -> u64 {
     (participants + 1).saturating_sub(assumed_write_concern)
 }
@@ -141,7 +141,7 @@ impl<'a> Log<'a> {
         requested.or_else(|| self.effective_write_concern()).unwrap_or(1)
     }
 
-    /// Returns whether a participant has reported in the planned term that it has the log from its beginning.
+    /// Returns whether a participant has reported in the planned term that it has the log from the start.
     pub fn is_in_sync(&self, server: &str) -> bool {
         let status = self.current.at("localStatus").child(server);
         status.at("term").number() == self.term() && status.at("snapshotAvailable").is_true()
@@ -155,7 +155,7 @@ impl<'a> Log<'a> {
             || safe.is_some() && safe == self.tree().server(server).reboot_id()
     }
 
-    /// The participants that would vote in an election while another one is down, and of which one would be elected.
+    /// The participants that would vote if a participant's failure caused an election. One of them would be elected.
     pub fn voters(&self) -> Vec<&'a str> {
         let mut voters = self.participants();
         voters.retain(|id| {

@@ -13,7 +13,7 @@ pub const STATUS_SERVING: &str = "SERVING";
 /// Status in the last heartbeat of a server.
 pub const STATUS_SHUTDOWN: &str = "SHUTDOWN";
 
-/// Follows the id of the coordinator in [`paths::BOOTSTRAP`] once it has finished the bootstrap.
+/// Appended to the coordinator's id in [`paths::BOOTSTRAP`] once it has finished the bootstrap.
 pub const BOOTSTRAP_DONE_SUFFIX: &str = ": done";
 
 /// Health status, by the time since the last heartbeat.
@@ -66,7 +66,7 @@ impl Role {
     }
 }
 
-/// All that the tree says about the server with an id, which may be nothing.
+/// A view of everything that the tree says about one server id, which may be nothing.
 #[derive(Clone, Copy, Debug)]
 pub struct Server<'a> {
     tree: &'a Tree,
@@ -113,7 +113,7 @@ impl Tree {
             return Some(*server);
         }
 
-        // a name that two servers have, as after a replacement, names neither
+        // A name that matches two servers, as after a replacement, is ambiguous and selects neither.
         let mut matching = known.into_iter().filter(|server| {
             server.name().eq_ignore_ascii_case(name) || server.endpoint() == Some(name) || server.runs_on(name)
         });
@@ -154,12 +154,12 @@ impl<'a> Server<'a> {
             .filter(|endpoint| !endpoint.is_empty())
     }
 
-    /// Returns whether `name` is that of [its host or pod](is_host_or_pod).
+    /// Returns whether `name` is the server's [host or pod](is_host_or_pod).
     pub fn runs_on(&self, name: &str) -> bool {
         is_host_or_pod(name, self.id, self.endpoint().unwrap_or_default())
     }
 
-    /// Its role: according to the Plan, or else to its id.
+    /// The server's role according to the Plan or, failing that, the prefix of its id.
     pub fn role(&self) -> Option<Role> {
         let planned = Role::ALL
             .into_iter()
@@ -172,8 +172,8 @@ impl<'a> Server<'a> {
         self.tree.node("Plan").at(role.key()).child(self.id)
     }
 
-    /// The evidence that it is down, if a live check has found that. Its health record shows a death only after some
-    /// seconds, and not at all while the supervision does not run.
+    /// The evidence that the server is down, if a live check found it to be. Its health record shows a crash only after
+    /// a few seconds, and not at all while the supervision is not running.
     pub fn silence(&self) -> Option<&'a str> {
         self.tree.silent_servers.get(self.id).map(String::as_str)
     }
@@ -214,7 +214,7 @@ impl<'a> Server<'a> {
                 .is_none_or(|state| state == STATUS_SERVING)
     }
 
-    /// Grows with each of its restarts.
+    /// The server's reboot id, which grows with each restart.
     pub fn reboot_id(&self) -> Option<u64> {
         self.entry(paths::KNOWN_SERVERS).at("rebootId").number()
     }
@@ -224,7 +224,7 @@ impl<'a> Server<'a> {
         self.entry(paths::PLAN_DB_SERVERS).exists()
     }
 
-    /// Returns whether it has left the cluster: it is not planned, and not registered or `FAILED`.
+    /// Returns whether the server has left the cluster: it is not planned, and is either unregistered or `FAILED`.
     pub fn is_removed(&self, role: Role) -> bool {
         !self.plan_entry(role).exists() && (!self.is_registered(role) || self.is_failed())
     }
@@ -263,8 +263,8 @@ impl<'a> Server<'a> {
         self.entry(paths::CURRENT_SERVER_MAINTENANCE).exists()
     }
 
-    /// Returns whether it is in maintenance, or will be as soon as the supervision sees the request. Without the
-    /// present time, no request counts as expired.
+    /// Returns whether the server is in maintenance, or will be as soon as the supervision sees the request. If the
+    /// current time is unknown, no request counts as expired.
     pub fn has_maintenance(&self, now: Option<SystemTime>) -> bool {
         if self.is_in_maintenance() {
             return true;
@@ -274,7 +274,7 @@ impl<'a> Server<'a> {
         request.exists() && request.at("Until").time().zip(now).is_none_or(|(end, now)| end >= now)
     }
 
-    /// Its lock, which jobs hold.
+    /// The lock that jobs take on this server.
     pub fn lock(&self) -> Lock<'a> {
         Lock::read(&self.entry(paths::SERVER_LOCKS))
     }
@@ -284,7 +284,7 @@ impl<'a> Server<'a> {
         self.is_good() && self.is_planned() && !matches!(self.lock(), Lock::Exclusive(_)) && !self.is_in_maintenance()
     }
 
-    /// Returns whether it has neither failed nor been cleaned out, and no job is doing so.
+    /// Returns whether the server has neither failed nor been cleaned out, and is not being cleaned out.
     pub fn is_available(&self) -> bool {
         !self.is_cleaned() && !self.is_to_be_cleaned() && !self.is_listed_as_failed()
     }
@@ -314,8 +314,8 @@ pub fn is_host_or_pod(name: &str, id: &str, endpoint: &str) -> bool {
     name == address || name == host || lacks_domain
 }
 
-/// Returns whether the coordinator still runs that an entry under construction names: it is planned, has not failed,
-/// and has not restarted since.
+/// Returns whether the coordinator named in an entry under construction is still running: it is planned, has not
+/// failed, and has not restarted since.
 pub fn is_creator_running(tree: &Tree, entry: &Value) -> bool {
     let Some(id) = child_str(entry, "coordinator") else {
         return false;

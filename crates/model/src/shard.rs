@@ -2,7 +2,7 @@
 //!
 //! The leader of a shard reports two lists to Current: `servers`, which are in sync, and `failoverCandidates`, which
 //! also has followers that have dropped out while nothing was written. Each server in either list holds every
-//! acknowledged write, as long as it is planned: a server deletes a shard that the Plan takes from it.
+//! acknowledged write, as long as it is planned: a server deletes a shard that the Plan no longer assigns to it.
 
 use std::borrow::Cow;
 
@@ -10,7 +10,7 @@ use agencysh_agency::json;
 
 use crate::{Lock, Log, Node, Role, Transaction, Tree, is_valid_key, paths};
 
-/// The names of the hidden parts of a SmartGraph's edge collection begin with these.
+/// The name prefixes of the hidden parts of a SmartGraph edge collection.
 const PART_PREFIXES: [&str; 3] = ["_local_", "_from_", "_to_"];
 
 /// Strips the `_` that marks a leader that should resign, or has resigned.
@@ -64,8 +64,8 @@ pub struct Shard<'a> {
     pub servers: Vec<&'a str>,
 }
 
-/// A shard of a prototype, and the corresponding shard of each collection that has `distributeShardsLike` on it. They
-/// have the same servers, so they move and fail over together.
+/// A shard of a prototype, and the corresponding shard of each collection that has `distributeShardsLike` set to that
+/// prototype. They have the same servers, so they move and fail over together.
 #[derive(Clone, Debug)]
 pub struct ShardGroup<'a> {
     /// The shard of the prototype first; never empty.
@@ -109,7 +109,7 @@ impl Tree {
         self.collections().flat_map(|collection| collection.shards())
     }
 
-    /// The path of an entry that is missing or invalid, so that [`Self::shards`] may lack some; as a
+    /// The path of a missing or invalid entry that may hide shards from [`Self::shards`]. Counts as a
     /// [search](Node::searched).
     pub fn unreadable_shards(&self) -> Option<String> {
         let all = self.node(paths::PLAN_COLLECTIONS).searched();
@@ -193,7 +193,7 @@ impl<'a> Collection<'a> {
             .is_some_and(|name| PART_PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
     }
 
-    /// The collection that users know: the one that has this among its [parts](Self::parts), or else this one.
+    /// The collection that users see: the one whose [parts](Self::parts) include this one, or else this one itself.
     pub fn user_facing(&self) -> Self {
         if !self.is_named_like_part() {
             return self.clone();
@@ -219,8 +219,8 @@ impl<'a> Collection<'a> {
         self.plan.at("isBuilding").is_true()
     }
 
-    /// Returns whether its shards have replicated logs (replication version 2). A collection group decides about this
-    /// even if the database has replication version 1.
+    /// Returns whether its shards have replicated logs (replication version 2). A collection group settles this even if
+    /// the database has replication version 1.
     pub fn has_logs(&self) -> bool {
         self.plan.at("groupId").exists() || self.tree().uses_replication2(self.database)
     }
@@ -239,7 +239,7 @@ impl<'a> Collection<'a> {
             .filter(|id| !id.is_empty())
     }
 
-    /// The object with `replicationFactor` and `writeConcern`: in its collection group, or else its own entry.
+    /// The object that holds `replicationFactor` and `writeConcern`: the group's, or else the collection's own entry.
     pub fn attributes(&self) -> Node<'a> {
         let shared = self.collection_group().map(|group| group.at("attributes/mutable"));
         shared.unwrap_or_else(|| self.plan.clone())
@@ -247,7 +247,7 @@ impl<'a> Collection<'a> {
 
     /// The number of replicas of each shard; 0 for satellite collections, which have one on each DB-server.
     ///
-    /// With `distributeShardsLike` it is that of the prototype, as arangod writes a new factor only there.
+    /// With `distributeShardsLike`, this is the prototype's factor, because arangod writes a new factor only there.
     pub fn replication_factor(&self) -> Option<u64> {
         let prototype = self
             .distribute_shards_like()
@@ -294,7 +294,7 @@ impl<'a> Collection<'a> {
         })
     }
 
-    /// The names of its shards, ordered by their numbers. They never change, so that the read is not recorded.
+    /// The names of the shards, ordered by number. They never change, so the read is not recorded.
     pub fn shard_names(&self) -> Vec<&'a str> {
         let mut names = self.plan.at("shards").unrecorded().keys();
         names.sort_by_key(|name| by_number(name));
@@ -377,12 +377,12 @@ impl<'a> Shard<'a> {
         self.leader().is_some() && self.leader() == self.in_sync().first().copied() && !self.is_resigned()
     }
 
-    /// Its lock, which jobs hold.
+    /// The lock that jobs take on this shard.
     pub fn lock(&self) -> Lock<'a> {
         Lock::read(&self.tree().node(paths::SHARD_LOCKS).child(self.name))
     }
 
-    /// Returns whether its database has replication version 2. That never changes, so that the read is not recorded.
+    /// Returns whether the shard's database has replication version 2. That never changes, so the read is not recorded.
     pub fn is_replicated_by_log(&self) -> bool {
         let database = self
             .tree()
@@ -411,7 +411,7 @@ impl<'a> Shard<'a> {
         prototype.shard_at(self.position())
     }
 
-    /// Returns whether other collections are distributed like its collection.
+    /// Returns whether other collections are distributed like this shard's collection.
     fn has_clones(&self) -> bool {
         let Collection { database, id, .. } = self.collection;
         !self.tree().collections_distributed_like(database, id).is_empty()
@@ -426,7 +426,7 @@ impl<'a> Shard<'a> {
             .count()
     }
 
-    /// The id of a running job that changes this shard, such as a move. Jobs name the shard of the prototype.
+    /// The id of a running job that changes this shard, such as a move. Jobs refer to the prototype's shard.
     pub fn running_job(&self) -> Option<&'a str> {
         let tree = self.tree();
         tree.running_job_of_shard(self.name)
@@ -457,12 +457,12 @@ impl<'a> Shard<'a> {
 }
 
 impl<'a> ShardGroup<'a> {
-    /// The shard of the prototype, which jobs name and lock.
+    /// The prototype's shard, which is the one that jobs refer to and lock.
     pub fn prototype(&self) -> &Shard<'a> {
         &self.shards[0]
     }
 
-    /// All shards, that of the prototype first.
+    /// All shards, starting with the prototype's.
     pub fn shards(&self) -> &[Shard<'a>] {
         &self.shards
     }
@@ -485,8 +485,8 @@ impl<'a> ShardGroup<'a> {
         complete
     }
 
-    /// Returns whether Current has a server as in sync or as a failover candidate of any shard. Unless it is planned,
-    /// it may have deleted its copy, and must not be planned again: a new, empty copy would count as complete.
+    /// Returns whether Current lists a server as in sync or as a failover candidate for any shard. Unless it is
+    /// planned, it may have deleted its copy, and must not be planned again: a new, empty copy would count as complete.
     pub fn is_reported(&self, server: &str) -> bool {
         self.shards
             .iter()
@@ -514,7 +514,7 @@ impl<'a> ShardGroup<'a> {
         servers
     }
 
-    /// Returns whether further shards should have the same servers, as a prototype has a prototype itself.
+    /// Returns whether the prototype has a prototype of its own, so that more shards should have the same servers.
     pub fn is_chained(&self) -> bool {
         self.prototype().prototype().name != self.prototype().name || self.shards[1..].iter().any(Shard::has_clones)
     }
@@ -526,7 +526,7 @@ impl<'a> ShardGroup<'a> {
         collection.distribute_shards_like().is_none() && matches!(collection.replication_factor(), Some(0 | 2..))
     }
 
-    /// A shard that is locked, or that a running job changes, with the id of the job; an invalid lock has an empty one.
+    /// A shard that is locked or is being changed by a running job, with the job's id (empty for an invalid lock).
     pub fn busy_shard(&self) -> Option<(&Shard<'a>, &'a str)> {
         self.shards.iter().find_map(|shard| {
             let holder = shard.lock().holders().first().copied();

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::{Gap, Tree, paths};
 
-/// Timestamps of events, by the parent of the entries that have them. Others, such as the end of a lock, lie ahead.
+/// The attributes that hold times of past events, by parent path. Other times, such as a lock's end, are in the future.
 const PAST_TIMESTAMPS: [(&str, &[&str]); 7] = [
     (paths::SUPERVISION, &["Timestamp"]),
     (paths::HEALTH, &["Timestamp", "LastAckedTime"]),
@@ -23,7 +23,7 @@ const PAST_TIMESTAMPS: [(&str, &[&str]); 7] = [
 pub struct Snapshot {
     /// The tree.
     pub tree: Tree,
-    /// The time of the tree; `None` for a dump that gives no hint.
+    /// When the tree was read; `None` for a dump that does not show it.
     pub now: Option<SystemTime>,
     /// The agents; none if they are not known, as for a dump of the tree alone.
     pub agents: Agents,
@@ -36,11 +36,11 @@ pub struct Snapshot {
 /// The members of the agency.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Agents {
-    /// The id of the leader that a majority reports, or those that could be asked through a forwarded port.
+    /// The id of the leader, as reported by a majority or by the agents reachable through a forwarded port.
     pub leader_id: Option<String>,
     /// Each agent.
     pub agents: Vec<AgentState>,
-    /// True if the way in is a forwarded port or a coordinator, so that the addresses in the tree may lead nowhere.
+    /// True if access is through a forwarded port or a coordinator, so the addresses in the tree may be unreachable.
     pub is_indirect: bool,
 }
 
@@ -89,7 +89,7 @@ impl AgentState {
         }
     }
 
-    /// An agent that cannot be asked from here, as another server reports it: working, or with a `problem`.
+    /// The state of an agent that is unreachable from here, as another server reports it: working, or with a `problem`.
     pub fn reported(id: String, endpoint: String, leader_id: Option<String>, problem: Option<String>) -> Self {
         let reachable = problem.is_none();
         let leader_id = leader_id.filter(|_| reachable);
@@ -103,7 +103,7 @@ impl AgentState {
         }
     }
 
-    /// Returns whether it cannot be asked from here, and nobody reports on it: it may well be working.
+    /// Returns whether the agent is unreachable from here and no server reports on it. It may well be working.
     pub fn is_unknown(&self) -> bool {
         !self.reachable && self.error.is_none()
     }
@@ -124,7 +124,7 @@ impl Agents {
         }
     }
 
-    /// Agents of which not all can be asked, with the leader that the others name.
+    /// Describes an agency in which only some agents can be queried. The leader is the one that they report.
     pub fn indirect(mut agents: Vec<AgentState>, leader_id: Option<String>) -> Self {
         for agent in &mut agents {
             agent.leading = leader_id.as_ref() == Some(&agent.id);
@@ -161,7 +161,7 @@ impl Snapshot {
         }
     }
 
-    /// The time since an event; `None` if it lies ahead, or if a time is unknown.
+    /// The time since an event; `None` if the event is in the future, or if a time is unknown.
     pub fn since(&self, time: Option<SystemTime>) -> Option<Duration> {
         self.now?.duration_since(time?).ok()
     }

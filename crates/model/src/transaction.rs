@@ -30,7 +30,7 @@ impl Transaction {
         }
     }
 
-    /// Sets the id by which the outcome can be inquired. Without one, the client generates it.
+    /// Sets the id with which the outcome can be looked up. Without one, the client generates it.
     pub fn with_client_id(mut self, id: impl Into<String>) -> Self {
         self.client_id = Some(id.into());
         self
@@ -144,7 +144,7 @@ impl Transaction {
         self.when(path, json!({ "oldEmpty": true }))
     }
 
-    /// Requires that a path still has this value, or none. `null` is not checked.
+    /// Requires that a path still has this value, or is still missing. A `null` is not checked.
     pub fn when_unchanged(self, path: impl Into<String>, value: Option<impl Serialize>) -> Self {
         match value.map(|value| json!(value)) {
             None => self.when_missing(path),

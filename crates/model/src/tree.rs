@@ -24,26 +24,26 @@ pub struct Tree {
     missing: Arc<MissingParts>,
     index: Arc<TreeIndex>,
     reads: Option<Arc<Mutex<Reads>>>,
-    /// By the id of a server, the evidence that it is down.
+    /// The evidence that a server is down, keyed by server id.
     pub(crate) silent_servers: Arc<BTreeMap<String, String>>,
 }
 
 /// Look-ups that would otherwise take a search for each shard; each is built on first use.
 #[derive(Debug, Default)]
 struct TreeIndex {
-    /// By the name of a database.
+    /// The `distributeShardsLike` relations of each database, keyed by database name.
     clones: OnceLock<Arc<HashMap<String, ClonesByPrototype>>>,
     /// Nested objects whose keys are database, name and id of each collection.
     collection_names: OnceLock<Object>,
-    /// By the name of a shard, the id of a job in `Target/Pending`.
+    /// Maps a shard name to the id of its job in `Target/Pending`.
     running_jobs: OnceLock<HashMap<String, String>>,
-    /// By the name of a shard, the time until which Current may lag behind its last job.
+    /// Maps a shard name to the time until which Current may lag behind the shard's last job.
     settling_ends: OnceLock<HashMap<String, SystemTime>>,
-    /// By database and id of a hidden part, the id of its SmartGraph edge collection.
+    /// Maps the database and id of a hidden part to the id of its SmartGraph edge collection.
     smart_edges: OnceLock<HashMap<(String, String), String>>,
 }
 
-/// By the id of a collection, the ids of those that are distributed like it.
+/// Maps a collection id to the ids of the collections that are distributed like it.
 type ClonesByPrototype = HashMap<String, Vec<String>>;
 
 /// How much of a node a reader has looked at.
@@ -51,16 +51,16 @@ type ClonesByPrototype = HashMap<String, Vec<String>>;
 pub enum Read {
     /// Only whether it exists.
     Presence,
-    /// Its value, with all that is below it.
+    /// Its value, including the whole subtree.
     Value,
 }
 
 /// The read set of a [recording](Tree::recording) tree.
 #[derive(Clone, Debug, Default)]
 pub struct Reads {
-    /// By absolute path.
+    /// What was read at each absolute path.
     pub paths: BTreeMap<String, Read>,
-    /// True if a read went to a part that the tree was not given, so that its result means nothing.
+    /// True if a read touched a part that is not included in the tree, which makes its result meaningless.
     pub is_uncertain: bool,
 }
 
@@ -79,7 +79,7 @@ impl PartialEq for Tree {
 }
 
 impl Tree {
-    /// A tree with all that the agency has.
+    /// Creates a tree that holds the complete contents of the agency.
     pub fn new(root: Value) -> Self {
         Self {
             root,
@@ -95,7 +95,7 @@ impl Tree {
         }
     }
 
-    /// The same tree, with the servers that a live check has found to be down: their ids, each with the evidence.
+    /// Returns this tree with the servers that a live check found to be down, given as ids with their evidence.
     pub fn with_silent_servers(&self, silent: BTreeMap<String, String>) -> Self {
         Self {
             silent_servers: Arc::new(silent),
@@ -108,17 +108,17 @@ impl Tree {
         &self.root
     }
 
-    /// The sections, such as `Current`, and standard keys, such as `Plan/Databases`, that the tree was not given.
+    /// The sections, such as `Current`, and standard keys, such as `Plan/Databases`, that the tree does not include.
     pub fn missing_parts(&self) -> &[String] {
         &self.missing.paths
     }
 
-    /// Returns whether all that is missing in the tree is missing in the agency, too.
+    /// Returns whether the tree is complete: whatever it lacks is missing from the agency too.
     pub fn is_whole(&self) -> bool {
         self.missing.is_empty()
     }
 
-    /// The same tree, which records what is read from it and from its clones.
+    /// Returns a copy that records every read from it and from its clones.
     pub fn recording(&self) -> Self {
         Self {
             reads: Some(Arc::default()),
@@ -126,7 +126,7 @@ impl Tree {
         }
     }
 
-    /// The same tree, for reads that no decision depends on.
+    /// Returns a copy that records nothing, for reads that no decision depends on.
     pub fn without_recording(&self) -> Self {
         Self {
             reads: None,
@@ -179,8 +179,8 @@ impl Tree {
         })
     }
 
-    /// Takes over what an earlier snapshot knows about groups of shards, if it is still true. Otherwise the first
-    /// [group](crate::Shard::group) of each snapshot takes a search of the Plan.
+    /// Reuses an earlier snapshot's index of shard groups if it is still valid. Without this, the first
+    /// [group](crate::Shard::group) of each snapshot has to search the Plan.
     pub fn reuse_shard_groups(&self, earlier: &Self) {
         let Some(clones) = earlier.index.clones.get() else {
             return;
@@ -205,8 +205,8 @@ impl Tree {
         ids.into_iter().flat_map(members).map(|(id, _)| id)
     }
 
-    /// Takes over and updates the index of an earlier snapshot for [`Self::collection_ids`], if it has one. Otherwise
-    /// the first call on each snapshot takes a search of the Plan.
+    /// Reuses and updates an earlier snapshot's index for [`Self::collection_ids`], if it has one. Without this, the
+    /// first call on each snapshot has to search the Plan.
     pub fn reuse_collection_names(&self, earlier: &Self) {
         if let Some(names) = earlier.index.collection_names.get() {
             let [before, after] = [earlier, self].map(|tree| tree.get(paths::PLAN_COLLECTIONS));
@@ -272,7 +272,7 @@ impl Tree {
     /// The id of a job in `Target/Pending` that names a shard.
     pub(crate) fn running_job_of_shard(&self, shard: &str) -> Option<&str> {
         let pending = self.node(paths::PENDING_JOBS);
-        // The index depends on all of `Pending`, so that read is recorded. It is not if the key is missing: an excerpt
+        // The index depends on all of `Pending`, so that read is recorded, unless the key is missing: an excerpt
         // without jobs still shows the state of its shards.
         if pending.unrecorded().exists() {
             pending.value();
@@ -286,12 +286,12 @@ impl Tree {
         jobs.get(shard).map(String::as_str)
     }
 
-    /// Returns the children of the object at an absolute path, except one with an empty key, which no path can name.
+    /// Returns the children of the object at an absolute path. Skips an empty key, which cannot be part of a path.
     pub fn children(&self, path: &str) -> impl Iterator<Item = (&str, &Value)> + use<'_> {
         self.get(path).into_iter().flat_map(members)
     }
 
-    /// Returns database, id and value of all entries below an object that has an object for each database.
+    /// Returns the database, id and value of each entry in an object that is keyed by database and then by id.
     pub fn database_entries(&self, path: &str) -> impl Iterator<Item = (&str, &str, &Value)> + use<'_> {
         let databases = self.children(path);
         databases.flat_map(|(database, entries)| members(entries).map(move |(id, entry)| (database, id, entry)))
@@ -345,7 +345,7 @@ impl Tree {
 
         let planned = paths::plan_collection(database, collection);
         let Some(group) = self.number(&format!("{planned}/groupId")) else {
-            // versions without groups: the log has the number of the shard
+            // In versions without groups, a log's id is the number of its shard.
             let shards = self.children(&format!("{planned}/shards"));
             return shards
                 .filter_map(|(shard, _)| Some((shard, shard.strip_prefix('s')?.parse().ok()?)))

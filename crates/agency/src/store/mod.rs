@@ -60,7 +60,7 @@ impl Store {
         &self.root
     }
 
-    /// The node at a path, also of hidden keys.
+    /// The node at a path, even if the path has hidden keys.
     pub fn get(&self, path: &str) -> Option<&Value> {
         segments(path).try_fold(&self.root, |node, key| node.as_object()?.get(key))
     }
@@ -117,7 +117,7 @@ impl Store {
         Ok(())
     }
 
-    /// Restores the results of [`old_node`], the latest first.
+    /// Undoes operations by restoring the nodes saved by [`old_node`], the latest first.
     fn roll_back(&mut self, undo: Vec<(Vec<&str>, Option<Value>)>) {
         for (keys, node) in undo.into_iter().rev() {
             match node {
@@ -150,8 +150,8 @@ impl Store {
     }
 }
 
-/// The node that an operation will change, to undo it, and its keys: the first missing or scalar node on the path, else
-/// the last one. A copy of the whole tree would do as well, but then the operation copies all siblings on its path.
+/// Saves the node that an operation will change, with its keys, for undoing: the first missing or scalar node on the
+/// path, or else the last one. Cloning the whole tree would make the operation copy all siblings along its path.
 fn old_node<'a>(root: &Value, path: &'a str) -> (Vec<&'a str>, Option<Value>) {
     let mut keys = Vec::new();
     let mut node = root;

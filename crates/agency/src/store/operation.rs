@@ -121,7 +121,7 @@ impl Store {
             }
             "write-lock" if is_free => self.put(path, holder.into()),
             "write-unlock" if node.is_none_or(is_holder) => {
-                // unlike `delete`, this leaves the parents of a missing node behind
+                // Unlike `delete`, this creates the parents of a missing node.
                 self.node_mut(segments(path));
                 self.delete_path(path);
             }

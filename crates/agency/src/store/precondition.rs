@@ -61,7 +61,7 @@ fn contains(elements: &[Value], value: &Value) -> bool {
     elements.iter().any(|element| same_element(element, value))
 }
 
-/// `old`; a missing node counts as `{}`.
+/// Checks the precondition `old`. A missing node counts as `{}`.
 fn is_old(node: Option<&Value>, argument: &Value) -> bool {
     match node {
         Some(node) => equal_node(node, argument),

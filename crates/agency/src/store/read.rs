@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use crate::{Object, Value, includes_hidden_keys, segments};
 
-/// Runs one query.
 pub(super) fn read(root: &Value, paths: &[&str]) -> Value {
     let mut ordered: Vec<&str> = paths.iter().copied().filter(|path| !path.is_empty()).collect();
     ordered.sort_unstable();

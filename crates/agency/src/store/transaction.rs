@@ -20,7 +20,7 @@ pub enum TransactionOutcome {
     Forbidden,
     /// An operator failed, or the transaction has more than three elements.
     OperationFailed,
-    /// The transaction is malformed; as the last one of a request it only fails.
+    /// The transaction is malformed. If it is the last one of a request, it merely counts as failed.
     Structural { message: String },
     /// The transaction and its whole request are malformed; the response has this message.
     Malformed { message: String },

@@ -34,7 +34,7 @@ pub enum VpackError {
 /// Defects of invalid VelocyPack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum VpackProblem {
-    /// It exceeds the input, or its array or object.
+    /// The value extends past the end of the input, or of its array or object.
     #[error("is truncated")]
     Truncated,
     /// Its type has no JSON equivalent.

@@ -2,7 +2,7 @@
 
 pub(super) const NONE: u8 = 0x00;
 pub(super) const EMPTY_ARRAY: u8 = 0x01;
-/// Arrays with members of equal size; four consecutive codes for the width of the length, as below.
+/// Arrays with members of equal size. Here and below, four consecutive codes select the width of the length.
 pub(super) const ARRAY: u8 = 0x02;
 pub(super) const INDEXED_ARRAY: u8 = 0x06;
 pub(super) const EMPTY_OBJECT: u8 = 0x0a;

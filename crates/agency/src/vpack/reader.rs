@@ -10,7 +10,7 @@ use crate::{Object, Value};
 
 /// Decodes one value.
 ///
-/// An attribute may be repeated with the same value, as the preconditions in the report of a real DB-server are.
+/// An attribute may be repeated with the same value, as happens in the preconditions that real DB-servers send.
 ///
 /// # Errors
 /// Truncated or inconsistent input, trailing bytes, conflicting attributes, more than 200 levels of nesting, types
@@ -21,7 +21,7 @@ pub fn decode(bytes: &[u8]) -> Result<Value> {
 
 /// Decodes a value that a server has written, and keeps the order of attributes.
 ///
-/// Of duplicate attributes the last one counts, and the value may nest 500 levels deep. An attribute of the type
+/// If an attribute is repeated, the last value wins, and the value may nest 500 levels deep. An attribute of the type
 /// "none", which the result of a query can have, is left out.
 ///
 /// # Errors
@@ -73,7 +73,7 @@ struct VpackReader<'a> {
     max_depth: usize,
     /// True if an attribute without a value is left out, instead of being an error.
     skips_none: bool,
-    /// Number of values that may follow.
+    /// The number of further values allowed.
     values_left: usize,
 }
 
@@ -125,7 +125,6 @@ impl<'a> VpackReader<'a> {
         Ok(value)
     }
 
-    /// Decodes the next value.
     fn value<T: Decoded>(&mut self) -> Result<T> {
         self.values_left = self.values_left.checked_sub(1).ok_or(VpackError::TooManyValues)?;
         let header = self.read_head()?;
@@ -324,7 +323,7 @@ impl<'a> VpackReader<'a> {
         })
     }
 
-    /// Ends the input after the value with this length; returns the end.
+    /// Restricts the input to the value with this length, and returns the position of its end.
     fn limit(&mut self, header: ValueHead, length: u64) -> Result<usize> {
         let end = header.offset.saturating_add(to_size(length));
         match self.bytes.get(..end) {
@@ -358,7 +357,7 @@ fn little_endian(bytes: &[u8]) -> u64 {
         .fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
-/// Sizes above the address space exceed any input.
+/// Converts a size to `usize`. One that does not fit is larger than any input.
 fn to_size(number: u64) -> usize {
     usize::try_from(number).unwrap_or(usize::MAX)
 }

@@ -33,7 +33,6 @@ fn write(value: &Value, bytes: &mut Vec<u8>) {
     }
 }
 
-/// Writes an array that is not empty.
 fn write_array(elements: &[Value], bytes: &mut Vec<u8>) {
     let mut members = Members::default();
     for element in elements {
@@ -48,7 +47,6 @@ fn write_array(elements: &[Value], bytes: &mut Vec<u8>) {
     }
 }
 
-/// Writes an object that is not empty.
 fn write_object(object: &Object, bytes: &mut Vec<u8>) {
     let mut members = Members::default();
     // keys are sorted already
@@ -70,7 +68,7 @@ fn write_int(number: i64, bytes: &mut Vec<u8>) {
         Ok(number) => write_uint(number, bytes),
         Err(_) if number >= -6 => bytes.push(head::SMALL_NEGATIVE_INT + (number + 6) as u8),
         Err(_) => {
-            // one of the leading ones must stay as the sign
+            // Keep one of the leading 1 bits as the sign.
             let unused = (number.leading_ones() as usize - 1) / 8;
             write_sized(head::INT, &number.to_le_bytes()[..8 - unused], bytes);
         }

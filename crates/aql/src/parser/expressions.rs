@@ -18,7 +18,7 @@ const MAX_EXPRESSION_DEPTH: usize = 100;
 #[derive(Clone, Copy, PartialEq)]
 enum InKeyword {
     Operator,
-    /// The collection of a write follows.
+    /// `IN` ends the expression, and the collection to write to follows.
     Terminator,
 }
 
@@ -27,7 +27,7 @@ impl<'a> Parser<'a> {
         self.ternary(InKeyword::Operator)
     }
 
-    /// An expression of a write, which `IN` ends.
+    /// Parses an expression of a write, which ends at `IN`.
     pub(super) fn expression_before_in(&mut self) -> Result<Expression> {
         self.ternary(InKeyword::Terminator)
     }
@@ -281,7 +281,7 @@ impl<'a> Parser<'a> {
         self.expect("{")?;
         let members = self.list("}", Self::member)?;
 
-        // which of the values counts is not specified
+        // AQL does not specify which value wins if a name is repeated.
         let mut names = BTreeSet::new();
         if let Some((name, _)) = members.iter().find(|(name, _)| !names.insert(Arc::clone(name))) {
             return unsupported(format!("an object with the attribute '{name}' twice"));
@@ -319,7 +319,7 @@ impl<'a> Parser<'a> {
         Ok((name.into(), self.expression()?))
     }
 
-    /// Items with commas between them and perhaps after them, and the closing bracket.
+    /// Parses comma-separated items, an optional trailing comma, and the closing bracket.
     fn list<T>(&mut self, closing: &str, item: fn(&mut Self) -> Result<T>) -> Result<Vec<T>> {
         let mut items = Vec::new();
         while !self.accept(closing) {

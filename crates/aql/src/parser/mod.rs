@@ -61,7 +61,7 @@ struct Parser<'a> {
 }
 
 impl<'a> Parser<'a> {
-    /// The token that comes after `skipped` others.
+    /// Returns the token after the next `skipped` ones, without consuming anything.
     fn peek(&self, skipped: usize) -> &'a Token {
         self.tokens.get(skipped).map_or(&Token::End, |(token, _)| token)
     }
@@ -74,7 +74,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Returns whether that token is a word which has a meaning without being reserved.
+    /// Returns whether the token after `skipped` others is the given non-reserved word, such as `OPTIONS`.
     fn is_word(&self, skipped: usize, word: &str) -> bool {
         matches!(self.peek(skipped), Token::Name(name) if name.eq_ignore_ascii_case(word))
     }
@@ -130,7 +130,7 @@ impl<'a> Parser<'a> {
         name.ok_or_else(|| QueryError::ParameterType(key.to_owned()))
     }
 
-    /// Returns whether the next token names a collection: a name does unless it is a variable or a function.
+    /// Returns whether the next token names a collection. Any name does, unless it is a variable or a function.
     fn is_at_collection(&self) -> bool {
         match self.peek(0) {
             Token::CollectionParameter(_) => true,

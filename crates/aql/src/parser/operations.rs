@@ -12,7 +12,6 @@ use crate::values::as_double;
 const GRAPH_SEARCH: &str = "graph traversals and path searches";
 
 impl<'a> Parser<'a> {
-    /// Parses the whole query.
     pub(super) fn operations(&mut self) -> Result<()> {
         if self.accept("WITH") {
             return unsupported("WITH before a query");

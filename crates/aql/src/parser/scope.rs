@@ -1,4 +1,4 @@
-//! The variables at a place of a query, and their positions in a row.
+//! The variables in scope at a point of a query, and their positions in a row.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Waits for commits: of writes, and of polls, which get their responses before the writers.
+//! Waiting for commits, both in writes and in polls. Polls get their responses before the writers do.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -46,7 +46,7 @@ impl Agent {
     }
 }
 
-/// Limit for the wait of a write for polls, in case one is stuck on an overloaded machine.
+/// How long a write waits for polls to respond, in case one is stuck on an overloaded machine.
 const POLL_RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Index that a poll waits for, and a number that makes it unique.

@@ -19,8 +19,8 @@ pub struct AgentConfig {
     pub pool: PoolMembers,
     /// True if the agency knows this agent, but its data is lost.
     pub rejoins: bool,
-    /// Random ids of the starts at which the agents have found each other, by agent. An agent of the pool with another
-    /// one has been restarted since.
+    /// The random id of each agent's run at the time when the agents found each other. If an agent of the pool now has
+    /// a different id, it has been restarted since.
     pub incarnations: BTreeMap<String, String>,
     /// Minimum election timeout.
     pub min_ping: Duration,
@@ -38,13 +38,13 @@ pub struct AgentConfig {
     pub supervision: SupervisionConfig,
     /// Limits for clients.
     pub limits: ServerLimits,
-    /// Records what the server is asked for and does not emulate.
+    /// Records requests for features that the server does not emulate.
     pub unsupported: UnsupportedRecorder,
     /// Log levels of the process.
     pub log: LogControl,
     /// Logs of the host, which also receive the trace of Raft.
     pub host_logs: HostLogs,
-    /// Names of the agents in the trace of Raft, by id; the default is the beginning of the id.
+    /// Names of the agents in the trace of Raft, by id; the default is a prefix of the id.
     pub names: BTreeMap<String, String>,
     /// JWT secrets; without them every request is allowed.
     pub authentication: Option<JwtSecrets>,
@@ -134,7 +134,7 @@ impl AgentConfig {
         self.max_ping * TIMEOUT_MULT
     }
 
-    /// An agent votes for no other leader for this long after a message of the leader.
+    /// For this long after a message from the leader, an agent does not vote for any other candidate.
     pub fn lease(&self) -> Duration {
         self.leadership_timeout() / 2
     }
@@ -144,8 +144,8 @@ impl AgentConfig {
         self.min_ping / 4
     }
 
-    /// openraft's configuration. It calls an election after its maximum timeout (as the lease) plus a
-    /// random time between both timeouts, so half of our timeouts results in ours.
+    /// openraft's configuration. openraft calls an election after its maximum timeout (the lease) plus a random time
+    /// between its two timeouts, so it is given half of each of our timeouts.
     pub fn raft_config(&self) -> openraft::Config {
         // openraft requires heartbeat < min < max
         let heartbeat = millis(self.heartbeat()).max(1);
@@ -211,7 +211,7 @@ impl AgentConfig {
     }
 }
 
-/// Milliseconds for openraft; an overflow gives a value to which it can still add.
+/// Converts to milliseconds for openraft. On overflow, returns a value that still leaves room for additions.
 fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX / 4)
 }

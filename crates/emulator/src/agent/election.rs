@@ -124,8 +124,8 @@ async fn prepare(agent: &Arc<Agent>, term: u64) {
     }
 }
 
-/// Makes openraft step down, which it never does by itself: the agent votes for no node in
-/// the next term. openraft rejects that during the leader's own lease, so the caller repeats it.
+/// Makes openraft step down, which it never does by itself, by voting for a nonexistent node in the next term. openraft
+/// rejects that vote during the leader's own lease, so the caller has to retry.
 async fn step_down(agent: &Agent, term: u64) {
     // a vote is granted only to a candidate whose log is up to date
     let beyond_any_log = LogId {

@@ -69,7 +69,7 @@ pub(super) struct GossipMessage {
     /// See [`AgentConfig::incarnations`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) incarnations: BTreeMap<String, String>,
-    /// Only from agents that have found each other, for agents that were not among them.
+    /// Sent only by agents that have already found each other, and only to an agent that was not among them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) commit_index: Option<u64>,
 }

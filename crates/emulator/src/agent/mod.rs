@@ -4,7 +4,7 @@
 //! listener -> api -> Agent (election, spearhead, commit, polls) -> raft -> store
 //! ```
 //!
-//! Begin with `api`, and follow a write through `spearhead`, `raft` and `commit`. `election` starts and ends a
+//! Start with `api`, and follow a write through `spearhead`, `raft` and `commit`. `election` starts and ends a
 //! leadership; `gossip`, `pool` and `rejoin` find the other agents. `config` and `pool` use types of `raft`, which is
 //! built from both.
 
@@ -64,7 +64,7 @@ pub(crate) use supervision_handle::{Leadership, LeadershipLost, SupervisionHandl
 
 /// Background tasks that run longer than this after a shutdown are aborted.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
-/// Lower limit of the time for which the agents of a new agency leave its initialization to the first one.
+/// Minimum time that the other agents of a new agency wait for the first one to initialize it.
 const MIN_INITIALIZATION_DELAY: Duration = Duration::from_millis(500);
 
 /// Reason why an agent cannot be started.
@@ -154,12 +154,12 @@ impl Agent {
     /// Returns whether a majority of the agents responded recently.
     fn has_majority(&self) -> bool {
         let period = self.config.leadership_timeout();
-        // a new leader has a full period to reach the others; with itself, half of the pool is a majority
+        // A new leader gets a full period to reach the others. Half of the pool plus the leader is a majority.
         self.peers.leadership_age() <= period || self.peers.count_responding_within(period) >= self.config.size() / 2
     }
 
-    /// Returns whether no other agent can have been elected since the leadership of `term` began: a
-    /// majority responded so recently that its agents do not vote yet, and openraft knows no later term.
+    /// Returns whether no other agent can have been elected since the leadership of `term` began. That holds if a
+    /// majority responded so recently that those agents still refuse to vote, and openraft knows no later term.
     fn holds_lease(&self, term: u64) -> bool {
         let responding = self.peers.count_responding_within(self.config.lease());
         let metrics = self.raft.server_metrics();
@@ -170,7 +170,7 @@ impl Agent {
         is_leader && responding >= self.config.size() / 2
     }
 
-    /// Begins to serve clients with the committed state, after the leadership of `term` is committed.
+    /// Starts to serve clients with the committed state, after the leadership of `term` is committed.
     fn start_serving(&self, term: u64) {
         let mut spearhead = lock(&self.spearhead);
         let (store, last) = self.machine.read(|state| (state.store(), state.position()));
@@ -216,7 +216,6 @@ impl Agent {
         own.map_or_else(|| self.config.endpoint.clone(), |(_, endpoint)| endpoint)
     }
 
-    /// The current Raft term.
     fn term(&self) -> u64 {
         self.raft.server_metrics().borrow().vote.leader_id().term
     }
@@ -274,7 +273,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
     if restarted {
         machine.forget_before_snapshot();
         if let Err(error) = check_pool(&raft, &config).await {
-            // the error of the pool is the one to report
+            // Ignore this error: the pool error is the one to report.
             let _ = raft.shutdown().await;
             close_storage(machine, &raft_log).await;
             return Err(error);
@@ -335,7 +334,7 @@ fn spawn_tasks(agent: &Arc<Agent>, listener: Listener, proposed: mpsc::Unbounded
     tasks.spawn(initialize_agency(agent.clone()));
 }
 
-/// Opens the storage; a directory on a blocking thread.
+/// Opens the storage. A data directory is opened on a blocking thread.
 async fn open_storage(config: &AgentConfig) -> Result<OpenedStorage, AgentError> {
     let is_directory = matches!(config.storage, Storage::Disk(_));
     let config = config.clone();
@@ -382,8 +381,8 @@ async fn is_initialized(raft: &Raft) -> bool {
     raft.is_initialized().await.unwrap_or(false)
 }
 
-/// Initializes Raft in a new agency: the first agent of the pool at once, the others if it has not
-/// contacted them after a timeout. Several initializations do no harm, as all begin with the same entry.
+/// Initializes Raft in a new agency. The first agent of the pool does so at once, the others only if it has not
+/// contacted them within a timeout. Initializing twice is harmless, as all start with the same entry.
 async fn initialize_agency(agent: Arc<Agent>) {
     if is_initialized(&agent.raft).await {
         if agent.config.size() == 1 {

@@ -1,8 +1,8 @@
 //! An agent that comes back under its old id without its data.
 //!
 //! It has forgotten its votes and the entries that it acknowledged, so its vote could elect a leader that lacks
-//! committed entries. Until it has everything that is committed, it is no candidate, and votes only for the newest log
-//! of all agents.
+//! committed entries. Until it has everything that is committed, it does not stand for election, and votes only for the
+//! newest log of all agents.
 //!
 //! The agent learns of its loss through gossip, in which running agents report their commit index. The file `rejoining`
 //! in its directory preserves this state across restarts.
@@ -27,7 +27,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 /// Progress of an agent that is catching up.
 pub(super) struct Rejoin {
     finished: watch::Sender<bool>,
-    /// When a message of the leader first showed that nothing committed is missing.
+    /// The time when a message from the leader first showed that no committed entry is missing.
     first_contact: Mutex<Option<Instant>>,
 }
 

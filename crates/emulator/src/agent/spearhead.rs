@@ -24,7 +24,6 @@ const MAX_PATH_SEGMENTS: usize = 200;
 /// Message for a deeper path.
 pub(super) const PATH_TOO_DEEP: &str = "Too deep nesting in path";
 
-/// The speculative state.
 #[derive(Debug, Default)]
 pub(super) struct Spearhead {
     /// Term of the leadership; `None` while the agent is not the leader.
@@ -73,7 +72,6 @@ impl Spearhead {
     }
 }
 
-/// Result of one transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TransactionResult {
     /// Accepted with this log index.
@@ -81,7 +79,7 @@ pub(super) enum TransactionResult {
     PreconditionFailed,
     /// The transaction writes to `.agency`.
     Forbidden,
-    /// An operation failed, or the last transaction of the chunk is malformed.
+    /// An operation failed, or the transaction is malformed and is the last of its chunk.
     Failed,
 }
 
@@ -105,8 +103,8 @@ pub(super) struct SpeculativeResults<T = Vec<TransactionResult>> {
 }
 
 impl Agent {
-    /// Runs writes on a copy of the speculative store, and proposes the entries that `run` returns for replication;
-    /// without any, its changes are dropped. `run` also gets the log index of its first entry.
+    /// Runs writes on a copy of the speculative store, and proposes the entries that `run` returns for replication. If
+    /// it returns none, its changes are dropped. `run` also gets the log index of its first entry.
     pub(super) fn write_speculatively<T>(
         &self,
         term: u64,
@@ -228,7 +226,7 @@ fn evaluate(store: &mut Store, transaction: &Value, is_last: bool) -> ApiResult<
 /// Returns whether a path of the operations exceeds the limit.
 pub(super) fn has_too_deep_path(operations: &Object) -> bool {
     operations.keys().any(|path| {
-        // the length spares short paths the split
+        // Checking the length first avoids splitting short paths.
         path.len() > MAX_PATH_SEGMENTS
             && path.split('/').filter(|segment| !segment.is_empty()).count() > MAX_PATH_SEGMENTS
     })

@@ -1,4 +1,4 @@
-//! Access of the supervision to the agent, which runs it in its process.
+//! The supervision's access to the agent in whose process it runs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,7 +28,6 @@ pub(crate) struct Leadership {
     term: u64,
 }
 
-/// The agent is no longer the leader.
 #[derive(Debug)]
 pub(crate) struct LeadershipLost;
 
@@ -113,7 +112,7 @@ fn takes_plain_value(path: &str) -> bool {
 fn with_plain_values(transaction: &Transaction) -> Value {
     let operations = transaction.operations().iter().map(|(path, operation)| {
         let value = &operation["new"];
-        // a value with one of these members would be taken for an operation
+        // a value with one of these members would be mistaken for an operation
         let is_ambiguous = value.get("op").is_some() || value.get("new").is_some();
         let is_plain = operation["op"] == "set" && !is_ambiguous && takes_plain_value(path);
         (path.clone(), if is_plain { value } else { operation }.clone())
@@ -158,7 +157,6 @@ impl Leadership {
         self.agent.peers.leadership_age()
     }
 
-    /// The current settings.
     pub(crate) fn settings(&self) -> SupervisionConfig {
         lock(&self.agent.supervision).clone()
     }

@@ -109,10 +109,10 @@ fn commit_index_of(config: &Json) -> ApiResult<u64> {
     config["commitIndex"].as_u64().ok_or_else(missing)
 }
 
-/// A request for the commit index that has ended.
+/// A completed request for the commit index.
 #[derive(Debug, Default)]
 struct FinishedRequest {
-    /// Position in start order, from 1; 0 before the first request.
+    /// The requests are numbered from 1 in the order in which they start; 0 means that none has finished.
     number: u64,
     /// `None` if the request failed.
     commit_index: Option<u64>,

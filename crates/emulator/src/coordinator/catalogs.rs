@@ -28,7 +28,7 @@ const LISTS: [(&str, List); 7] = [
 pub(super) fn routes() -> Routes<Coordinator> {
     let routes = Routes::<Coordinator>::new().any("/_api/view/{name}", async |this, request| view(&this, &request));
     LISTS.into_iter().fold(routes, |routes, (path, list)| {
-        // a creation is valid but not implemented, so it must not get status 405
+        // Creating one is valid but not implemented, so the request must not get status 405.
         routes.any(path, move |this, request| async move {
             if request.is_read() {
                 list(&this, &request)
@@ -63,7 +63,7 @@ fn views(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {
     http_json::result(views.map(|(_, view)| view_summary(view.value())).collect::<Vec<Json>>())
 }
 
-/// Looks a view up, as arangosh does for each `db.NAME` that is no collection, and as tests do to clean up.
+/// Looks up a view. arangosh does so for each `db.NAME` that is not a collection, and tests do so to clean up.
 fn view(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {
     let name = request.path_parameter("name");
     let tree = coordinator.view().tree();

@@ -60,7 +60,7 @@ impl Coordinator {
             last_use: Instant::now(),
         };
 
-        // Not one of the cluster's unique ids, so that reading needs no write to the agency.
+        // The id is not one of the cluster's unique ids, so that a read does not need a write to the agency.
         let id = forwarding::random_id(&self.view().tree(), &self.id);
         let key = CursorKey::new(request, &id.to_string());
         Ok(self.cursors.respond_with_batch(key, cursor, StatusCode::CREATED))

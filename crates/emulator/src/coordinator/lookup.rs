@@ -1,6 +1,6 @@
 //! Finds servers and databases by the names that clients use.
 //!
-//! Such a name may contain a `/`: it is looked up as a key before it becomes part of a path.
+//! Such a name may contain a `/`, so it is looked up as a key before it becomes part of a path.
 
 use agencysh_agency::{ErrorCode, Object, Value};
 use agencysh_model::collection::is_true;
@@ -42,7 +42,7 @@ pub(super) fn server_id(tree: &Tree, name: &str) -> ServerId {
     server.map_or(name, |(id, _)| id).into()
 }
 
-/// The short names of servers; the id of one that has none.
+/// The short names of servers. A server without one is listed by its id.
 pub(super) fn short_names<'a>(tree: &'a Tree, ids: &'a [ServerId]) -> Vec<&'a str> {
     ids.iter().map(|id| tree.server(id).name()).collect()
 }

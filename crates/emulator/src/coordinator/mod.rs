@@ -1,7 +1,7 @@
 //! HTTP API of an emulated coordinator.
 //!
-//! A coordinator reads its local copy of the agency's tree and changes the cluster through agency
-//! transactions only. Its only own state is a block of unique ids and the cursors of its clients.
+//! A coordinator reads its local copy of the agency's tree and changes the cluster through agency transactions only.
+//! The only state of its own is a block of unique ids and the cursors of its clients.
 //!
 //! * `backend`: access to the agency and to other servers
 //! * `bootstrap`: the system collections of a new cluster
@@ -63,7 +63,7 @@ use crate::environment;
 pub use bootstrap::{BOOTSTRAP_PATHS, is_bootstrapped, system_collections_leader, system_replication_factor};
 pub(crate) use users::AgencyUsers;
 
-/// Attempts to write a change while others change the same part of the tree.
+/// Maximum number of attempts to write a change while others are changing the same part of the tree.
 const MAX_WRITE_ATTEMPTS: usize = 100;
 
 /// Time for DB-servers to remove their reports of something that was dropped. Those that take longer may be suspended,
@@ -107,7 +107,7 @@ pub(crate) struct Coordinator {
     cursors: Cursors,
 }
 
-/// The response of a server to a request that went to several.
+/// One server's response to a request that was sent to several.
 struct Probe {
     id: String,
     endpoint: String,
@@ -151,9 +151,9 @@ impl Coordinator {
         let segments = request.path.decoded_segments();
         let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
         match segments[..] {
-            // Inserts are frequent, and only the leader of the log accepts them: see `forward`.
+            // Inserts skip the catch-up: they are frequent, and only the log's leader accepts them. See `forward`.
             ["_api", "log", _, "insert" | "multi-insert"] => {}
-            // So are requests for documents: see `collection_for_documents`.
+            // Requests for documents are frequent too; see `collection_for_documents`.
             ["_api", "document" | "cursor", ..] => {}
             ["_admin" | "_api" | "_open", ..] => self.catch_up().await,
             _ => return Ok(()),
@@ -224,8 +224,8 @@ impl Coordinator {
         }
     }
 
-    /// Runs the transaction that `prepare` creates for the local tree, and returns the value with it. After
-    /// a failed precondition, repeats this with a newer tree.
+    /// Runs the transaction that `prepare` builds from the local tree, and returns the value that came with it. If a
+    /// precondition fails, tries again with a newer tree.
     async fn read_and_write<T>(&self, prepare: impl Fn(&Tree) -> ApiResult<(Transaction, T)>) -> ApiResult<T> {
         for _ in 0..MAX_WRITE_ATTEMPTS {
             let index = self.view().index();
@@ -266,7 +266,7 @@ impl Coordinator {
     /// Waits briefly for a tree newer than `index`.
     async fn wait_for_newer_tree(&self, index: u64) {
         let newer = self.view().wait_for_index(index + 1);
-        // a timeout is no error: the caller tries again with the tree that there is
+        // A timeout is not an error: the caller tries again with the current tree.
         let _ = tokio::time::timeout(NEWER_TREE_TIMEOUT, newer).await;
     }
 

@@ -42,7 +42,7 @@ impl Coordinator {
         let query = compute(move || Query::parse(&text, &parameters)).await?;
         let prepared = self.prepare_query(request, query, &body.shards).await?;
 
-        // There are no transactions to roll back, so errors have to show before the first write.
+        // There are no transactions to roll back, so a trial run has to find errors before the first write.
         let trial = self.execute_query(&prepared, Pass::Trial).await?;
         if body.fail_on_warning
             && let Some(warning) = trial.warnings.first()
@@ -133,7 +133,7 @@ impl Coordinator {
         let writing = self.write_documents(collection, write.kind, &write.elements, options);
         let outcomes = match pass {
             Pass::Trial => self.fail_on_lost_shard(collection, &[], writing).await?,
-            // An error would leave a part of the writes.
+            // Do not give up on a lost shard here: that would leave the writes half done.
             Pass::Real => writing.await?,
         };
         let results = outcomes.into_iter().map(|outcome| match outcome {
@@ -147,7 +147,7 @@ impl Coordinator {
     }
 }
 
-/// Runs a step of a query where it does not delay heartbeats and other requests.
+/// Runs a step of a query on a thread where it does not delay heartbeats and other requests.
 async fn compute<T: Send + 'static>(step: impl FnOnce() -> Result<T, QueryError> + Send + 'static) -> ApiResult<T> {
     let result = tasks::run_blocking(step).await;
     Ok(result.map_err(|error| ApiError::internal(format!("the query has failed: {error}")))??)

@@ -13,7 +13,7 @@ const DEFAULT_BATCH_SIZE: usize = 1000;
 const DEFAULT_MAX_WARNINGS: usize = 10;
 const DEFAULT_TTL: Duration = Duration::from_secs(30);
 
-/// Members of the body that are served, or do not change the result in a cluster.
+/// Members of the body that are supported, or that do not change the result in a cluster.
 const MEMBERS: &[&str] = &[
     "batchSize",
     "bindVars",
@@ -25,7 +25,7 @@ const MEMBERS: &[&str] = &[
     "ttl",
 ];
 
-/// The same for `options`, in which arangosh repeats some members of the body.
+/// Members of `options` that are supported or have no effect. arangosh repeats some members of the body there.
 const OPTIONS: &[&str] = &[
     "allowDirtyReads",
     "batchSize",
@@ -112,7 +112,7 @@ pub(super) fn retry_not_emulated() -> ApiError {
     not_emulated("retries of a cursor's batches (allowRetry)")
 }
 
-/// The names of the members other than null, false and 0, which drivers send for features that are switched off.
+/// The names of the members that are not null, false or 0. Drivers send those values for disabled features.
 fn enabled_members(value: &Value) -> impl Iterator<Item = &str> {
     let members = value.as_object().into_iter().flat_map(|object| object.iter());
     members

@@ -109,7 +109,7 @@ fn password_hash(salt: &str, password: &str) -> String {
 
 impl User {
     fn new(name: &str) -> Self {
-        // Not random until a password is set: the implied root must be the same each time, and on all coordinators.
+        // The salt is not random until a password is set: the implicit root must be identical on all coordinators.
         let salt = hex::encode(&Sha256::digest(name)[..4]);
         let hash = password_hash(&salt, "");
         Self {
@@ -236,7 +236,7 @@ fn users(tree: &Tree) -> Vec<User> {
     let users = tree
         .children(USERS)
         .map(|(_, user)| serde_json::from_value(user.into()));
-    // a malformed entry is no user: it grants nothing, and must not lock out the others
+    // Skip a malformed entry: it grants nothing, and must not lock out the other users.
     users.filter_map(Result::ok).collect()
 }
 
@@ -383,7 +383,7 @@ impl Coordinator {
             ["_api", "user", own] if **name == **own && request.method != Method::DELETE => {
                 return Ok(());
             }
-            // the agency has the password hashes of all users
+            // The agency dump needs the same rights, because it has the password hashes of all users.
             ["_api", "user", ..]
             | ["_api", "cluster", "agency-dump" | "cluster-info", ..]
             | ["_admin", "support-info"] => Some(SYSTEM_DATABASE),
@@ -424,7 +424,7 @@ impl Coordinator {
         user: &User,
         condition: impl FnOnce(Transaction, String) -> Transaction,
     ) -> ApiResult<bool> {
-        // until the first change, `root` is only implied: it has to be stored, or it would disappear
+        // Until the first change, `root` exists only implicitly. It has to be stored now, or it would disappear.
         let root = User::root();
         if !self.view().tree().has(USERS) {
             self.write(Transaction::new().set(root.path(), &root).when_missing(USERS))
@@ -443,7 +443,7 @@ impl Coordinator {
         }
     }
 
-    /// Gives users access to a new database: those of the request, or else the one that has created it.
+    /// Gives access to a new database to the users in the request, or else to the user who created it.
     pub(super) async fn add_database_users(
         &self,
         request: &ApiRequest,
@@ -531,13 +531,13 @@ impl Coordinator {
 
     async fn delete_user(&self, request: &ApiRequest) -> ApiResult {
         let user = self.named_user(request)?;
-        // stores the implied `root` first, which could not be deleted otherwise
+        // Store the implicit `root` first, because it could not be deleted otherwise.
         self.change_user(&user).await?;
         self.write(Transaction::new().delete(user.path())).await?;
         Ok(success(StatusCode::ACCEPTED, json!({})))
     }
 
-    /// The access levels of a user for the databases that it may use, or with `full` all that were granted.
+    /// A user's access levels for the databases that it may use. With `full`, all levels that were granted.
     fn list_levels(&self, request: &ApiRequest) -> ApiResult {
         let user = self.named_user(request)?;
         let tree = self.view().tree();

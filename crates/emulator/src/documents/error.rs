@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::MAX_DEPTH;
 use crate::web::{ApiError, response};
 
-/// Why an operation on one document fails; in a list, the others go on.
+/// Why an operation on one document fails. In a list, the other documents are still processed.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 pub(crate) enum DocumentError {
     NotFound,
@@ -20,7 +20,7 @@ pub(crate) enum DocumentError {
         key: Arc<str>,
     },
     OutOfKeys,
-    /// The document has another revision than the expected one. With its `_id`, `_key` and `_rev`.
+    /// The document's revision is not the expected one. Holds its `_id`, `_key` and `_rev`.
     Conflict(Value),
     NotAnObject,
     TooDeep,
@@ -76,7 +76,7 @@ impl DocumentError {
         }
     }
 
-    /// `{error, errorNum, errorMessage}`, and no more: drivers take an element of a list with `_id` for a success.
+    /// Returns only `{error, errorNum, errorMessage}`, because drivers treat a list element with `_id` as a success.
     pub(crate) fn to_value(&self) -> Value {
         response::object([
             ("error", Value::Bool(true)),

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// How the leader of a shard continues after the highest key so far.
+/// How the leader of a shard generates the next key from the highest one so far.
 #[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub(crate) enum KeySequence {
     Autoincrement { offset: u64, increment: u64 },

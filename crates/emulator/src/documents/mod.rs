@@ -31,8 +31,8 @@ pub(crate) use operation::{Item, Operation, Write, WriteOptions, shard_key};
 pub(crate) use replica::{Change, Replica};
 pub(crate) use unique::UniqueIndex;
 
-/// Where a DB-server takes a [`ShardRequest`]. The parameter `to` names the server, as another one may reuse its port;
-/// `index` is that of the coordinator's copy of the agency.
+/// The path at which a DB-server accepts a [`ShardRequest`]. The parameter `to` names the server, as another one may
+/// reuse its port. `index` is the log index of the coordinator's copy of the agency.
 pub(crate) const REQUEST_PATH: &str = "/_api/shard/internal/request";
 
 /// Maximum nesting of a document or of an entry of a log. Messages and journals add some levels.
@@ -56,7 +56,7 @@ pub(crate) struct ShardRequest {
 /// Why a server does not execute a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 pub(crate) enum Refusal {
-    /// It is not, not yet or no longer the leader. A write may have taken effect; sending it again is safe.
+    /// The server is not currently the leader. A write may have taken effect, but sending it again is safe.
     NotLeader,
     /// Fewer servers are in sync than the write concern.
     WriteConcern,

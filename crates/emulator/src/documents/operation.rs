@@ -89,7 +89,7 @@ impl Default for WriteOptions {
 }
 
 impl Operation {
-    /// Returns whether it need not wait for the writes in progress.
+    /// Returns whether the operation is a read, which need not wait for writes in progress.
     pub(crate) fn is_read(&self) -> bool {
         matches!(self, Self::Count | Self::All | Self::Read(_))
     }
@@ -144,8 +144,8 @@ impl Operation {
         vec![Err(DocumentError::FailurePoint); count]
     }
 
-    /// Returns the outcomes, and the change to replicate if there is one. A write that the replica has applied gets its
-    /// former outcomes.
+    /// Returns the outcomes, and the change to replicate if there is one. A write that the replica has applied gets the
+    /// same outcomes as before.
     pub(crate) fn evaluate(&self, replica: &Replica) -> (Vec<Outcome>, Option<Change>) {
         let documents = &replica.documents;
         let mut change = Change {
@@ -199,7 +199,7 @@ impl Write {
         let ignores_existing = self.kind == WriteKind::Insert && self.options.overwrite_mode == OverwriteMode::Ignore;
         let (mut documents, mut last_key) = (replica.documents.clone(), replica.last_key);
         let mut unique_entries = lock(&replica.unique_entries);
-        // also the keys that make an item fail: a repeated write must find them as the first attempt did
+        // Include the keys that make an item fail: a retried write must find them as the first attempt did.
         let mut keys = Vec::new();
         let mut has_effect = false;
 
@@ -236,7 +236,7 @@ impl Write {
         outcomes
     }
 
-    /// Gives a new document without a key the next one of the sequence, which also continues after a given key.
+    /// Gives the sequence's next key to a new document without one. An explicit key advances the sequence too.
     fn with_key(&self, mut item: Item, last_key: &mut Option<u64>) -> Result<Item, DocumentError> {
         if let Some(sequence) = self.key_sequence {
             if item.key.is_empty() {
@@ -344,7 +344,7 @@ impl Write {
     }
 }
 
-/// Returns whether a patch does no more than name its document, which then keeps its revision.
+/// Returns whether a patch only identifies its document, in which case the revision stays the same.
 fn is_empty_patch(patch: &Value) -> bool {
     patch
         .as_object()

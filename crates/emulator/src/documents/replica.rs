@@ -27,7 +27,7 @@ pub(crate) struct Change {
 }
 
 impl Change {
-    /// The change from a set of documents to a replica; quick if one is a modified clone of the other.
+    /// The change that turns a set of documents into a replica. Fast if one is a modified clone of the other.
     pub(crate) fn between(before: &Object, after: &Replica) -> Self {
         let documents = before
             .diff(&after.documents)
@@ -67,7 +67,7 @@ pub(crate) struct Replica {
     /// A cache, which clones share.
     pub(super) unique_entries: Arc<Mutex<UniqueEntries>>,
     /// The changes that undo the latest writes. A coordinator that got no response sends a write again, perhaps to
-    /// another leader; from these, it gets the same result without a second effect.
+    /// another leader; these changes let it get the same result without a second effect.
     recent: VecDeque<Arc<Change>>,
 }
 
@@ -89,7 +89,7 @@ impl Replica {
         self.undo_of(write_id).is_some()
     }
 
-    /// The part of the replica that an applied write depended on, as the write found it.
+    /// The part of the replica that an applied write depended on, as it was before that write.
     pub(super) fn before(&self, write_id: u64) -> Option<Self> {
         let undo = self.undo_of(write_id)?;
         let mut before = Self::default();

@@ -28,7 +28,7 @@ impl UniqueIndex {
         (is_secondary && is_true(definition, "unique")).then(|| from_value(definition).ok())?
     }
 
-    /// Those in the entry of a collection in the Plan.
+    /// The unique indexes in a collection's Plan entry.
     pub(crate) fn all_of(collection: &Value) -> Vec<Self> {
         indexes(collection).iter().filter_map(Self::read).collect()
     }
@@ -132,7 +132,7 @@ impl UniqueEntries {
         Ok(())
     }
 
-    /// Quick if the documents are a modified clone of the previous ones.
+    /// Updates the entries. Fast if the documents are a modified clone of the previous ones.
     fn update(&mut self, documents: &Object) {
         for (key, old, new) in self.documents.diff(documents) {
             for (position, index) in self.indexes.iter().enumerate() {

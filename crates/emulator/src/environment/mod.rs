@@ -8,8 +8,8 @@
 //! | [`Environment::embedded`] | those of a `Node`, on several threads | the system's | TCP on loopback, with faults |
 //! | [`Environment::simulated`] | those of a `Node`, on one thread | virtual, seeded | channels, with faults |
 //!
-//! Like tokio's runtime, the place is known to the running task. `clippy.toml` of this crate
-//! forbids the calls that would go around this module.
+//! Like tokio's runtime, the current environment is implicit in the running task. This crate's `clippy.toml` forbids
+//! the calls that would bypass this module.
 //!
 //! * `node`: the tasks of one server, which can be suspended and killed together
 //! * `network`: faults, and the ports of a simulation
@@ -51,7 +51,7 @@ pub use simulation::Simulation;
 #[cfg(test)]
 pub(crate) use simulation::simulate;
 
-/// A message or a synced write in a simulation takes from one to this many milliseconds.
+/// In a simulation, a message or a synced write takes between 1 and this many milliseconds.
 const MAX_LATENCY_MILLIS: u64 = 3;
 
 /// Wall-clock time. Monotonic time is that of [`tokio::time::Instant`].
@@ -65,12 +65,10 @@ pub(crate) fn rng() -> StdRng {
     simulated.unwrap_or_else(|| StdRng::from_rng(&mut rand::rng()))
 }
 
-/// A random number.
 pub(crate) fn random() -> u64 {
     with_world(World::random).unwrap_or_else(rand::random)
 }
 
-/// A random UUID.
 pub(crate) fn uuid() -> uuid::Uuid {
     let random = u128::from(random()) << 64 | u128::from(random());
     uuid::Builder::from_random_bytes(random.to_le_bytes()).into_uuid()
@@ -81,7 +79,7 @@ pub(crate) fn is_simulated() -> bool {
     with_world(|_| ()).is_some()
 }
 
-/// Waits as long as a message or a synced write takes in a simulation; elsewhere they take their own time.
+/// Waits for the simulated duration of a message or a synced write. Does nothing outside a simulation.
 pub(crate) async fn latency() {
     if is_simulated() {
         tokio::time::sleep(Duration::from_millis(1 + random() % MAX_LATENCY_MILLIS)).await;
@@ -93,7 +91,7 @@ fn with_world<T>(read: impl FnOnce(&World) -> T) -> Option<T> {
     Node::with_current(|node| node.environment().world.as_deref().map(read)).flatten()
 }
 
-/// Set in a process that exists for one server, as that of `arangod` does.
+/// Set in a process that runs a single server, like `arangod`.
 static IS_SERVER_PROCESS: AtomicBool = AtomicBool::new(false);
 
 /// Declares that this process exists for one server, so that [`crash`] may end it.
@@ -111,7 +109,7 @@ pub(crate) async fn crash() {
         None => IS_SERVER_PROCESS.load(Ordering::Relaxed) && raise(Signal::SIGKILL).is_ok(),
     };
     if is_killed {
-        // the caller must not go on before its task is dropped
+        // The caller must not continue, so block until its task is dropped.
         std::future::pending::<()>().await;
     }
 }
@@ -154,7 +152,7 @@ impl<F: Future<Output: Send> + Send + 'static> hyper::rt::Executor<F> for Execut
     }
 }
 
-/// The surroundings of the servers of one cluster in this process. Clones share them.
+/// The environment that the in-process servers of one cluster run in. Clones share it.
 #[derive(Clone, derive_more::Debug)]
 #[debug("Environment(simulated: {})", self.world.is_some())]
 pub struct Environment {
@@ -178,7 +176,7 @@ enum Threads {
 }
 
 impl Environment {
-    /// Real time and loopback ports, on threads of its own.
+    /// Creates an environment with real time and loopback ports, which runs on its own threads.
     ///
     /// # Errors
     /// The threads cannot be started.
@@ -195,7 +193,7 @@ impl Environment {
         })
     }
 
-    /// A part of a simulation, with faults of its own.
+    /// Creates an environment within a simulation, with its own set of network faults.
     pub fn simulated(simulation: Arc<Simulation>) -> Driver {
         Driver {
             environment: simulation.environment(),
@@ -276,8 +274,8 @@ fn receive<T>(result: &mpsc::Receiver<T>, control: &RunControl) -> Result<T, Sto
 }
 
 impl Drop for Driver {
-    /// Does not block, so that it can be dropped within another runtime: another thread joins the runtime's threads.
-    /// `shutdown_background` would detach them while they end, which can crash: see [`spawn_detached`].
+    /// Does not block, so that the driver can be dropped within another runtime: another thread joins the runtime's
+    /// threads. `shutdown_background` would detach them while they end, which can crash: see [`spawn_detached`].
     fn drop(&mut self) {
         let Threads::Own(runtime) = &mut self.threads else {
             return;
@@ -285,7 +283,7 @@ impl Drop for Driver {
 
         let (sender, receiver) = mpsc::channel();
         let _ = spawn_detached("embedded-shutdown", move || drop(receiver.recv()));
-        // if that thread has not started, the runtime comes back
+        // If that thread failed to start, the failed send returns the runtime.
         if let Err(SendError(Some(runtime))) = sender.send(runtime.take()) {
             runtime.shutdown_background();
         }

@@ -23,7 +23,7 @@ const SIMULATED_HOST: &str = "simulated.invalid";
 
 const FIRST_SIMULATED_PORT: u16 = 8531;
 
-/// Requests that wait for a suspended server, as in the listen queue of a process. Further ones wait at their senders.
+/// Maximum number of requests queued for a suspended server, like a listen backlog. Beyond that, senders wait.
 const BACKLOG: usize = 1024;
 
 /// Number of dropped responses that a network remembers.
@@ -51,7 +51,7 @@ impl Address {
 
 #[derive(Debug, Default)]
 struct Faults {
-    /// The groups of a partition. Servers that are not listed form one more.
+    /// The partition group of each port. Servers that are not listed form one more group.
     groups: BTreeMap<u16, usize>,
     /// Sender and receiver of messages that are dropped.
     cuts: BTreeSet<(u16, u16)>,
@@ -83,7 +83,7 @@ pub struct DroppedResponse {
 #[derive(Clone, Debug, Default)]
 pub struct Network {
     faults: watch::Sender<Faults>,
-    /// The latest ones, each with the port of its server.
+    /// The most recently dropped responses, each with the port of its server.
     dropped: Arc<Mutex<VecDeque<(u16, DroppedResponse)>>>,
 }
 
@@ -120,7 +120,7 @@ impl Network {
         self.faults.send_replace(Faults::default());
     }
 
-    /// The responses of a server among the latest ones that were dropped, the oldest first.
+    /// The recently dropped responses of a server, the oldest first.
     pub fn dropped_responses(&self, server: &Address) -> Vec<DroppedResponse> {
         let dropped = lock(&self.dropped);
         let own = dropped.iter().filter(|(port, _)| *port == server.port);
@@ -159,9 +159,9 @@ impl Network {
     }
 }
 
-/// Runs `exchange`, a request of the current server to `receiver`. While the way there is cut, the request waits, as
-/// TCP would repeat it. If the way back is cut, the response is lost: the result is `None`, but only after that fault
-/// has ended, so that the caller sees a silent server until then.
+/// Runs `exchange`, a request of the current server to `receiver`. While the outbound direction is cut, the request
+/// waits, as TCP would retransmit it. If the return direction is cut, the response is lost. The result is then `None`,
+/// but only after the fault has ended, so the caller sees a silent server until then.
 pub(crate) async fn transmit<T>(receiver: &Uri, exchange: impl Future<Output = T>) -> Option<T> {
     let Some(((network, from), to)) = Network::current().zip(receiver.port_u16()) else {
         return Some(exchange.await);
@@ -178,7 +178,7 @@ pub(crate) async fn transmit<T>(receiver: &Uri, exchange: impl Future<Output = T
     None
 }
 
-/// Runs `respond`, which makes the current server's response to a request; `None` if that is lost.
+/// Runs `respond` to produce the current server's response to a request. Returns `None` if the response is lost.
 pub(crate) async fn deliver<B>(
     method: Method,
     target: Uri,
@@ -211,7 +211,7 @@ fn happens(probability: f64) -> bool {
     ((random() >> 11) as f64) < probability * (1_u64 << 53) as f64
 }
 
-/// A request to a simulated server, and the way back.
+/// A request to a simulated server, and the channel for its response.
 pub(crate) type Delivery = (Request<Bytes>, oneshot::Sender<Response<Bytes>>);
 
 /// Reason why a request in a simulation has no response.
@@ -258,7 +258,7 @@ impl Ports {
             return Err(SimulatedError::Outside);
         }
 
-        // as the server would have read it from a connection
+        // Strip the URL to path and query, as the server would read it from a connection.
         *request.uri_mut() = url.path_and_query().cloned().map(Uri::from).unwrap_or_default();
         let length = request.body().len();
         request.headers_mut().insert(header::CONTENT_LENGTH, length.into());

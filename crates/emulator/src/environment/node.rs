@@ -1,4 +1,4 @@
-//! The tasks of one server in this process: what a process is to the operating system.
+//! A node groups the tasks of one in-process server, much as an operating system process groups threads.
 //!
 //! A suspended node does not poll its tasks, and a killed one drops them. That includes openraft's tasks, so no server
 //! needs code of its own for these faults.
@@ -21,10 +21,10 @@ tokio::task_local! {
     static CURRENT: Arc<Node>;
 }
 
-/// One start of a server. Every task that its tasks start belongs to it, too.
+/// One run of a server. Every task that its tasks spawn belongs to it too.
 pub(crate) struct Node {
     environment: Environment,
-    /// Identifies the server in the network; `None` for a client, which faults do not separate from any server.
+    /// Identifies the server in the network; `None` for a client, which is not affected by partitions.
     port: Option<u16>,
     tasks: Mutex<Tasks>,
     next_task: AtomicU64,
@@ -41,7 +41,7 @@ struct Tasks {
     has_killed_itself: bool,
     /// Message of the panic that has killed the node.
     panic: Option<String>,
-    /// By number; without a handle while a task is being started.
+    /// All tasks by number. The handle is `None` while a task is being started.
     all: BTreeMap<u64, Option<AbortHandle>>,
     /// Tasks that were ready to run during the suspension.
     held: BTreeMap<u64, Waker>,
@@ -111,7 +111,7 @@ impl Node {
 
     /// Registers a task that is about to be spawned.
     fn adopt<T>(self: &Arc<Self>, future: Pin<Box<dyn Future<Output = T> + Send>>) -> Task<T> {
-        // the numbers order the wake-ups of a simulation, so they are unique in all of it
+        // The numbers determine the order of wake-ups, so they must be unique in the whole simulation.
         let counter = self
             .environment
             .world
@@ -148,7 +148,7 @@ impl Node {
         *self.has_ended.borrow()
     }
 
-    /// Stops all tasks at their next `await`, and returns when none runs. Not for a task of this node.
+    /// Pauses all tasks at their next `await`, and returns once none runs. Must not be called from a task of this node.
     pub(crate) fn suspend(&self) {
         lock(&self.tasks).is_suspended = true;
         // waits for the tasks that are running
@@ -169,7 +169,7 @@ impl Node {
         lock(&self.tasks).panic.clone()
     }
 
-    /// Ends a server one of whose tasks has panicked: its other tasks would go on without anybody noticing.
+    /// Ends a server after one of its tasks has panicked. Otherwise the other tasks would carry on unnoticed.
     fn crash(&self, panic: &(dyn Any + Send)) {
         let message = panic.downcast_ref::<String>().map(String::as_str);
         let message = message.or_else(|| panic.downcast_ref::<&str>().copied());
@@ -189,7 +189,7 @@ impl Node {
         lock(&self.tasks).has_killed_itself
     }
 
-    /// Drops all tasks; none runs in between to notice the end of another.
+    /// Drops all tasks at once, so that none of them can observe the end of another.
     pub(crate) async fn kill(&self) {
         self.begin_kill();
         self.ended().await;
@@ -259,7 +259,7 @@ impl<T> Future for Task<T> {
 
         let step = || node.enter(|| future.as_mut().poll(&mut Context::from_waker(waker)));
         catch_unwind(AssertUnwindSafe(step)).unwrap_or_else(|panic| {
-            // a task that belongs to no server takes no others with it
+            // A panic kills the other tasks of the node only if the node is a server.
             if node.port.is_some() {
                 node.crash(&*panic);
             }

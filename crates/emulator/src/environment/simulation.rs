@@ -35,7 +35,7 @@ use crate::web::BoxFuture;
 use crate::web::peer_client::PeerClient;
 use crate::{STACK_BYTES, lock};
 
-/// Unix time at which every simulation begins, 2025-01-01, so that timestamps can be repeated, too.
+/// Unix time at which every simulation starts, 2025-01-01, so that timestamps are reproducible too.
 const START_TIME: Duration = Duration::from_secs(1_735_689_600);
 
 /// The state that the tasks of a simulation share.
@@ -57,7 +57,7 @@ impl World {
     }
 }
 
-/// Passes on the wake-ups that one step of a task causes in the order of the tasks' numbers.
+/// Delivers the wake-ups caused by one step of a task, ordered by the numbers of the woken tasks.
 ///
 /// Tokio wakes the receivers of a `watch` channel in a random order, and its generator can be seeded only in builds
 /// with `--cfg tokio_unstable`, which a library cannot ask of its users. For the same reason each `select!` is
@@ -87,7 +87,7 @@ impl WakeOrder {
     }
 }
 
-/// Passes the collected wake-ups on when dropped; `None` within another step, which does that.
+/// Delivers the collected wake-ups when dropped. `None` in a nested step, where the outer step delivers them.
 pub(super) struct CollectedWakes<'a>(Option<&'a WakeOrder>);
 
 impl Drop for CollectedWakes<'_> {
@@ -208,13 +208,13 @@ impl Simulation {
         }))
     }
 
-    /// The simulation in which the waits under a deadline take place, if there is one.
+    /// The simulation that a deadline belongs to, if there is one.
     pub fn of(control: &RunControl) -> Option<Arc<Self>> {
         let simulation: Arc<dyn Any + Send + Sync> = Arc::clone(control.environment().simulation()?) as _;
         simulation.downcast().ok()
     }
 
-    /// Starts a client that runs beside the caller, whenever that lets time pass. It may use tokio's timers and
+    /// Starts a client that runs concurrently whenever the caller lets time pass. It may use tokio's timers and
     /// channels, and [`Self::transport`]; for the run to be repeatable, its `select!`s have to be `biased`.
     pub fn spawn(&self, client: impl Future<Output = ()> + Send + 'static) {
         Node::outside(self.environment()).spawn(client);
@@ -234,7 +234,7 @@ impl Simulation {
         }
     }
 
-    /// Lets all tasks run until `until` is ready, or the run of `deadline` must end.
+    /// Lets all tasks run until `until` is ready, or until `control` stops the run.
     pub(super) fn drive(
         &self,
         until: impl Future<Output = ()> + Send + 'static,

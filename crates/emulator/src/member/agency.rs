@@ -38,7 +38,7 @@ impl From<ClientError> for AgencyError {
 
 type WriteResult = Result<Outcome, AgencyError>;
 
-/// A queued transaction, and the way to its caller.
+/// A queued transaction, and the channel for its result.
 struct Write {
     transaction: Transaction,
     result: oneshot::Sender<WriteResult>,

@@ -23,21 +23,21 @@ pub struct MemberConfig {
     pub agency: Vec<String>,
     /// Storage of the server's id and of its replicated logs.
     pub storage: Storage,
-    /// Checks the tokens of requests and signs own ones; `None` accepts all requests.
+    /// Checks the tokens of requests and signs those of outgoing requests; `None` accepts all requests.
     pub authentication: Option<JwtSecrets>,
     /// TLS certificate; without it the member speaks plain HTTP.
     pub certificate: Option<ServerCertificate>,
     /// Limits for requests and connections.
     pub limits: ServerLimits,
-    /// Records what the server is asked for and does not emulate.
+    /// Records requests for features that the server does not emulate.
     pub unsupported: UnsupportedRecorder,
     /// Log levels.
     pub log: LogControl,
     /// Reported ArangoDB version.
     pub version: String,
     /// Number of DB-servers that a coordinator of a new cluster waits for, and that get a replica of the system
-    /// collections of `_system`. `None` means 2, or 1 if no second DB-server starts within some seconds. The
-    /// system collections of other databases get as many replicas, as far as there are servers.
+    /// collections of `_system`. `None` means 2, or 1 if no second DB-server starts within some seconds. The system
+    /// collections of other databases get as many replicas, if there are enough servers.
     pub system_replication_factor: Option<usize>,
     /// Defaults and limits of a coordinator for new databases and collections.
     pub creation: CreationPolicy,

@@ -1,6 +1,6 @@
 //! Cursors and async jobs exist on one coordinator, to which the others forward the requests for them.
 //!
-//! The upper bits of such an id are the number in the coordinator's short id, which is new after each start.
+//! The upper bits of a cursor or job id hold the number in the coordinator's short id, which changes with each start.
 
 use std::time::Duration;
 
@@ -84,7 +84,7 @@ async fn send(member: &Member, endpoint: &str, request: &ApiRequest) -> ApiResul
         received.map_err(|error| ApiError::with_detail(ErrorCode::HttpServiceUnavailable, &error.to_string()))?;
     let (mut head, body) = received.into_parts();
 
-    // A batch is encoded as the client asks now, whereas the result of a job was encoded when it was stored.
+    // A cursor's batch is encoded as the client requests now. A job's result was already encoded when it was stored.
     if request.path.text.starts_with("/_api/cursor/")
         && let Ok(batch) = json::parse(&body)
     {

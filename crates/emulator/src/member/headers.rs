@@ -30,7 +30,7 @@ pub(super) async fn with_standard_headers<F: Future<Output = Response>>(
     };
 
     let mut response = next(request).await;
-    // A forwarded response has the header of another connection.
+    // A forwarded response still has the `Connection` header of the connection to the other server.
     response.headers_mut().remove(header::CONNECTION);
     for (name, value) in STANDARD_HEADERS.into_iter().chain(connection) {
         response.headers_mut().insert(name, HeaderValue::from_static(value));

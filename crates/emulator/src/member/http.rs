@@ -113,7 +113,7 @@ impl RunningMember {
             self.registered()?.service.check_database(&request.database).await?;
         }
 
-        // the other server gets the token of a superuser, so this is limited to monitoring
+        // The forwarded request carries a superuser token, so forwarding is limited to monitoring endpoints.
         if let Some(server) = request.parameter("serverId")
             && matches!(request.path.segments().as_slice(), ["_admin", ..])
             && self.config.role == MemberRole::Coordinator
@@ -132,7 +132,7 @@ impl RunningMember {
         ROUTES.respond(self, Segments::Raw, request).await
     }
 
-    /// Sends a request for monitoring to the server that it names, and responds with its response.
+    /// Forwards a monitoring request to the server that it names, and returns that server's response.
     async fn forward(&self, request: &ApiRequest, server: &str) -> ApiResult {
         let member = &self.registered()?.member;
         let tree = member.view.tree();

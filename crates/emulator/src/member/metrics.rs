@@ -4,7 +4,7 @@ use agencysh_model::{Shard, Tree};
 
 use crate::web::statistics::Metric;
 
-/// Counts the shards that are planned for a server. Followers are those that the server has reported as a leader.
+/// Counts the shards that are planned for a server. Followers are counted only for the shards that it leads.
 pub(super) fn shard_metrics(tree: &Tree, server: &str) -> Vec<Metric> {
     let shards: Vec<_> = tree
         .shards()

@@ -67,7 +67,7 @@ impl Member {
         self.reboot_id.load(Ordering::Acquire)
     }
 
-    /// Takes over a larger reboot id; smaller ones are ignored.
+    /// Adopts a larger reboot id; smaller ones are ignored.
     pub(crate) fn adopt_reboot_id(&self, number: u64) {
         self.reboot_id.fetch_max(number, Ordering::AcqRel);
     }

@@ -1,6 +1,6 @@
 //! Defaults and limits for new databases and collections.
 
-/// No collection has more shards, whatever the options say.
+/// The hard limit for the shards of a collection, whatever the options say.
 const MAX_SHARDS: u64 = 10_000;
 
 /// The defaults and limits that a coordinator applies when clients create databases and collections. The defaults are

@@ -118,7 +118,7 @@ pub(super) fn register(id: &str, registration: &Registration, is_new: bool) -> T
     if is_new { write.when_missing(reboot_id) } else { write }
 }
 
-/// Removes a member that may come back from Current.
+/// Removes a member from Current, in a way that lets it come back.
 pub(super) fn remove_from_current(role: MemberRole, id: &str) -> Transaction {
     Transaction::new()
         .delete(current_path(role, id))
@@ -138,7 +138,6 @@ pub(super) fn remove_permanently(role: MemberRole, id: &str) -> Transaction {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct HostInfo {
-    /// Host name.
     pub(super) host: String,
     /// Bytes; 0 if unknown.
     pub(super) physical_memory: u64,
@@ -148,7 +147,7 @@ pub(super) struct HostInfo {
 
 impl HostInfo {
     pub(super) fn read() -> Self {
-        // a seed is to give the same tree on every machine
+        // The same seed must give the same tree on every machine.
         if environment::is_simulated() {
             return Self {
                 host: "simulated".to_owned(),

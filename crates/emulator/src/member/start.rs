@@ -129,12 +129,10 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
 }
 
 impl MemberHandle {
-    /// Base URL, such as `http://127.0.0.1:8530`.
     pub(crate) fn url(&self) -> &str {
         &self.url
     }
 
-    /// Server id.
     pub(crate) fn id(&self) -> &str {
         &self.identity.id
     }
@@ -191,7 +189,7 @@ impl MemberHandle {
         running.tasks.join_or_abort(SHUTDOWN_TIMEOUT).await;
     }
 
-    /// Ends the member at once, as SIGKILL does a process.
+    /// Ends the member at once, like SIGKILL.
     pub(crate) async fn kill(self) {
         self.running.tasks.join_or_abort(Duration::ZERO).await;
     }

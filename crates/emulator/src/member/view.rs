@@ -55,8 +55,8 @@ impl AgencyView {
         let _ = changes.wait_for(|known| *known >= index).await;
     }
 
-    /// As [`Self::wait_for_index`], at most for some seconds: an agency that was reset may never reach
-    /// the index.
+    /// As [`Self::wait_for_index`], but gives up after a few seconds: an agency that was reset may never reach the
+    /// index.
     pub(crate) async fn catch_up(&self, index: u64) {
         let _ = tokio::time::timeout(CATCH_UP_TIMEOUT, self.wait_for_index(index)).await;
     }
@@ -94,7 +94,7 @@ impl AgencyView {
         let mut store = Store::from_value(before.root().clone());
         let index = if let Some(snapshot) = poll.snapshot {
             store = Store::from_value(snapshot);
-            // index 0 of an empty agency requests the whole tree again
+            // An empty agency has index 0, so the next poll requests the whole tree again.
             poll.commit_index
         } else if poll.first_index.is_none() {
             // no new entries, or a new agency with fewer entries
@@ -122,7 +122,6 @@ impl AgencyView {
         self.shared.index.send_replace(index);
     }
 
-    /// Replaces the tree.
     #[cfg(test)]
     pub(crate) fn replace(&self, tree: Tree) {
         *lock(&self.shared.tree) = tree;

@@ -24,7 +24,7 @@ pub struct AgentProcess {
     pub peers: Vec<String>,
     /// Number of agents in the agency.
     pub size: usize,
-    /// Id of an agent without data.
+    /// The id to use if the agent has no data.
     pub recovery_id: Option<String>,
     /// Configuration. Id and pool are determined at the start.
     pub config: AgentConfig,
@@ -99,9 +99,9 @@ fn write_pool(directory: &Path, pool: &PoolMembers) -> Result<(), ServerProcessE
         .map_err(|source| ServerProcessError::Pool { path, source })
 }
 
-/// Saves a pool that gossip has found, after the marker of an agent that rejoins.
+/// Saves a pool that gossip has found. If the agent rejoins, its marker file is written first.
 fn save_discovered(directory: Option<&Path>, pool: &PoolMembers, rejoins: bool) -> Result<(), ServerProcessError> {
-    // the marker first: a start that finds the pool does not gossip, and would not learn of the loss
+    // Write the marker first: a start that finds the pool does not gossip, so it would not learn of the data loss.
     if rejoins {
         ResumableTask::Rejoin.create(directory)?;
     }
@@ -110,7 +110,7 @@ fn save_discovered(directory: Option<&Path>, pool: &PoolMembers, rejoins: bool) 
 
 /// Saves the pool now and after each change, until the agent ends.
 async fn keep_pool_saved(directory: Option<&Path>, mut changes: watch::Receiver<PoolState>) {
-    // the file may have the endpoint before a move, and others may have announced theirs already
+    // The file may still have this agent's old endpoint, and others may have announced new ones already.
     changes.mark_changed();
     while changes.changed().await.is_ok() {
         let pool = changes.borrow_and_update().members.clone();
@@ -188,7 +188,7 @@ impl AgentProcess {
         Ok(())
     }
 
-    /// Starts the agent. If the others may know another endpoint of it, also returns the task that announces the new
+    /// Starts the agent. If the others may know it under an old endpoint, also returns the task that announces the new
     /// one.
     async fn start(
         mut self,

@@ -1,6 +1,6 @@
 //! Servers as processes.
 //!
-//! Begin with [`AgentProcess`]. This file has the listener and the signals of all roles, and runs the other two.
+//! Start with [`AgentProcess`]. This file has the listener and signals of all roles, and runs the other two roles.
 
 mod agent;
 

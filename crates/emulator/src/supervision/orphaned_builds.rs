@@ -1,7 +1,7 @@
 //! Cleans up what coordinators were creating when they failed: databases, collections, indexes, revisions of analyzers.
 //!
-//! An entry under construction names the coordinator and its reboot id. Once these are gone, it is removed. An index
-//! that all shards have is completed, whatever has become of its coordinator.
+//! An entry under construction names its coordinator and that coordinator's reboot id. Once that instance is gone, the
+//! entry is removed. An index that all shards have is completed, whatever has become of its coordinator.
 
 use agencysh_agency::{Value, from_value};
 use agencysh_model::collection::{has_index, index_id, indexes, is_true};
@@ -42,7 +42,7 @@ pub(super) fn clean_up_orphaned_builds(round: &mut Round<'_>, worklist: &mut Wor
     worklist.update(&tree, &[paths::PLAN_COLLECTIONS], &[]);
     worklist.retain(|database, id| {
         let plan = tree.get(&paths::plan_collection(database, id));
-        // The supervision of groups would plan removed members again.
+        // Skip members of a group: if one were removed, the group supervision would plan it again.
         let Some(plan) = plan.filter(|plan| plan.get("groupId").is_none()) else {
             return false;
         };

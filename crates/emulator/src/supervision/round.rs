@@ -13,7 +13,6 @@ use crate::agent::{LeadershipLost, SupervisionConfig};
 
 /// One pass of the supervision.
 pub(super) struct Round<'a> {
-    /// The agency.
     pub(super) agency: &'a mut dyn AgencyAccess,
     /// Start of the round.
     pub(super) now: SystemTime,
@@ -114,7 +113,7 @@ impl IdPool {
             Some(0)
         };
 
-        // Other clients use either the old or the new number. Leaving out both ends of a block avoids all of theirs.
+        // Other clients use either the old or the new counter value, so leave out both ends of the block.
         let step = count.saturating_add(1).max(BLOCK_SIZE);
         let end = latest
             .and_then(|latest| latest.checked_add(step))
@@ -152,7 +151,6 @@ impl IdPool {
 /// Health of one DB-server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ServerHealth {
-    /// Its reboot id.
     pub(super) reboot_id: u64,
     /// True if its status is `GOOD` or `BAD`.
     pub(super) ok: bool,
@@ -181,7 +179,6 @@ impl HealthMap {
         self.0.get(server).is_some_and(|health| health.ok)
     }
 
-    /// Returns the reboot id of a server.
     pub(super) fn reboot_id(&self, server: &str) -> Option<u64> {
         self.0.get(server).map(|health| health.reboot_id)
     }

@@ -1,9 +1,9 @@
 //! Runs rounds while an agent is the leader. [`Supervisor`] has their stages in order, and the state that they keep
 //! between rounds.
 //!
-//! Each stage sees the writes of the previous ones before they are committed. That is safe, because they precede its
-//! own writes in the log, or are lost together with them. Servers and scripts write concurrently, so each transaction
-//! has preconditions on everything that its decision was based on.
+//! Each stage sees the writes of the previous ones before they are committed. That is safe: they precede the stage's
+//! own writes in the log, so if they are lost, its writes are lost too. Servers and scripts write concurrently, so each
+//! transaction has preconditions on everything that its decision was based on.
 
 use std::time::Duration;
 
@@ -69,7 +69,7 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
                 Err(error) => {
                     tracing::error!(%error, "a round of the supervision panicked");
                     tokio::time::sleep(RESTART_DELAY).await;
-                    // the panic has taken the supervisor with it; `run` starts a new one, as for a new leadership
+                    // The supervisor was lost in the panic. `run` starts a new one, as it does for a new leadership.
                     return Err(LeadershipLost);
                 }
             };
@@ -118,7 +118,6 @@ pub(super) struct Supervisor {
 }
 
 impl Supervisor {
-    /// Runs one round.
     pub(super) fn round(&mut self, round: &mut Round<'_>) -> RoundResult {
         // The first server of a cluster has not written the initial tree yet.
         if round.tree()?.children(paths::SUPERVISION).next().is_none() {
@@ -145,7 +144,7 @@ impl Supervisor {
         self.logs.supervise(round)?;
         self.jobs.run(round)?;
 
-        // last: a client that waits for the end of the maintenance then sees the effects of a whole round
+        // This comes last, so that a client waiting for the end of maintenance sees the effects of a whole round.
         persist_mode(round, "Normal")
     }
 }

@@ -16,8 +16,8 @@ pub(crate) struct Worklist {
 }
 
 impl Worklist {
-    /// Adds the collections whose database or whose entry below one of `sections` has changed, and all of them after a
-    /// change at one of `shared_paths`.
+    /// Adds each collection whose database, or whose entry below one of `sections`, has changed. A change at one of
+    /// `shared_paths` adds all collections.
     pub(super) fn update(&mut self, tree: &Tree, sections: &[&str], shared_paths: &[&str]) {
         let mut before = std::mem::replace(&mut self.tree, tree.clone());
         if !before.is_same_at(tree, shared_paths) {

@@ -1,4 +1,4 @@
-//! The header with which binary files begin.
+//! The header at the start of binary files.
 
 use std::ops::Range;
 use std::path::Path;
@@ -8,7 +8,7 @@ use super::{DataDirectoryError, Result};
 /// Format version of all files.
 pub(crate) const FORMAT_VERSION: u64 = 1;
 
-// The layout of a header. The fields of the type of file lie between version and checksum.
+// The layout of a header. The fields that are specific to the file type lie between version and checksum.
 const MAGIC: Range<usize> = 0..8;
 const VERSION: Range<usize> = 8..12;
 const CHECKSUM_BYTES: usize = 4;

@@ -60,7 +60,7 @@ impl Frame {
         Ok(frame)
     }
 
-    /// Adds all records; after an error none of them.
+    /// Adds all records, or none of them if there is an error.
     pub(crate) fn add(&mut self, records: impl IntoIterator<Item: Serialize>) -> io::Result<()> {
         let before = self.bytes.len();
         let added = records.into_iter().try_for_each(|record| self.encode(&record));
@@ -185,7 +185,7 @@ fn is_torn(bytes: &[u8], header: Option<FrameHeader>) -> bool {
     let length = match header {
         Some(header) => HEADER_BYTES + header.length,
         None if written < HEADER_BYTES => HEADER_BYTES,
-        // a sector may end within the header, with one part of it not written
+        // A sector boundary may fall within the header, so that only one part of it was written.
         None => return bytes[..4] == [0; 4] || bytes[20..HEADER_BYTES] == [0; 4],
     };
 

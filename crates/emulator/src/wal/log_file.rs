@@ -17,7 +17,7 @@ const FILE_HEADER_BYTES: usize = 24;
 /// How a log file gets its space.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum FileSize {
-    /// This many bytes are filled with zeros at first. That makes syncs faster, and a truncated file detectable.
+    /// The file is created with this many zero bytes. That makes syncs faster, and truncation detectable.
     Fixed(u64),
     /// The file grows with each frame.
     Growing,
@@ -84,7 +84,7 @@ impl LogFile {
         })
     }
 
-    /// Appends a frame, which then survives a crash of the process; with `sync`, also one of the machine. A crash
+    /// Appends a frame, which then survives a crash of the process; with `sync`, also a crash of the machine. A crash
     /// does not damage earlier frames.
     pub(crate) fn append(&mut self, frame: &mut Frame, sync: bool) -> Result<()> {
         let written = write_frame(&self.file, self.end, frame, self.next_frame);
@@ -258,8 +258,8 @@ impl ReplayedFile {
 
 /// The ranges to fill with zeros, with a sync after each, to remove a torn frame from a file of a fixed size.
 ///
-/// A crash may come at any time, so the file keeps its size. The magic goes first, atomically as it is within a sector:
-/// without it the frame counts as torn, whichever of the other sectors reach the device.
+/// A crash may come at any time, so the file keeps its size. The magic is erased first, which is atomic because it lies
+/// within a sector. Without it, the frame counts as torn, whichever of the other sectors reach the device.
 fn erase_steps(frame_start: u64, size: u64) -> [Range<u64>; 2] {
     let magic_end = size.min(frame_start + frame::MAGIC.len() as u64);
     [frame_start..magic_end, magic_end..size]

@@ -1,6 +1,6 @@
 //! Write-ahead logs: the files in which agents keep their raft log, and DB-servers their journals.
 //!
-//! Begin with [`LogFile`], which appends records in checksummed [`Frame`]s, and [`replay`], which reads them after a
+//! Start with [`LogFile`], which appends records in checksummed [`Frame`]s, and [`replay`], which reads them after a
 //! restart and tells an incomplete last write from damage. What the records mean, and when a file is replaced by
 //! another, is up to the owner: see `agent::raft::disk` and `dbserver::store`.
 

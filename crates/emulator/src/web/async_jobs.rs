@@ -126,7 +126,7 @@ impl JobTable {
         job
     }
 
-    /// Returns whether a user may access a job; superusers, without a name, may access all.
+    /// Returns whether a user may access a job. Superusers, who have no name, may access all jobs.
     fn is_visible(&self, id: u64, user: Option<&Arc<str>>) -> bool {
         user.is_none() || self.owners.get(&id) == user
     }
@@ -175,7 +175,7 @@ impl AsyncJobs {
         }
     }
 
-    /// Gives further jobs ids above this one.
+    /// Makes all future job ids greater than this one.
     pub(crate) fn skip_ids_to(&self, id: u64) {
         let mut table = lock(&self.table);
         table.last_id = table.last_id.max(id);
@@ -240,11 +240,11 @@ pub(crate) async fn authenticate_and_run(
         Some(b"true") => false,
         _ => return respond_now(next, request).await,
     };
-    // The client may never fetch the result, so it is told now what the job has met so far.
+    // The client may never fetch the result, so report the unsupported features met so far right now.
     entries.with_header(format.encode(start_job(jobs, request, next, store_result).await))
 }
 
-/// Runs a request that is no async job.
+/// Runs a request that is not an async job.
 async fn respond_now(next: Next, request: Request<Body>) -> Response {
     let mut response = next(request).await;
     response.extensions_mut().remove::<ResponseGuard>();
@@ -293,7 +293,7 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
                 .unwrap_or_default();
             let result = http::Response::from_parts(head, body);
             lock(&owner.table).finish(id, result, &owner.limits);
-            // only now, as the writers that wait for a poll expect its result to be available
+            // Drop the guard only now: writers that wait for a poll expect its result to be available.
             drop(guard);
         }
         drop(permit);
@@ -364,7 +364,7 @@ pub(crate) fn respond(jobs: &AsyncJobs, request: &ApiRequest, path: &[&str]) -> 
     }
 }
 
-/// A string that is not a number is the id of no job.
+/// Parses a job id. A string that is not a number matches no job.
 fn parse_id(id: &str) -> ApiResult<u64> {
     id.parse().map_err(|_| ApiError::NotFound)
 }

@@ -75,7 +75,7 @@ pub(crate) fn authenticate(
     head: &Parts,
 ) -> ApiResult<Access> {
     let Some(JwtSecrets { secrets, .. }) = authentication else {
-        // the loopback interface keeps other machines out, but not their pages in the user's browser
+        // Listening on loopback keeps other machines out, but not their web pages in the user's browser.
         if cors::is_foreign_write(head) {
             return Err(ApiError::forbidden(
                 "a server without authentication accepts no writes from web pages of other machines; \

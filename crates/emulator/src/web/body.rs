@@ -19,7 +19,7 @@ use crate::tasks::run_blocking;
 /// Limit for the body of a login, the only one that is read without a token.
 const MAX_LOGIN_BYTES: usize = 8 << 10;
 
-/// Logins of this process whose bodies are being received; a further one fails with 503.
+/// Limits the login bodies that this process receives at a time. Further logins fail with 503.
 static LOGINS: Semaphore = Semaphore::const_new(1024);
 
 /// Larger bodies are decoded on a blocking thread, so that heartbeats are not delayed.
@@ -30,7 +30,7 @@ pub(crate) async fn read(headers: &HeaderMap, body: Body, limit: usize) -> ApiRe
     let bytes = receive(headers, body, limit).await?;
     let bytes = match decoder_for(headers, &bytes)? {
         Some(decoder) => {
-            // few bytes can become very many
+            // A small input can decompress to a huge output, so always use a blocking thread.
             let task = run_blocking(move || decompress(limit, decoder));
             task.await.unwrap_or(Err(ApiError::ShuttingDown))?
         }
@@ -138,7 +138,7 @@ fn has_zlib_header(bytes: &[u8]) -> bool {
 
 fn decompress(limit: usize, decoder: impl Read) -> ApiResult<Bytes> {
     let mut bytes = Vec::new();
-    // one byte more shows that the limit is exceeded
+    // Read one extra byte to detect that the limit is exceeded.
     let mut decoder = decoder.take((limit as u64).saturating_add(1));
     decoder.read_to_end(&mut bytes).map_err(|_| ApiError::BodyUnreadable)?;
     if bytes.len() > limit {

@@ -59,7 +59,7 @@ pub(crate) async fn allow_origin<F: Future<Output = Response>>(
 /// Returns whether a browser sends this request for a page of another machine, with a method that may write.
 ///
 /// Browsers send `Origin` with all such methods, also where they need no preflight request. It is not compared with
-/// `Host`: both have the name of the page if that name has been rebound to this machine's address.
+/// `Host`: after DNS rebinding to this machine's address, both would have the page's host name.
 pub(super) fn is_foreign_write(head: &Parts) -> bool {
     if matches!(head.method, Method::GET | Method::HEAD | Method::OPTIONS) {
         return false;

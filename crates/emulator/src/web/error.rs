@@ -160,7 +160,7 @@ impl ApiError {
             Self::MethodNotSupported => ErrorCode::HttpMethodNotAllowed,
             Self::NotImplemented { .. } | Self::UnsupportedEncoding { .. } => ErrorCode::NotImplemented,
             Self::DatabaseNotFound => ErrorCode::ArangoDatabaseNotFound,
-            // ArangoDB has no error code for this status, which therefore is the number, too
+            // ArangoDB has no error code for this status, so the status doubles as the error number.
             Self::BodyTooLarge => return error_object(StatusCode::PAYLOAD_TOO_LARGE, 413, &message),
             Self::BodyUnreadable | Self::BadParameter => ErrorCode::HttpBadParameter,
             Self::Numbered { status, number, .. } => return error_object(status, number, &message),

@@ -81,7 +81,7 @@ fn list(server: &impl Server, request: &ApiRequest) -> ApiResult {
 fn set(server: &impl Server, request: &ApiRequest) -> ApiResult {
     let info = server.info();
     let name = name(request);
-    // Tests often set a point on all servers. One about shards is not missed on those that have none.
+    // Tests often set a point on all servers, so a point for DB-servers is no problem on the other roles.
     if !DB_SERVER_POINTS.contains(&name.as_str()) {
         info.unsupported.activate(&unsupported_entry(&name));
         tracing::warn!(

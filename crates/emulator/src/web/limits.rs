@@ -7,24 +7,24 @@ use std::time::Duration;
 /// Limits for the clients of one server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerLimits {
-    /// Client connections. A further one replaces the connection that has been idle for longest; if
+    /// Maximum number of client connections. A further one replaces the connection that has been idle for longest; if
     /// none is idle, its request fails with 503.
     pub max_clients: usize,
-    /// Connections beyond `max_clients` that may send a first request, as they may be another agent's.
+    /// Extra connections beyond `max_clients` that may send one request, because they may come from another agent.
     pub max_pending: usize,
     /// Connections of other agents, which do not count as clients.
     pub max_peers: usize,
     /// Timeout from the first byte of a request to the end of its headers.
     pub head_timeout: Duration,
-    /// Timeout for clients that neither send a body nor receive a response.
+    /// Timeout for clients that stall while sending a body or receiving a response.
     pub stall_timeout: Duration,
-    /// Transferred bytes that extend the stall timeout by one second.
+    /// Each time this many bytes are transferred, the stall timeout is extended by one second.
     pub min_bytes_per_second: u32,
-    /// Request body, before and after decompression.
+    /// Maximum size of a request body, before and after decompression.
     pub max_body_bytes: usize,
-    /// Waiting polls. A further one fails with 503.
+    /// Maximum number of waiting polls. Further ones fail with 503.
     pub max_polls: usize,
-    /// Running async jobs. A further one fails with 503.
+    /// Maximum number of running async jobs. Further ones fail with 503.
     pub max_jobs: usize,
     /// Time limit of an async job.
     pub job_timeout: Duration,

@@ -36,7 +36,7 @@ const LEVELS: [LogLevel; 6] = [
 #[derive(Clone, derive_more::Debug)]
 pub struct LogControl {
     levels: Arc<Mutex<TopicLevels>>,
-    /// The level of the topic `agency`, which is asked for at every step of Raft.
+    /// The level of the topic `agency`, which is checked at every step of Raft.
     agency_level: Arc<AtomicU8>,
     initial_levels: TopicLevels,
     #[debug(skip)]
@@ -65,7 +65,7 @@ impl LogControl {
         &self.messages
     }
 
-    /// Uses messages that the log of the process is added to already.
+    /// Uses a message buffer that already receives the log of the process.
     #[must_use]
     pub fn with_messages(self, messages: LogMessages) -> Self {
         Self {
@@ -121,7 +121,7 @@ impl Default for LogControl {
     }
 }
 
-/// Responds with the level of each topic. `PUT` changes some of them before, `DELETE` resets all.
+/// Responds with the level of each topic. `PUT` first changes some of them, and `DELETE` first resets all.
 pub(crate) async fn respond(control: &LogControl, request: &ApiRequest) -> ApiResult {
     let levels = match request.method {
         Method::GET => control.levels(),
@@ -177,7 +177,6 @@ fn levels_response(levels: &TopicLevels) -> Response {
     response::ok(&Json::Object(levels.collect::<Map<String, Json>>()))
 }
 
-/// A log message.
 #[derive(Clone, Debug)]
 struct LogMessage {
     id: u64,

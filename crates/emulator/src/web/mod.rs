@@ -9,7 +9,8 @@
 //! 4. `response` encodes the result; `error` turns an error into such a response.
 //!
 //! `server_info`, `statistics`, `log` and `failure_points` have the routes of all servers; `peer_client` sends requests
-//! to other servers. `unsupported` records what a request asks for in vain, also among its `query_parameters`.
+//! to other servers. `unsupported` records the features that a request needs but the emulator lacks, including its
+//! `query_parameters`.
 
 pub(crate) mod async_jobs;
 pub(crate) mod auth;

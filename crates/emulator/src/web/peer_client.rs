@@ -39,7 +39,7 @@ pub(crate) enum PeerError {
     /// The network was partitioned before the response.
     #[error("the network to {endpoint} was partitioned")]
     Partitioned { endpoint: String },
-    /// Another status than 200.
+    /// A status other than 200.
     #[error("{endpoint} responded with status {status}")]
     Status { endpoint: String, status: StatusCode },
     /// A request or response body is not the expected JSON.

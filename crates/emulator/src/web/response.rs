@@ -77,7 +77,6 @@ pub(crate) fn raw_json(body: Vec<u8>) -> Response {
     response
 }
 
-/// Builds an object value.
 pub(crate) fn object<const N: usize>(members: [(&str, Value); N]) -> Value {
     let members = members.into_iter().map(|(name, value)| (Arc::from(name), value));
     Value::Object(members.collect::<Object>())
@@ -91,7 +90,7 @@ pub(crate) enum BodyFormat {
 }
 
 impl BodyFormat {
-    /// The format of a media type. As in `arangod`, VelocyPack has to be the whole value.
+    /// The format of a media type. As in `arangod`, VelocyPack is recognized only by an exact match.
     pub(super) fn named(media_type: Option<&HeaderValue>) -> Self {
         match media_type {
             Some(media_type) if media_type == Self::VelocyPack.content_type() => Self::VelocyPack,

@@ -221,7 +221,7 @@ impl Handler<(), ()> for Endpoint {
     }
 }
 
-/// The handler for a method that ArangoDB has for a path of which the emulator serves only other methods.
+/// The handler for a method that ArangoDB supports on a path, but the emulator does not.
 pub(crate) async fn not_implemented<S>(_: Arc<S>, request: ApiRequest) -> ApiResult {
     Err(ApiError::NotImplemented {
         path: request.path.text,

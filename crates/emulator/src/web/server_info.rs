@@ -32,7 +32,7 @@ const INDEX_TYPES: [&str; 11] = [
 
 /// Maximum size of the data in the Community Edition.
 const MAX_DATA_BYTES: u64 = 100 << 30;
-/// Time to reduce larger data until the server accepts no writes, and as long again until it ends.
+/// The time allowed to get below that size before the server refuses writes, and again before it shuts down.
 const DATA_GRACE_SECONDS: u64 = 2 * 24 * 3600;
 
 /// A server that has the endpoints of [`routes`].
@@ -45,7 +45,6 @@ pub(crate) trait Server: Send + Sync + 'static {
     }
 }
 
-/// Description of a server.
 pub(crate) struct ServerInfo<'a> {
     /// `AGENT`, `PRIMARY` or `COORDINATOR`.
     pub(crate) role: &'static str,
@@ -112,7 +111,7 @@ fn ok(body: Json) -> ApiResult {
 }
 
 async fn metrics<S: Server>(server: Arc<S>, request: ApiRequest) -> ApiResult {
-    // Only the client knows which metric it has looked for in vain. arangod ignores this parameter.
+    // Only the client knows which metric it failed to find, so it tells us. arangod ignores this parameter.
     if let Some(name) = request.parameter("missing") {
         unsupported::note(&format!("the metric {name:?}"));
     }

@@ -36,7 +36,7 @@ pub(crate) struct ApiRequest {
     pub(crate) headers: HeaderMap,
     /// The user that has sent the request; `None` for superusers, who may do everything.
     pub(crate) user: Option<Arc<str>>,
-    /// Or why it cannot be read: an unknown path or method is reported first.
+    /// The body, or the error from reading it, deferred so that an unknown path or method is reported first.
     pub(crate) body: ApiResult<Bytes>,
 }
 
@@ -209,7 +209,7 @@ pub fn to_url(endpoint: &str) -> String {
 pub(crate) fn is_agent_endpoint(endpoint: &str) -> bool {
     let plain = endpoint.strip_prefix("http+").unwrap_or(endpoint);
     let has_scheme = plain.starts_with("tcp://") || plain.starts_with("ssl://");
-    // not from the HTTP URL, which drops the default port of its scheme
+    // Do not take the port from the HTTP URL, which drops the default port of its scheme.
     let has_port = url::Url::parse(plain).is_ok_and(|url| url.port().is_some());
     let url = url::Url::parse(&to_url(endpoint));
     has_scheme && has_port && url.is_ok_and(|url| url.path() == "/" && url.query().is_none())

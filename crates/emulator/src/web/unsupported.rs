@@ -1,4 +1,4 @@
-//! The record of what a server was asked for and does not emulate. A test that has met an entry has no verdict.
+//! Records the features that a server was asked for but does not emulate. A test that hits one gets no verdict.
 //!
 //! A handler makes an entry with [`note`]. A response with status 501 needs no such call: its method and path are
 //! recorded unless the handler has named something more precise. [`agencysh_client::unsupported`] describes how entries
@@ -20,7 +20,7 @@ use super::async_jobs::Next;
 use super::{RequestPath, query_parameters};
 use crate::lock;
 
-/// Entries are cut to this length, since clients choose a part of them.
+/// Entries are cut to this length, since they include text from clients.
 const MAX_ENTRY_CHARS: usize = 200;
 
 tokio::task_local! {
@@ -35,7 +35,7 @@ pub struct UnsupportedRecorder {
 }
 
 impl UnsupportedRecorder {
-    /// Continues the record in the folder of a server process, and writes each change there.
+    /// Continues the record in the directory of a server process, and writes each change there.
     pub fn in_folder(folder: PathBuf) -> Self {
         let recorder = Self {
             record: Arc::new(Mutex::new(UnsupportedRecord::read(&folder).unwrap_or_default())),
@@ -50,7 +50,7 @@ impl UnsupportedRecorder {
         lock(&self.record).clone()
     }
 
-    /// Makes an entry that applies until it is deactivated, such as an option without effect.
+    /// Adds an entry that applies until it is deactivated, such as for an option that has no effect.
     pub fn activate(&self, entry: &str) {
         let entry = printable(entry);
         self.change(|record| {
@@ -68,7 +68,7 @@ impl UnsupportedRecorder {
         }
     }
 
-    /// Ends what has applied to the previous start of the server.
+    /// Deactivates the entries from the previous run of the server.
     pub fn deactivate_all(&self) {
         if !self.active().is_empty() {
             self.change(|record| record.active.clear());
@@ -196,12 +196,12 @@ pub(crate) async fn noted_by(handler: impl Future) -> Vec<String> {
 /// Returns whether status 501 for this path means that the emulator lacks something.
 fn is_missing_route(path: &RequestPath) -> bool {
     match path.segments()[..] {
-        // These belong to another role, so arangod refuses them, too. Clients find out the role in this way.
+        // These belong to another role, so arangod refuses them too. Clients use that to detect the role.
         ["_api", "agency" | "agency_priv", ..]
         | ["_open", "auth", ..]
         | ["_api", "cluster", "endpoints"]
         | ["_api", "log", _, "local-status" | "global-status"] => false,
-        // No cluster can do this.
+        // Collections cannot be renamed in any cluster.
         ["_api", "collection", _, "rename"] => false,
         // The status is that of a stored result, whose request has been recorded.
         ["_api", "job", ..] => false,

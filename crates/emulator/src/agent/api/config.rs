@@ -12,7 +12,7 @@ use crate::web::service::{ApiRequest, is_agent_endpoint};
 use crate::web::{ApiError, ApiResult, response};
 use crate::{ARANGODB_VERSION, lock};
 
-/// Responds with the configuration. `PUT` changes the supervision before, `POST` an agent's endpoint.
+/// Responds with the configuration. `PUT` first changes the supervision settings, and `POST` an agent's endpoint.
 pub(super) async fn config(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     if request.method != Method::GET {
         let body = request
@@ -47,7 +47,7 @@ async fn post_endpoint(agent: &Agent, body: &Value) -> ApiResult<()> {
         return Err(ApiError::internal(message));
     };
 
-    // a follower gets it from the log; only an agent itself announces its endpoint to all, by gossip
+    // A follower learns the endpoint from the log. Only the agent that moved announces it to everyone, by gossip.
     if matches!(agent.role(), RaftRole::Follower { .. }) {
         return Ok(());
     }
@@ -92,7 +92,7 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
         return Ok(());
     };
 
-    // not logged yet after a failed attempt, or if this agent was no leader when it adopted the endpoint
+    // The log lacks the endpoint after a failed attempt, or if this agent was not the leader when it adopted it.
     let committed = agent.machine.read(|state| state.store());
     if committed.get("/.agency/pool").map(Json::from) == Some(agent.pool.to_json()) {
         return Ok(());

@@ -45,7 +45,6 @@ static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
         })
 });
 
-/// Handles a request to `agent`.
 pub(super) async fn respond(agent: Arc<Agent>, request: Request<Body>) -> Response {
     let jobs = Arc::clone(&agent.async_jobs);
     let unsupported = agent.config.unsupported.clone();

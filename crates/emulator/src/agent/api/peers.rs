@@ -20,7 +20,6 @@ pub(super) async fn append_entries(agent: &Agent, request: ApiRequest) -> ApiRes
     respond(agent.append_entries(message).await)
 }
 
-/// A candidate's vote request.
 pub(super) async fn request_vote(agent: &Agent, request: ApiRequest) -> ApiResult {
     let message: VoteRequest<NodeId> = decode(agent, request).await?;
     if !agent.may_vote(message.last_log_id).await {

@@ -16,7 +16,7 @@ use crate::web::{ApiError, ApiRequest, ApiResult, response};
 
 /// Default of the parameter `timeout` of a poll.
 const DEFAULT_POLL_SECONDS: f64 = 60.0;
-/// Maximum of that parameter. Disconnected clients are not detected, so a poll must not wait forever.
+/// Maximum `timeout` of a poll. Disconnected clients are not detected, so a poll must not wait forever.
 const MAX_POLL_SECONDS: f64 = 600.0;
 
 /// `GET state`: the committed tree (stale at a follower), the retained log and the oldest snapshot.
@@ -104,7 +104,7 @@ pub(super) fn stores(agent: &Agent) -> Response {
 
 /// `POST store`: the tree at a log index.
 pub(super) async fn store(agent: &Agent, mut request: ApiRequest) -> ApiResult {
-    // without a valid index, the current tree
+    // Without a valid index, respond with the current tree.
     let index = match request.parse_body().await? {
         Ok(Some(Value::Int(index))) => u64::try_from(index).unwrap_or(u64::MAX),
         Ok(_) => u64::MAX,

@@ -24,11 +24,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Response mode of a write whose entries are in the log.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum WaitMode {
-    /// Until the highest index is committed.
+    /// Waits until the highest index is committed.
     Committed,
-    /// No wait, and an empty response.
+    /// Does not wait, and sends an empty response.
     NoWait,
-    /// No wait, and a complete response.
+    /// Does not wait, but sends a complete response.
     Sequenced,
 }
 
@@ -111,10 +111,10 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
 
 /// An element of the body of `transact` or `transient`.
 enum Item<'a> {
-    /// The paths.
+    /// A read of these paths.
     Read(&'a [Value]),
     Write(WriteItem<'a>),
-    /// Neither; has no result.
+    /// Neither a read nor a write; has no result.
     Ignored,
 }
 
@@ -308,8 +308,8 @@ pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult
 
     let mut indices = agent.indices_of_clients(&ids);
     if waits && indices.contains(&0) {
-        // The client repeats a write whose index is 0. So entries that an earlier leader accepted must be
-        // known to be lost, and there must be no later leader.
+        // The client repeats a write whose index is 0. Before reporting 0, make sure that entries accepted by an
+        // earlier leader are really lost, and that there is no later leader.
         if serving_term(agent, &request).await? != term {
             return Err(ApiError::LeadershipLost);
         }

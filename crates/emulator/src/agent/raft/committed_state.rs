@@ -63,7 +63,7 @@ pub struct CommittedState {
     /// Set in stored and sent states whose tree is the newest snapshot, which `snapshots` omits then.
     #[serde(default)]
     tree_is_snapshot: bool,
-    /// Earlier entries are shown, but count as dropped.
+    /// Entries before this index are still shown, but count as dropped.
     #[serde(skip)]
     retained_from: u64,
     /// Highest index of each client id.
@@ -154,8 +154,8 @@ impl CommittedState {
         client_ids
     }
 
-    /// Restores log entries before the first one from the commands after `position`. They are shown, as
-    /// far as the compaction rule retains them.
+    /// Restores the log entries that precede the current first one, from the commands after `position`. They are shown
+    /// to the extent that the compaction rule retains them.
     pub fn restore_entries(&mut self, mut position: AgencyLogPosition, commands: &[RaftCommand]) {
         let mut log = VecDeque::new();
         if position.index == 0 {
@@ -351,7 +351,7 @@ pub struct AgencyLogPosition {
 }
 
 impl AgencyLogPosition {
-    /// Moves behind a command and returns the entries that it adds: none if its leader was replaced, or an
+    /// Advances past a command and returns the entries that it adds. It adds none if its leader was replaced, or if an
     /// earlier write was lost.
     fn advance(&mut self, command: &RaftCommand) -> Vec<CommittedEntry> {
         let entries = match command {

@@ -1,7 +1,7 @@
 //! An agent's part of an [`EmulatedDisk`](crate::environment::EmulatedDisk).
 //!
-//! It takes the same jobs as the writer of a data directory. A write is durable when it is confirmed; one that is in
-//! progress ends with the agent, although the leader may have replicated its entries already.
+//! It takes the same jobs as the writer of a data directory. A write is durable once it is confirmed. A write in
+//! progress is lost when the agent ends, although the leader may have replicated its entries already.
 
 use std::sync::Arc;
 
@@ -32,7 +32,7 @@ impl Contents {
 }
 
 impl AgentDisk {
-    /// Opens the storage of the agent `id`, whose task calls this.
+    /// Opens the storage of the agent `id`. Must be called from a task of that agent.
     pub(super) fn open(&self, id: &str, rule: CompactionRule) -> OpenedStorage {
         let (writer, jobs) = mpsc::unbounded_channel();
         environment::spawn(self.clone().write_all(jobs));
@@ -89,7 +89,7 @@ impl AgentDisk {
                     done
                 }
                 WriteJob::Committed(upto) => {
-                    // entries of a snapshot may be committed before that is stored
+                    // The entries of a snapshot may be committed before the snapshot is stored.
                     if Some(upto) <= self.0.borrow().log.last() {
                         self.0.send_modify(|disk| disk.log.committed = Some(upto));
                     }

@@ -64,8 +64,8 @@ impl RaftLog {
         log: LogContents,
         writer: UnboundedSender<WriteJob>,
     ) -> Self {
-        // A restarted leader needs a new election, as it does not know what it has sent. The lease of
-        // another leader continues from now on, as the time of its last message is unknown, too.
+        // A restarted leader needs a new election, because it does not know what it has sent. Another leader's lease is
+        // counted from now, because the time of its last message is unknown too.
         let vote = vote.map(|vote| match vote.leader_id.voted_for {
             Some(candidate) if candidate != own_id => vote,
             _ => Vote::new(vote.leader_id.term, own_id),
@@ -83,7 +83,7 @@ impl RaftLog {
         }
     }
 
-    /// Traces the log as it is at the start of the agent, and its changes through this handle and its clones.
+    /// Traces the initial state of the log, and all later changes made through this handle and its clones.
     pub(crate) fn with_trace(self, trace: RaftTrace) -> Self {
         let vote = self.lock().vote;
         trace.started(vote, self.last_log_id());
@@ -131,7 +131,6 @@ impl RaftLog {
         }
     }
 
-    /// Index of the last purged entry.
     pub(super) fn last_purged_index(&self) -> Option<u64> {
         self.lock().log.purged.map(|purged| purged.index)
     }

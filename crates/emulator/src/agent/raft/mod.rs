@@ -1,6 +1,6 @@
 //! Replication between agents: openraft with our storage and network.
 //!
-//! Begin with `types`, which says what is replicated.
+//! Start with `types`, which says what is replicated.
 //!
 //! * `proposer`: hands accepted transactions to openraft
 //! * `log_store`, `state_machine`, `network`, `runtime`: our implementations of openraft's traits

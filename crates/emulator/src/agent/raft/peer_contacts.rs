@@ -26,8 +26,8 @@ struct LeadershipContacts {
 /// Last contact with one agent.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PeerContact {
-    /// When the last message with a response was sent, heartbeats included. The time of the response
-    /// would not do: a process that was suspended reads outdated responses.
+    /// The send time of the last message that got a response, including heartbeats. The time of the response would be
+    /// wrong, because a process that was suspended reads outdated responses.
     pub last_response: Option<Instant>,
     /// When log entries were last sent.
     pub last_append: Option<Instant>,
@@ -43,8 +43,8 @@ impl PeerContacts {
         lock(&self.leadership).contacts.entry(peer).or_default().last_append = Some(Instant::now());
     }
 
-    /// Records the response of `peer` to a message of the time `sent`. `acknowledged` is the last log
-    /// index in the message; absent for a heartbeat.
+    /// Records the response of `peer` to a message that was sent at `sent`. `acknowledged` is the last log index in the
+    /// message; absent for a heartbeat.
     pub fn record_response(&self, peer: NodeId, sent: Instant, acknowledged: Option<u64>) {
         let mut leadership = lock(&self.leadership);
         let contact = leadership.contacts.entry(peer).or_default();
@@ -83,7 +83,7 @@ impl PeerContacts {
         lock(&self.leadership).contacts.get(&peer).copied().unwrap_or_default()
     }
 
-    /// Number of other agents that responded to a message of the last `period`.
+    /// Number of other agents that responded to a message sent within the last `period`.
     pub fn count_responding_within(&self, period: Duration) -> usize {
         lock(&self.leadership)
             .contacts

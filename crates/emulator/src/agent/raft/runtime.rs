@@ -7,7 +7,7 @@ use tokio::time::{Instant, Sleep, Timeout};
 
 use crate::environment;
 
-/// Makes openraft's tasks those of its agent, and its election timeouts follow from the seed of a simulation.
+/// Runs openraft's tasks as tasks of the agent, and derives its election timeouts from a simulation's seed.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct AgentRuntime;
 
@@ -31,7 +31,7 @@ impl AsyncRuntime for AgentRuntime {
         tokio::time::sleep(duration)
     }
 
-    /// The timer of openraft's ticks, which is up to a tenth early. openraft draws its election timeout only once and
+    /// The timer of openraft's ticks, which fires up to 10% early. openraft draws its election timeout only once and
     /// checks it at ticks, so two agents whose ticks stay in step could split the vote in every term.
     fn sleep_until(deadline: Instant) -> Sleep {
         let interval = deadline.saturating_duration_since(Instant::now());

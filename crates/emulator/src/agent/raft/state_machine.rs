@@ -25,7 +25,7 @@ use crate::{environment, lock};
 
 /// Number of log index pairs for [`StateMachine::to_agency_index`].
 const MAX_INDEX_PAIRS: usize = 4096;
-/// openraft takes at most this many snapshots within as many entries as the compaction retains.
+/// Maximum number of snapshots that openraft takes while the log grows by the number of retained entries.
 const SNAPSHOTS_PER_RETAINED_LOG: u64 = 5;
 
 /// The committed state of an agent, which openraft changes and the API reads. Clones share it.
@@ -60,7 +60,7 @@ pub(super) enum SnapshotTarget {
 #[derive(Debug)]
 struct SnapshotStore {
     target: SnapshotTarget,
-    /// Is notified when a snapshot is durable.
+    /// The log, which is notified when a snapshot is durable.
     log: RaftLog,
 }
 
@@ -120,7 +120,7 @@ impl StateMachine {
         }))
     }
 
-    /// Traces commits, compactions and snapshots; must be called before the first of them.
+    /// Traces commits, compactions and snapshots; must be called before any of these happens.
     pub(crate) fn set_trace(&self, trace: RaftTrace) {
         self.0.trace.get_or_init(|| trace);
     }
@@ -129,7 +129,7 @@ impl StateMachine {
         self.0.trace.get_or_init(RaftTrace::default)
     }
 
-    /// Applies endpoints that are committed from now on to `pool`; those that are in `log` already are older than it.
+    /// Applies endpoints that are committed from now on to `pool`. Those already in `log` are older than the pool.
     pub fn keep_pool_updated(&self, pool: Pool, log: &RaftLog) {
         let after = log.last_log_id().map_or(0, |last| last.index);
         // called once per agent
@@ -156,9 +156,8 @@ impl StateMachine {
         lock(&self.0.state).committed.forget_before_snapshot();
     }
 
-    /// Position of the newest compaction in openraft's log, if openraft should take a snapshot. That is
-    /// not due at every compaction: a snapshot costs as much as the whole tree, and most entries before it
-    /// are retained anyway.
+    /// Position of the newest compaction in openraft's log, if openraft should take a snapshot. Not every compaction
+    /// needs one: a snapshot costs as much as the whole tree, and most entries before it are retained anyway.
     pub fn snapshot_due(&self, snapshot: Option<LogId>) -> Option<LogId> {
         let state = lock(&self.0.state);
         let newest = state

@@ -1,4 +1,4 @@
-//! The trace of Raft: what an agent does, in the words of the Raft paper, as log lines of the topic `agency`.
+//! The Raft trace: log lines of the topic `agency` that say what an agent does, in the terms of the Raft paper.
 //!
 //! `debug` has elections, snapshots and compactions; `trace` adds what happens to each entry. A line has names, terms
 //! and indices, and never the contents of an entry, which may be secrets. Tracing neither waits nor takes random
@@ -31,8 +31,8 @@ impl HostLogs {
         logs.push(log);
     }
 
-    /// The one log that gets a line, as hosts often share their sink: the newest that wants this level, or else the
-    /// newest of all if the agent's own level asks for the line.
+    /// Selects a single log for a line, because hosts often share their sink. That is the newest log that wants this
+    /// level or, if the agent's own level enables the line, the newest of all.
     fn receiver(&self, level: LogLevel, is_agent_enabled: bool) -> Option<Arc<ServerLog>> {
         let logs = lock(&self.0);
         let mut newest_first = logs.iter().rev().filter_map(Weak::upgrade);
@@ -92,7 +92,7 @@ impl RaftTrace {
         self.0.names.get(&agent).map_or("an unknown agent", String::as_str)
     }
 
-    /// The agent starts, with what it has stored.
+    /// Traces the start of the agent, with its stored state.
     pub(crate) fn started(&self, vote: Option<Vote>, last: Option<LogId>) {
         self.write(LogLevel::Debug, || {
             let term = vote.map_or(0, |vote| vote.leader_id.term);
@@ -246,7 +246,7 @@ impl RaftTrace {
     }
 }
 
-/// The configured name of an agent, or the beginning of its id.
+/// The configured name of an agent, or a prefix of its id.
 fn display_name(config: &AgentConfig, id: &str) -> String {
     match config.names.get(id) {
         Some(name) => name.clone(),

@@ -25,7 +25,7 @@ use crate::web::server_info::version_number;
 /// The paths that [`is_bootstrapped`] and [`system_collections_leader`] read.
 pub const BOOTSTRAP_PATHS: [&str; 2] = [paths::BOOTSTRAP, paths::PLAN_SYSTEM_COLLECTIONS];
 
-/// Without a configured replication factor: time after which the first DB-server is taken to be the only one.
+/// If no replication factor is configured, how long to wait for a second DB-server before using just one.
 const SECOND_DB_SERVER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns whether a coordinator has finished the bootstrap.
@@ -40,14 +40,14 @@ pub fn system_collections_leader(tree: &Tree) -> Option<ServerId> {
     first.shards().first()?.servers.first().cloned()
 }
 
-/// The replication factor of `_system`'s collections in a cluster that is started with so many DB-servers.
+/// The replication factor of `_system`'s collections in a cluster that is started with this many DB-servers.
 pub fn system_replication_factor(db_servers: usize) -> usize {
     db_servers.clamp(1, SYSTEM_REPLICATION_FACTOR)
 }
 
 impl Coordinator {
     /// Returns when this coordinator or another one has bootstrapped the cluster, which needs as many DB-servers as
-    /// `replication_factor`. `version` is that of this server.
+    /// `replication_factor`. `version` is this server's version.
     pub(crate) async fn bootstrap(&self, replication_factor: Option<usize>, version: &str) {
         let mut placement = Placement {
             replication_factor,
@@ -68,7 +68,7 @@ impl Coordinator {
         }
     }
 
-    /// Writes the next transaction, if it is due. A failed precondition is no error: the tree is outdated then.
+    /// Writes the next transaction, if it is due. A failed precondition only means that the local tree is outdated.
     async fn advance_bootstrap(&self, tree: &Tree, placement: &mut Placement, version: &str) -> ApiResult<()> {
         let transaction = if !can_create_collections(tree) {
             finish(tree, &self.id, version)
@@ -92,8 +92,8 @@ impl Coordinator {
         self.write(transaction).await.map(drop)
     }
 
-    /// The available DB-servers that send heartbeats. The tree does not show that: the servers of a dump look healthy
-    /// in it for almost a minute, and new ones have no health yet.
+    /// The available DB-servers that are sending heartbeats. The tree cannot tell us that: servers from a dump look
+    /// healthy for almost a minute, and new ones have no health record yet.
     async fn serving_db_servers(&self, tree: &Tree) -> ApiResult<Vec<ServerId>> {
         let mut servers = available_db_servers(tree);
         if !servers.is_empty() {
@@ -129,7 +129,7 @@ impl Placement {
     }
 }
 
-/// False for some incomplete or edited dumps. They have to start nevertheless, without system collections.
+/// Returns false for some incomplete or edited dumps. Such clusters still have to start, without system collections.
 fn can_create_collections(tree: &Tree) -> bool {
     database(tree, SYSTEM_DATABASE).is_some()
         && !tree.uses_replication2(SYSTEM_DATABASE)
@@ -143,7 +143,7 @@ fn are_reported(tree: &Tree) -> bool {
     collections.retain(|collection| system_database_collections().any(|name| name == collection.name));
 
     let ids: Vec<&str> = collections.iter().map(|collection| &*collection.id).collect();
-    // a `_graphs` that a client is still creating is not among them
+    // A `_graphs` collection that a client is still creating does not count.
     system_collections_leader(tree).is_some() && matches!(creation_state(tree, SYSTEM_DATABASE, &ids), Creation::InSync)
 }
 

@@ -58,7 +58,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
         .get(&path("get_max_number_of_shards"), async |this, _| {
             plain(json!({ "maxNumberOfShards": this.policy.max_number_of_shards }))
         })
-        // the small f is arangod's
+        // The lowercase `f` matches arangod.
         .get(&path("get_max_replication_factor"), async |this, _| {
             plain(json!({ "maxReplicationfactor": this.policy.max_replication_factor }))
         })
@@ -73,8 +73,8 @@ fn plain(body: Json) -> ApiResult {
 }
 
 impl Coordinator {
-    /// Waits until the local tree has all that is committed now. Other requests settle for an older tree while the
-    /// agency does not respond.
+    /// Waits until the local tree has everything that is committed now. Other requests fall back to an older tree while
+    /// the agency does not respond.
     async fn flush(&self) -> ApiResult {
         let catch_up = async {
             loop {
@@ -114,7 +114,7 @@ fn planned_collection(tree: &Tree, request: &ApiRequest) -> ApiResult {
 
     let (mut shards, mut shard_short_names) = (Map::new(), Map::new());
     for shard in collection.shards() {
-        // as in the Plan, with the mark of a leader that should resign
+        // Report the servers as the Plan has them, including the `_` of a leader that should resign.
         let planned = collection
             .entry
             .get("shards")

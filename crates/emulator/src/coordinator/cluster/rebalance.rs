@@ -49,7 +49,7 @@ fn check_version(body: &JsonBody) -> ApiResult<()> {
     }
 }
 
-/// A shard, and those of other collections that are always on the same servers.
+/// A shard, together with the shards of other collections that always share its servers.
 #[derive(Clone, Debug)]
 struct BalancedShard {
     database: String,
@@ -84,7 +84,7 @@ impl BalancedShard {
     fn apply(&mut self, step: &Move) {
         self.is_moved = true;
 
-        // the only move to a server that has the shard is a change of the leader
+        // A move to a server that already has the shard can only be a change of leader.
         if let Some(follower) = self.servers.iter().position(|id| *id == step.to) {
             self.servers.swap(0, follower);
             return;

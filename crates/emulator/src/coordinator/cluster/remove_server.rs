@@ -42,8 +42,8 @@ impl Coordinator {
     }
 }
 
-/// Removes a server if it has failed and the Plan has not changed. Returns `None` if the server is
-/// still responsible for data, or without a Plan.
+/// Builds the transaction that removes a server, provided that it has failed and the Plan has not changed. Returns
+/// `None` if the server is still responsible for data, or if there is no Plan.
 fn removal(tree: &Tree, server: &str) -> Option<Transaction> {
     if is_responsible(tree, server) {
         return None;

@@ -30,7 +30,7 @@ const SERVED_MEMBERS: &[&str] = &[
     "statusString", "waitForSyncReplication",
 ];
 
-/// Records the members of a definition that are not served, unless they are `ignored` or have their default values.
+/// Records the unsupported members of a definition, unless they are `ignored` or have their default values.
 pub(super) fn note_unserved_members(body: &JsonBody, ignored: &[&str]) {
     let defaults = default_properties(DOCUMENT_COLLECTION);
     let has_effect = |name: &&str| !ignored.contains(name) && body.get(name) != defaults.get(*name);
@@ -71,7 +71,7 @@ impl ReplicationFactor {
         Err(bad_request(format!("'replicationFactor' must be {limit}")))
     }
 
-    /// The value in databases and in collections with replication version 1.
+    /// The JSON form that is used in databases, and in collections with replication version 1.
     pub(crate) fn to_json(self) -> Json {
         if self == Self::SATELLITE {
             json!("satellite")
@@ -107,7 +107,7 @@ pub(crate) struct DatabaseDefaults {
 }
 
 impl DatabaseDefaults {
-    /// Reads a database's entry in the Plan. The policy stands in for missing and invalid values, as in `_system`.
+    /// Reads a database's entry in the Plan. Missing and invalid values, as in `_system`, come from the policy.
     pub(crate) fn from_plan(database: Option<&Object>, policy: &CreationPolicy) -> Self {
         let get = |key: &str| database.and_then(|database| database.get(key));
         let factor = get("replicationFactor").map(Json::from);
@@ -275,13 +275,13 @@ pub(super) struct NewCollection {
 }
 
 impl NewCollection {
-    /// Returns whether it has shards itself instead of hidden collections.
+    /// Returns whether the collection has its own shards, rather than keeping them in hidden collections.
     pub(super) fn has_shards(&self) -> bool {
         !self.entry.contains_key("shadowCollections")
     }
 }
 
-/// Status 400, whatever status the code has in other responses.
+/// An error with status 400, regardless of the status that its code has in other responses.
 pub(crate) fn invalid_definition(code: ErrorCode, detail: &str) -> ApiError {
     ApiError::numbered(
         StatusCode::BAD_REQUEST,
@@ -295,7 +295,7 @@ pub(super) fn lenient_bool(body: &JsonBody, name: &str) -> Option<bool> {
     body.get(name)?.as_bool()
 }
 
-/// Completes a definition with what it takes from the properties of the collection that it is distributed like.
+/// Completes a definition with the properties that it inherits through `distributeShardsLike`.
 pub(super) fn inherit(body: &mut JsonBody, prototype: &JsonBody, one_shard: bool) -> ApiResult<()> {
     let expected_keys = shard_keys(prototype)?.len();
     if !one_shard && shard_keys(body)?.len() != expected_keys {
@@ -338,7 +338,7 @@ fn shard_keys(body: &JsonBody) -> ApiResult<Vec<&str>> {
 
 fn number_of_shards(body: &JsonBody, policy: &CreationPolicy) -> ApiResult<u64> {
     let limit = policy.shard_limit();
-    // ArangoDB cuts off a fraction
+    // ArangoDB truncates a fractional number.
     let requested = body.get("numberOfShards").map_or(Some(1.0), Json::as_f64);
     match requested.unwrap_or(0.0) as u64 {
         0 => Err(bad_request("'numberOfShards' must be a number of at least 1")),
@@ -364,7 +364,7 @@ pub(super) fn write_concern(body: &JsonBody) -> ApiResult<Option<u64>> {
         .transpose()
 }
 
-/// Those of the given properties that can change later and that no collection group has, with their defaults.
+/// Extracts the mutable properties that belong to the collection rather than its group, and fills in their defaults.
 pub(super) fn mutable_properties(body: &JsonBody) -> ApiResult<Vec<(&'static str, Json)>> {
     let mut properties = Vec::new();
     properties.extend(lenient_bool(body, "cacheEnabled").map(|enabled| ("cacheEnabled", json!(enabled))));
@@ -476,7 +476,7 @@ fn default_properties(collection_type: u64) -> Map<String, Json> {
     }))
 }
 
-/// The default properties, with those of the request in their place.
+/// The default properties, overridden by those in the request.
 fn properties(body: &JsonBody, collection_type: u64) -> ApiResult<Map<String, Json>> {
     let mut properties = default_properties(collection_type);
 

@@ -148,7 +148,7 @@ pub(crate) enum Creation {
     Failed(ApiError),
 }
 
-/// The state of the creation of collections, given by id. Of several errors it has the first.
+/// The creation state of the collections with these ids. If there are several errors, it has the first.
 pub(crate) fn creation_state(tree: &Tree, database: &str, ids: &[&str]) -> Creation {
     let mut shards = Vec::new();
     for id in ids {
@@ -168,7 +168,7 @@ pub(crate) fn creation_state(tree: &Tree, database: &str, ids: &[&str]) -> Creat
 
 fn is_in_sync(tree: &Tree, shard: &Shard<'_>) -> bool {
     let in_sync = shard.in_sync();
-    // a failed server is up to the supervision, which may have none to replace it with
+    // Do not wait for a failed server: that is the supervision's job, and it may have no replacement.
     shard
         .planned()
         .iter()

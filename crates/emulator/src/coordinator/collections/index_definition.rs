@@ -12,7 +12,7 @@ use crate::coordinator::http_json::{JsonBody, bad_request, object};
 use crate::coordinator::lookup::is_valid_name;
 use crate::web::{ApiError, ApiResult, unsupported};
 
-/// The members that are served, or that have no effect on ArangoDB's responses.
+/// The members that are supported, or that have no effect on ArangoDB's responses.
 const SERVED: [&str; 19] = [
     "cacheEnabled",
     "deduplicate",
@@ -50,7 +50,7 @@ const IDENTITY: [&str; 8] = [
 const MAX_NAME_BYTES: usize = 256;
 const MAX_STORED_VALUES: usize = 32;
 
-/// The entry for the Plan. As in ArangoDB, a flag that is no bool has its default.
+/// Returns the entry for the Plan. As in ArangoDB, a flag that is not a boolean gets its default.
 pub(super) fn parse(body: &JsonBody, id: u64) -> ApiResult<Json> {
     let flag = |name, default| body.get(name).and_then(Json::as_bool).unwrap_or(default);
     let kind = body.required_string("type")?;
@@ -121,7 +121,7 @@ fn expire_after(body: &JsonBody) -> ApiResult<&Json> {
         .ok_or_else(|| bad_request("'expireAfter' must be a number that is not negative"))
 }
 
-/// A member that lists different attribute paths.
+/// Reads a member that lists distinct attribute paths.
 fn attribute_paths<'a>(body: &'a JsonBody, member: &str) -> ApiResult<Vec<&'a str>> {
     let mut seen = BTreeSet::new();
     let paths = body.get(member).and_then(Json::as_array).and_then(|paths| {
@@ -133,7 +133,7 @@ fn attribute_paths<'a>(body: &'a JsonBody, member: &str) -> ApiResult<Vec<&'a st
     paths.ok_or_else(|| bad_request(format!("'{member}' must be an array of different attribute names")))
 }
 
-/// The indexed attributes, each with at most `max_expansions` times `[*]`.
+/// The indexed attributes. Each may contain `[*]` at most `max_expansions` times.
 fn fields(body: &JsonBody, max_count: usize, max_expansions: usize) -> ApiResult<Vec<&str>> {
     let fields = attribute_paths(body, "fields")?;
     if fields.is_empty() {
@@ -198,7 +198,7 @@ pub(super) fn check_shard_keys(collection: &PlannedCollection, index: &Json) -> 
     Ok(())
 }
 
-/// Adds an index to those of a collection unless the same one is there. Returns the one in the list.
+/// Adds an index to a collection's list, unless an identical one exists. Returns the one that is in the list.
 pub(super) fn ensure(indexes: &mut Vec<Json>, new: &Json) -> ApiResult<Json> {
     if let Some(known) = indexes
         .iter()

@@ -23,7 +23,7 @@ fn indexes(collection: &PlannedCollection) -> Vec<Json> {
     indexes.iter().map(Json::from).collect()
 }
 
-/// The list that a change begins with. With replication version 2 it is that in Target, which is ahead of the Plan.
+/// The indexes that a change starts from. With replication version 2 they come from Target, which is ahead of the Plan.
 fn requested_indexes(tree: &Tree, collection: &PlannedCollection) -> Vec<Json> {
     let target = tree.get(&paths::target_collection(&collection.database, &collection.id));
     match target.and_then(|entry| entry.get("indexes")?.as_array()) {
@@ -40,7 +40,7 @@ fn to_response(collection: &PlannedCollection, index: &Json) -> Json {
     response
 }
 
-/// The indexes as clients see them: the two edge indexes of the Plan are one.
+/// The indexes as clients see them, with the Plan's two edge indexes merged into one.
 fn visible_indexes(collection: &PlannedCollection, with_hidden: bool) -> Vec<Json> {
     let mut indexes = indexes(collection);
     indexes.retain(|index| index.is_object() && (with_hidden || index["isBuilding"] != true));
@@ -201,7 +201,7 @@ impl Coordinator {
         self.wait_until(message, |tree| {
             let planned = find_collection(tree, database, &collection.id);
             planned.is_ok_and(|planned| {
-                // a new index has to be built, and a dropped one must not even be hidden
+                // A new index must be fully built. A dropped one must be gone even from the hidden indexes.
                 contains_index(&visible_indexes(&planned, !should_exist), &index) == should_exist
             })
         })

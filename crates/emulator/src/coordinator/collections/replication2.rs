@@ -22,7 +22,7 @@ fn add_collections(
     for collection in collections {
         let mut entry = collection.entry.clone();
         entry.insert("groupId".to_owned(), json!(group));
-        // unlike with replication version 1, an entry without a schema lacks the member
+        // Unlike with replication version 1, `schema` is omitted if there is no schema.
         entry.retain(|name, value| name != "schema" || !value.is_null());
 
         let path = paths::target_collection(database, &collection.id);

@@ -26,7 +26,7 @@ struct UpdateProperties {
 
 impl UpdateProperties {
     fn parse(body: &JsonBody) -> ApiResult<Self> {
-        // Clients send back what they have read.
+        // Clients send back the properties that they have read, so ignore the members of a response.
         note_unserved_members(body, &["code", "error", "groupId", "id"]);
 
         if body.get("replicationFactor") == Some(&json!(0)) {
@@ -172,7 +172,7 @@ impl Coordinator {
         ok(json!({ "id": id }))
     }
 
-    /// Returns when Current has no shard of dropped collections.
+    /// Returns once Current no longer has any shard of the dropped collections.
     async fn remove_reports(&self, database: &str, dropped: &[PlannedCollection]) -> ApiResult<()> {
         let reports: Vec<String> = dropped
             .iter()
@@ -192,7 +192,7 @@ impl Coordinator {
     }
 }
 
-/// The transaction that drops a collection with its hidden collections, and all that it drops.
+/// Returns the transaction that drops a collection and its hidden collections, and the list of what it drops.
 fn removal(tree: &Tree, collection: &PlannedCollection) -> ApiResult<(Transaction, Vec<PlannedCollection>)> {
     let database = &*collection.database;
     let shadows = collection.shadow_collections().into_iter();
@@ -202,7 +202,7 @@ fn removal(tree: &Tree, collection: &PlannedCollection) -> ApiResult<(Transactio
 
     let transaction = match collection.group(tree) {
         Some(group) => group.remove(&dropped),
-        // also with replication version 2: scripts may create collections without a group
+        // This also happens with replication version 2, because scripts may create collections without a group.
         None => {
             let version = tree.get(paths::PLAN_VERSION).ok_or(ApiError::LeadershipLost)?;
             let ids = dropped.iter().map(|dropped| &dropped.id);

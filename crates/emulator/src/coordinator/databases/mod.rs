@@ -35,7 +35,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
             require_system_database(&request)?;
             this.create_database(&request).await
         })
-        // not routes of their own, which would prevent dropping databases of these names
+        // These are not separate routes, because then databases with such names could not be dropped.
         .get("/_api/database/{name}", async |this, request| {
             match request.path_parameter("name") {
                 "user" => result(names(&this.view().tree())),
@@ -107,7 +107,7 @@ impl Coordinator {
         self.wait_for(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name).then_some(()))
             .await;
 
-        // Servers that are not running have not removed their reports. Those of a new database with this name stay.
+        // Remove the reports of servers that are not running, unless a new database has taken this name.
         let removal = CURRENT_KEYS.iter().fold(Transaction::new(), |removal, key| {
             removal.delete(format!("{}/{key}/{name}", paths::CURRENT))
         });
@@ -195,8 +195,8 @@ impl Coordinator {
         }
     }
 
-    /// Removes an unfinished database and everything that was requested for it. If this fails, the
-    /// supervision removes the database after this coordinator's end.
+    /// Removes an unfinished database and everything that was requested for it. If this fails, the supervision removes
+    /// the database once this coordinator is gone.
     async fn cancel_creation(&self, name: &str, building: Json) {
         let removal = Transaction::new()
             .delete_database(name)

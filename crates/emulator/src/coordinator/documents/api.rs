@@ -249,7 +249,7 @@ fn superfluous_path() -> ApiError {
     ApiError::numbered(StatusCode::BAD_REQUEST, code.number(), code.message())
 }
 
-/// A replacement that lacks a shard key fails the whole request.
+/// Fails the whole request if a replacement document lacks a shard key.
 fn check_shard_keys(collection: &PlannedCollection, kind: WriteKind, elements: &[Value]) -> ApiResult<()> {
     if kind == WriteKind::Replace {
         let sharding = Sharding::of(collection)?;
@@ -265,7 +265,7 @@ fn check_shard_keys(collection: &PlannedCollection, kind: WriteKind, elements: &
 async fn body(request: &ApiRequest) -> ApiResult<Value> {
     let (body, text) = (request.value().await?.unwrap_or_default(), request.body()?);
 
-    // The parser keeps one of two members with the same name. No VelocyPack object or array begins like JSON.
+    // The parser would hide a duplicate member. A VelocyPack object or array never starts like JSON.
     if matches!(text.first(), Some(b'{' | b'[')) && members_in_json(&text) > members(&body) {
         return Err(ApiError::new(
             ErrorCode::HttpCorruptedJson,
@@ -284,7 +284,7 @@ fn members(value: &Value) -> usize {
     }
 }
 
-/// The same for valid JSON: the number of colons outside of strings.
+/// Counts the members of all objects in valid JSON, which is the number of colons outside strings.
 fn members_in_json(text: &[u8]) -> usize {
     let (mut count, mut is_in_string, mut is_escaped) = (0, false, false);
     for byte in text {
@@ -339,7 +339,7 @@ fn is_unchanged(request: &ApiRequest, document: &Value) -> bool {
     known.is_some() && known == document.get("_rev").and_then(Value::as_str)
 }
 
-/// Makes a body an element of a list: adds the key of the path, and the revision of `If-Match`.
+/// Converts a single-document request into a list element, with the key from the path and the revision from `If-Match`.
 fn with_key_and_revision(request: &ApiRequest, mut body: Value) -> Value {
     let element = body.ensure_object();
     element.insert("_key".into(), request.path_parameter("key").into());
@@ -372,7 +372,7 @@ fn with_location(mut response: Response, collection: &PlannedCollection, documen
     response
 }
 
-/// Unlike an [`ApiError`], this has the stored revision after a conflict.
+/// Builds an error response. Unlike an [`ApiError`], it includes the stored revision after a conflict.
 fn error_response(error: &DocumentError) -> Response {
     let (status, _) = error.status_and_code();
     let mut body = error.to_value();

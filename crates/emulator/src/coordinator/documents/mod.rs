@@ -59,7 +59,7 @@ enum ShardKeys {
 }
 
 impl Coordinator {
-    /// Finds a collection. The agency is asked only for a new one, so that documents stay available without it.
+    /// Finds a collection. The agency is asked only about unknown ones, so documents stay available while it is down.
     pub(super) async fn known_collection(&self, database: &str, name: &str) -> ApiResult<PlannedCollection> {
         let find = || find_collection(&self.view().tree(), database, name);
         if find().is_err() {
@@ -138,7 +138,7 @@ impl Coordinator {
         let sharding = Sharding::of(collection)?;
         options.wait_for_sync |= self.always_syncs(collection);
 
-        // the id of the write, and a key for each new document
+        // Reserve one id for the write, and one key for each new document.
         let keys = if kind == WriteKind::Insert {
             elements.len() as u64
         } else {
@@ -208,7 +208,7 @@ impl Coordinator {
                 }
             };
 
-            // with other shard keys, a key says nothing about the shard
+            // If the collection is not sharded by `_key`, a key says nothing about the shard.
             let shards = if shard_keys == ShardKeys::Complete || sharding.is_by_key() {
                 let shard = sharding.position(Some(&item.key), &item.body);
                 shard..shard + 1
@@ -231,7 +231,7 @@ impl Coordinator {
         }
         let responses = self.ask_shards(requests).await?;
 
-        // an item that went to all shards is missing on all but one of them
+        // An item that was sent to all shards is found on at most one of them.
         for (position, outcome) in positions.into_iter().zip(responses.into_iter().flatten()) {
             if outcome != Err(DocumentError::NotFound) {
                 outcomes[position] = outcome;
@@ -315,7 +315,7 @@ fn selected_item(
     })
 }
 
-/// The item for a new document, whose key is made from the unique number `generated` unless it has one.
+/// The item for a new document. If the document has no key, one is made from the unique number `generated`.
 fn inserted_item(
     collection: &PlannedCollection,
     sharding: &Sharding,

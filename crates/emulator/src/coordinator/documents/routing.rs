@@ -18,7 +18,7 @@ use crate::environment;
 use crate::member::PeerError;
 use crate::web::{ApiError, ApiResult};
 
-/// The delay between attempts doubles from the first to the last.
+/// The delay between attempts starts at the first value and doubles up to the second.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(10);
 const LAST_RETRY_DELAY: Duration = Duration::from_millis(500);
 

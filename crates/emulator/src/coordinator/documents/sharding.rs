@@ -9,7 +9,7 @@ use crate::coordinator::collections::PlannedCollection;
 use crate::documents::{ShardName, shard_key};
 use crate::web::{ApiError, ApiResult, unsupported};
 
-/// Records that a response shows how documents are spread over shards, which depends on the hash.
+/// Records that a response reveals how documents are spread over shards, since our hash differs from arangod's.
 pub(super) fn note_other_hash() {
     unsupported::note("ArangoDB's distribution of documents over shards");
 }
@@ -69,7 +69,7 @@ impl Sharding {
     }
 
     /// The position of a document's shard; `key` replaces its `_key`. Equal values of the shard keys give the same
-    /// position in all collections with as many shards. The hash is not that of arangod.
+    /// position in all collections with the same number of shards. The hash differs from arangod's.
     pub(super) fn position(&self, key: Option<&Arc<str>>, document: &Value) -> usize {
         let mut text = Vec::new();
         for name in &self.keys {

@@ -131,8 +131,8 @@ impl Coordinator {
     }
 }
 
-/// Replaces a participant, also as the requested leader. If `old` is the leader, or if there is
-/// none, this must not have changed.
+/// Builds the transaction that replaces a participant, also as the requested leader. If `old` is the leader, or if
+/// there is no leader, it requires that this is still the case.
 fn replacement(target: &str, leader: Option<&Value>, old: &str, new: &str) -> Transaction {
     let path = format!("{target}/leader");
     let transaction = Transaction::new()
@@ -148,7 +148,7 @@ fn replacement(target: &str, leader: Option<&Value>, old: &str, new: &str) -> Tr
     }
 }
 
-/// Used if there are enough servers.
+/// The number of servers of a new log, if the cluster has that many.
 const DEFAULT_NUMBER_OF_SERVERS: u64 = 3;
 const DEFAULT_WRITE_CONCERN: u64 = 2;
 

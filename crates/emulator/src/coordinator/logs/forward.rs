@@ -19,7 +19,7 @@ fn is_not_leader(plan: &LogPlan, call: &str, status: StatusCode, body: &Value) -
         StatusCode::NOT_FOUND => body
             .get("errorNum")
             .is_some_and(|number| Json::from(number) == ErrorCode::ReplicationReplicatedLogNotFound.number()),
-        // Otherwise the log's implementation does not accept entries of clients.
+        // A 403 means "not the leader", unless the log's implementation rejects such calls from clients.
         StatusCode::FORBIDDEN => {
             plan.properties.implementation.accepts_client_entries()
                 || !matches!(call, "insert" | "multi-insert" | "release")
@@ -102,8 +102,8 @@ impl Coordinator {
         }
     }
 
-    /// Waits until a term has ended, and then until the old leader should have reported that. A
-    /// suspended server never does.
+    /// Waits until a term has ended, and then for as long as the old leader should need to report that. A suspended
+    /// leader never reports it.
     async fn term_ended(&self, log: &LogName, term: Option<u64>) {
         let ended = self.wait_for(Duration::MAX, |tree| {
             let plan = planned_log(tree, log).ok().and_then(|plan| from_value(plan).ok());

@@ -31,7 +31,6 @@ pub(super) async fn all_statuses(server: &DbServer, request: &ApiRequest) -> Api
     result(StatusCode::OK, Json::Object(by_id))
 }
 
-/// Returns the local status of a log.
 pub(super) async fn status(server: &DbServer, log: LogName) -> ApiResult {
     let status = server.engine.with_log(log, |running| Ok(running.participant.status()));
     result(StatusCode::OK, status.await?)
@@ -56,7 +55,7 @@ async fn selected_entries(
     });
     let (entries, is_writable) = selected.await?;
 
-    // The payloads that no client has inserted are writes to shards, in a format of the emulator's own.
+    // Payloads that no client inserted are writes to shards, in a format that is specific to the emulator.
     if !is_writable
         && entries
             .iter()
@@ -67,7 +66,6 @@ async fn selected_entries(
     Ok(entries)
 }
 
-/// Returns the first entries.
 pub(super) async fn head(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let limit = request.number("limit")?.unwrap_or(DEFAULT_LIMIT);
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
@@ -77,7 +75,6 @@ pub(super) async fn head(server: &DbServer, request: &ApiRequest, log: LogName) 
     .await
 }
 
-/// Returns the last entries.
 pub(super) async fn tail(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let limit = request.number("limit")?.unwrap_or(DEFAULT_LIMIT);
     entries(server, log, move |state| {
@@ -124,7 +121,6 @@ pub(super) async fn poll(server: &DbServer, request: &ApiRequest, log: LogName) 
     .await
 }
 
-/// Returns one entry.
 pub(super) async fn entry(server: &DbServer, log: LogName, index: &str) -> ApiResult {
     let index: u64 = index
         .parse()

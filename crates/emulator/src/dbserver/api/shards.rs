@@ -26,7 +26,7 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
     let index = request.number("index")?.unwrap_or_default();
     let mut request: ShardRequest = read_body(request).await?;
 
-    // unique indexes are taken from this server's Plan, which must not lag behind the coordinator's in them
+    // Unique indexes come from this server's Plan, so it must know all those that the coordinator knows.
     let view = &server.member.view;
     let needs_plan = match &request.operation {
         Operation::Write(write) => write.unique_indexes != request.shard.unique_indexes(&view.tree()),
@@ -40,7 +40,7 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
     let response = match (log, server.shards.get(&request.shard)) {
         (Some(log), _) => execute_in_log(server, log, request).await,
         (None, Some(shard)) => {
-            // a task of its own, which goes on if the connection closes
+            // Use a separate task, so that the work continues if the connection closes.
             let executing = environment::spawn(async move { shard.execute(&mut request.operation, index).await });
             executing.await.unwrap_or(Err(Refusal::NotLeader))
         }
@@ -98,7 +98,7 @@ pub(super) async fn follow(server: &DbServer, request: &ApiRequest) -> ApiResult
 
     let accepted = match server.shards.get(&message.shard) {
         Some(shard) => {
-            // a task of its own, which goes on if the connection closes
+            // Use a separate task, so that the work continues if the connection closes.
             let following = environment::spawn(async move { shard.follow(message).await });
             matches!(following.await, Ok(Some(())))
         }
@@ -147,7 +147,7 @@ pub(super) async fn count(server: &DbServer, request: &ApiRequest) -> ApiResult 
     ))
 }
 
-/// `GET /_api/collection/<shard>/checksum`: of the keys, and as requested of revisions and contents.
+/// `GET /_api/collection/<shard>/checksum`. It covers the keys, and on request the revisions and contents.
 pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResult {
     let with_revisions = request.flag("withRevisions", false);
     let with_data = request.flag("withData", false);

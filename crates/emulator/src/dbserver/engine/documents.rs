@@ -1,5 +1,5 @@
-//! The shards of a replicated log (replication version 2). A write is an entry, and the documents are what the entries
-//! give. Such a log is never compacted, so a new participant gets everything from it.
+//! The shards of a replicated log (replication version 2). Each write is a log entry, and the documents result from
+//! applying the entries. Such a log is never compacted, so a new participant gets everything from it.
 //!
 //! Reads see the entries up to the commit index, and writes see all entries.
 
@@ -22,7 +22,7 @@ struct ShardEntry {
     change: Change,
 }
 
-/// The shards after some entries. It is brought up to date when it is used.
+/// The state of the shards after a prefix of the log. It is brought up to date when it is used.
 #[derive(Debug, Default)]
 pub(super) struct LogShards {
     applied: TermIndex,
@@ -66,7 +66,7 @@ impl RunningLog {
         operation: &Operation,
         has_write_concern: bool,
     ) -> Result<(Vec<Outcome>, Option<CommitReceiver>), Refusal> {
-        // only with an entry of its own term does a leader know what is committed
+        // A leader knows what is committed only after it has committed an entry of its own term.
         self.participant.commit_state().ok_or(Refusal::NotLeader)?;
 
         if operation.is_read() {

@@ -116,7 +116,7 @@ impl LogEngine {
                 tree_changed = true;
             }
 
-            // after the completed tasks are known, so that their reports are in the tree
+            // Read the tree after collecting the completed tasks, so that it includes their reports.
             if tree_changed || changes.has_changed().unwrap_or(false) {
                 changes.borrow_and_update();
                 self.apply_tree_changes(now);
@@ -234,8 +234,7 @@ pub(crate) struct LogEngineHandle {
 }
 
 impl LogEngineHandle {
-    /// Runs a closure in the engine. Returns its result after everything is stored that it depends
-    /// on.
+    /// Runs a closure in the engine. Returns its result once everything that the result depends on is stored.
     async fn run<T: Send + 'static>(&self, run: impl FnOnce(&mut LogEngine) -> T + Send + 'static) -> LogResult<T> {
         let (reply, response) = oneshot::channel();
         let command: EngineCommand = Box::new(move |engine| {

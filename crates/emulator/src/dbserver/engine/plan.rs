@@ -33,7 +33,7 @@ impl LogEngine {
 
         let mut affected = self.logs_with_changed_plan(&before);
         affected.extend(self.logs_affected_by_reboots(is_restarted, &rebooted));
-        // stored logs that were dropped while this server was down have no Plan that could have changed
+        // A stored log that was dropped while this server was down does not show up as a change of the Plan.
         if is_first {
             affected.extend(self.store.names());
         }
@@ -61,7 +61,7 @@ impl LogEngine {
             .collect()
     }
 
-    /// The logs whose entry in the Plan, or the replication version of whose database, differs from `before`.
+    /// The logs whose Plan entry, or whose database's replication version, has changed since `before`.
     fn logs_with_changed_plan(&self, before: &Tree) -> BTreeSet<LogName> {
         let mut changed = BTreeSet::new();
         for (database, id) in changed_database_entries(before, &self.tree, PLAN_LOGS) {
@@ -119,7 +119,7 @@ impl LogEngine {
             return self.drop_log(name);
         };
 
-        // a participant that is replaced below would take its unstored changes with it
+        // Record the changes first, or they would be lost if the participant is replaced below.
         self.record_changes(name);
         let planned = PlannedConfig {
             term,

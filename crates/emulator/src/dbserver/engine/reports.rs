@@ -33,7 +33,7 @@ impl LogEngine {
     /// Reports the state of a log if Current is outdated.
     pub(super) fn report_log(&mut self, name: &LogName, now: Instant) {
         let Some(running) = self.logs.get_mut(name) else { return };
-        // one report at a time, except that a new reboot id cannot wait: until then the leader's requests are rejected
+        // One report at a time, except for a new reboot id: until that is reported, the leader's requests are rejected.
         if running.is_reporting && !running.is_reboot_unreported {
             return;
         }

@@ -45,7 +45,7 @@ pub(crate) struct RunningLog {
     pub(super) next_check: Option<Instant>,
     /// The servers in sync at the last check.
     pub(super) in_sync: Option<Vec<ServerId>>,
-    /// Its shards as reads see them, and as writes do.
+    /// The log's shards as reads see them (committed entries) and as writes see them (all entries).
     pub(super) committed_shards: LogShards,
     pub(super) latest_shards: LogShards,
 }

@@ -15,7 +15,7 @@ use serde::Serialize;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Voter {
     pub(crate) flags: ParticipantFlags,
-    /// The last entry that it acknowledged; the leader's own last entry.
+    /// The last entry that the participant acknowledged. For the leader, its own last entry.
     pub(crate) acknowledged: TermIndex,
     pub(crate) snapshot_available: bool,
 }

@@ -59,7 +59,7 @@ impl Participant {
         }
 
         if !snapshot.complete {
-            // Keeps the own entries until the snapshot arrives: others may have lost them.
+            // Keep our entries until the snapshot arrives, because other servers may have lost them.
             if self.persisted.last().index == 0 {
                 self.apply(LogChange::Snapshot(false));
             }
@@ -107,7 +107,7 @@ impl Participant {
         AppendResult::Stored(message.entries.last().map_or(previous, |entry| entry.term_index()))
     }
 
-    /// The entry at `index` differs from the leader's: skips all entries of its term.
+    /// Handles an entry at `index` that differs from the leader's, by skipping all entries of its term.
     fn conflict(&mut self, index: u64) -> AppendResult {
         let base = self.persisted.last_compacted().index;
         if index <= base {

@@ -168,7 +168,7 @@ impl Participant {
             uncommitted: VecDeque::new(),
             quorum: Quorum::default(),
             recovered: false,
-            // Differs from the sequences of an earlier leader on this server in this term.
+            // Start at a number that no earlier leader on this server has used in this term.
             sequence: self.persisted.last().index.wrapping_mul(1 << 20),
         }));
 
@@ -179,7 +179,7 @@ impl Participant {
         self.propose_configuration(configuration, first, now);
     }
 
-    /// Proposes the Plan's configuration if this is a leader and generation or reboot ids are new.
+    /// Proposes the Plan's configuration if this is a leader and the generation or a reboot id has changed.
     pub(crate) fn configure(&mut self, plan: PlannedConfig<'_>, now: Instant) {
         let Some(active) = self.leader().map(|leader| Arc::clone(&leader.active)) else {
             return;

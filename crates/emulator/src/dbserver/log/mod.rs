@@ -13,7 +13,7 @@
 //! * `progress`: replication progress of a follower
 //! * `status`: the local status
 //!
-//! `leader` and `follower` continue the `impl` of the participant, each with the state of its role.
+//! `leader` and `follower` each add the methods and the state of one role to the participant.
 
 pub(crate) mod commit;
 mod follower;

@@ -73,7 +73,7 @@ impl Participant {
         participant
     }
 
-    /// Applies and records a change. Returns false if it does not fit.
+    /// Applies and records a change. Returns false if it is inconsistent with the current state.
     pub(super) fn apply(&mut self, change: LogChange) -> bool {
         let fits = self.persisted.apply(&change);
         if fits {
@@ -166,7 +166,7 @@ impl Participant {
         self.leader().is_some()
     }
 
-    /// Returns whether the term has no leader, or an earlier instance of this server.
+    /// Returns whether the term has no leader, or its leader is an earlier instance of this server.
     pub(crate) fn is_leaderless(&self) -> bool {
         match &self.role {
             ParticipantRole::Leader(_) => false,
@@ -214,7 +214,7 @@ impl Participant {
         }
     }
 
-    /// Returns whether the Plan requires to start a new participant instead of configuring this one.
+    /// Returns whether the Plan requires starting a new participant instead of configuring this one.
     pub(crate) fn must_restart(&self, me: &ServerInstance, plan: PlannedConfig<'_>) -> bool {
         let generation = self.leader().map(|leader| leader.active.config.generation);
         self.term != plan.term.term

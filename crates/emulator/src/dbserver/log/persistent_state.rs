@@ -80,7 +80,7 @@ impl PersistentState {
         usize::try_from(index.checked_sub(self.base.index)?.checked_sub(1)?).ok()
     }
 
-    /// Applies a change. Returns false, and changes nothing, if the change does not fit.
+    /// Applies a change. Returns false, and changes nothing, if it is inconsistent with the state.
     pub(crate) fn apply(&mut self, change: &LogChange) -> bool {
         match change {
             LogChange::Append(entry) => {

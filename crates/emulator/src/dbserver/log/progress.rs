@@ -21,9 +21,9 @@ pub(super) struct FollowerProgress {
     pub(super) has_acknowledged: bool,
     pub(super) snapshot_available: bool,
     pub(super) commit_index: u64,
-    /// What it has received.
+    /// The indices that the follower has received.
     pub(super) known_indices: PublishedIndices,
-    /// The request without a response.
+    /// The request that is still waiting for its response.
     pub(super) in_flight: Option<InFlight>,
     /// Time of the next request after a failure.
     pub(super) retry: Option<Instant>,
@@ -38,7 +38,7 @@ pub(super) struct PublishedIndices {
     pub(super) released: u64,
 }
 
-/// A request without a response.
+/// A request that is still waiting for its response.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
     pub(super) sequence: u64,

@@ -27,7 +27,7 @@ impl Participant {
 
         let recovering = self.leader().is_some_and(|leader| !leader.is_established());
         status["term"] = json!(self.term);
-        // ArangoDB names the last entry that all participants have.
+        // ArangoDB reports the last entry that all participants have here.
         status["lowestIndexToKeep"] = json!(self.lowest_index_to_keep().saturating_sub(1));
         status["local"] = json!({
             "spearhead": self.persisted.last(),
@@ -101,7 +101,7 @@ impl Participant {
         let local = self.local_status();
         let reported: Option<LocalStatus> = read_at(current, &["localStatus", &self.me.server_id]);
 
-        // The spearhead alone is not reported. A wrong reboot id would block elections.
+        // A new spearhead alone is not worth a report. A new reboot id is: a wrong one would block elections.
         let is_reported = reported.is_some_and(|reported| {
             reported.term == local.term
                 && reported.state == local.state

@@ -39,7 +39,7 @@ pub(super) fn reports(
             continue;
         }
 
-        // the report applies only while term and servers are those that it was made for
+        // The report applies only if the term and the servers have not changed since it was made.
         let report = Transaction::new()
             .when_equal(format!("{}/currentTerm/term", name.plan()), term)
             .set(&*path, entry)
@@ -70,7 +70,7 @@ pub(in crate::dbserver) fn shard_entry(
     })
 }
 
-/// The planned indexes as built, which takes no time. One whose name is taken is reported with an error.
+/// The planned indexes, reported as built, since building takes no time. A duplicate name is reported as an error.
 fn built_indexes(planned: Option<&Value>) -> Json {
     let mut indexes = planned.map_or_else(|| json!([]), Json::from);
     let mut names = BTreeSet::new();

@@ -51,7 +51,7 @@ fn creation(tree: &Tree, name: &str, me: &str) -> Option<(String, Transaction)> 
     Some((path, report.when_equal(planned_id, id)))
 }
 
-/// Removes the own report about a dropped database. The last server removes the whole entry.
+/// Removes this server's report about a dropped database. The last server removes the whole entry.
 fn removal(tree: &Tree, name: &str, me: &str) -> Option<(String, Transaction)> {
     if tree.has(&paths::plan_database(name)) {
         return None;

@@ -17,10 +17,10 @@ pub(in crate::dbserver) struct LeaderMessage {
     /// The receiver. Another server may reuse its port.
     pub(in crate::dbserver) to: ServerId,
     pub(in crate::dbserver) shard: ShardName,
-    /// Index of the leader's copy of the agency.
+    /// The log index of the leader's copy of the agency's tree.
     pub(in crate::dbserver) index: u64,
     pub(in crate::dbserver) leader: ServerId,
-    /// Names one catch-up and the writes after it, so that messages from before it have no effect.
+    /// Identifies one catch-up and the writes after it, so that older messages have no effect.
     pub(super) session: u64,
     pub(super) step: Step,
 }
@@ -33,9 +33,9 @@ impl LeaderMessage {
 
 #[derive(Debug, Deserialize, Serialize)]
 pub(super) enum Step {
-    /// A part of the leader's documents, which the follower keeps aside.
+    /// A part of the leader's documents, which the follower stages until the copy is complete.
     Copy { is_first: bool, part: Change },
-    /// What has changed since the copy began. With it, the copy replaces the follower's documents.
+    /// The changes since the copy started. The follower applies them to the copy, which then replaces its documents.
     Join(Change),
     /// A write, with the failure point of its operation.
     Write {
@@ -53,7 +53,7 @@ pub(super) struct Following {
     session: Option<u64>,
     /// The number of the last write that was applied in that session.
     last_write: u64,
-    /// The catch-up in progress. Until its end the old documents stay, as this server may be a candidate.
+    /// The catch-up in progress. The old documents stay until it ends, as this server may be a failover candidate.
     staged: Option<(u64, Change)>,
 }
 

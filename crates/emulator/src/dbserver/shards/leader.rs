@@ -1,9 +1,9 @@
 //! The leader of a shard: writes, dropping followers, and copying the shard to them.
 //!
 //! The leader sends a change to its followers, removes from Current those that do not confirm it, applies it to its own
-//! copy, and only then responds. To catch a follower up, it sends a snapshot, which the follower keeps aside, and then
-//! holds writes back while it sends the difference. Each catch-up starts a new *session*, and a follower rejects
-//! messages from any other.
+//! copy, and only then responds. To catch a follower up, it sends a snapshot, which the follower stages, and then holds
+//! writes back while it sends the difference. Each catch-up starts a new *session*, and a follower rejects messages
+//! from any other.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use crate::documents::{Change, Operation, Outcome, Refusal, ShardResponse};
 use crate::environment;
 use crate::member::PeerError;
 
-/// Time for a follower that neither responds nor is lost, as in arangod.
+/// How long to wait for a follower that does not respond but is not known to be lost, as in arangod.
 const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
 /// Delay before a write is sent again after a failed connection.
@@ -38,14 +38,14 @@ const REPORT_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// Time for which a new leader holds writes, rather than refusing them, while the former followers catch up.
 const RETURN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// One message of a copy ends after so many documents or bytes.
+/// A copy is split into messages of at most this many documents or bytes.
 const COPY_PART_DOCUMENTS: usize = 10_000;
 const COPY_PART_BYTES: usize = 8 << 20;
 
-/// Tests expect to see a large shard move.
+/// Slows copying down, because tests expect to be able to observe the move of a large shard.
 const COPY_TIME_PER_DOCUMENT: Duration = Duration::from_micros(25);
 
-/// The time from one appointment of this server as leader until it loses the shard or restarts.
+/// The state of one period as leader, from this server's appointment until it loses the shard or restarts.
 pub(super) struct Leadership {
     /// Index of the agency's log at which it began.
     since: u64,
@@ -56,16 +56,16 @@ pub(super) struct Leadership {
     dropped: Vec<ServerId>,
     /// Number of writes that it has sent to followers.
     writes: u64,
-    /// The candidates under the former leader. They have all writes until this one takes its first.
+    /// The failover candidates under the previous leader. They have every write until this leader accepts its first.
     former_candidates: Vec<ServerId>,
-    /// Index of its last report; `None` while the lists in Current are not certain to be its own.
+    /// Log index of the last report; `None` while the lists in Current may not be this leader's.
     reported_at: Option<u64>,
 }
 
 #[derive(Clone, Copy)]
 struct Follower {
     session: u64,
-    /// At the start of its catch-up.
+    /// The follower's reboot id at the start of its catch-up.
     reboot_id: Option<u64>,
 }
 
@@ -75,8 +75,8 @@ impl Follower {
         tree.server(id).reboot_id() != self.reboot_id
     }
 
-    /// Returns whether a write stops waiting for the server: it has shut down or restarted, or its failover has begun.
-    /// None begins for a server that dies during a maintenance.
+    /// Returns whether a write should stop waiting for the server: it has shut down or restarted, or its failover has
+    /// started. No failover starts for a server that dies during maintenance.
     fn is_lost(self, tree: &Tree, id: &str) -> bool {
         let server = tree.server(id);
         tree.endpoint(id).is_none() || self.is_outdated(tree, id) || server.is_failed() && server.is_listed_as_failed()
@@ -84,7 +84,7 @@ impl Follower {
 }
 
 impl Shard {
-    /// Executes the request of a coordinator whose copy of the agency had this index. A write must not be cancelled.
+    /// Executes a request of a coordinator whose copy of the agency was at `index`. A write must not be cancelled.
     pub(in crate::dbserver) async fn execute(self: &Arc<Self>, operation: &mut Operation, index: u64) -> ShardResponse {
         if operation.is_read() {
             return Ok(self.evaluate(operation)?.0);
@@ -104,7 +104,7 @@ impl Shard {
         operation.set_unique_indexes(self.name.unique_indexes(&self.tree()));
         let (outcomes, change) = self.evaluate(operation)?;
         if matches!(operation, Operation::Barrier) {
-            // It has waited for its turn, but is no write, so the former candidates remain valid.
+            // A barrier waits for its turn like a write, but changes nothing, so the former candidates remain valid.
             return Ok(outcomes);
         }
 
@@ -130,7 +130,7 @@ impl Shard {
         Ok(operation.evaluate(&self.replica()))
     }
 
-    /// The leadership of this server, which begins and ends here.
+    /// Returns this server's leadership of the shard, after starting or ending it if necessary.
     fn leadership<'a>(&self, role: &'a mut Role) -> Option<&'a mut Leadership> {
         let (index, tree) = (self.context.member.view.index(), self.tree());
         if !self.placement(&tree).is_led_by(self.me()) {
@@ -140,7 +140,7 @@ impl Shard {
             return None;
         }
 
-        // Current has the last word: another server may have led unnoticed, or a repair has removed a follower
+        // Current is authoritative: another server may have led unnoticed, or a repair may have removed a follower.
         let in_sync = self.listed(&tree, "servers");
         match role {
             Role::Leader(leadership) if leadership.reported_at.is_none_or(|reported| reported > index) => {}
@@ -178,7 +178,7 @@ impl Shard {
             return Ok(());
         }
 
-        // the followers of a new leader are about to return, so that a move causes no error
+        // Wait for the followers of a new leader to return, so that a move causes no error.
         let placement = self.placement(&tree);
         let returning = leadership.former_candidates.iter().filter(|id| {
             let is_new = *id != self.me() && !leadership.followers.contains_key(*id);
@@ -190,7 +190,7 @@ impl Shard {
             return Err(Refusal::NotLeader);
         }
 
-        // the write that has caused a drop succeeds, also when its response was lost
+        // The retry of a write that dropped a follower must succeed, in case its first response was lost.
         if self.replica().has_applied(write_id) {
             Ok(())
         } else {
@@ -198,8 +198,8 @@ impl Shard {
         }
     }
 
-    /// Replicates a change, drops the servers that lack it from Current, and applies it. In this order, this leader
-    /// shows a write to readers only when all its successors have it.
+    /// Replicates a change, drops the servers that lack it from Current, and applies it. This order ensures that
+    /// readers see a write only once all possible successors of this leader have it.
     async fn write(
         self: &Arc<Self>,
         leadership: &mut Leadership,
@@ -211,7 +211,7 @@ impl Shard {
             self.replicate(leadership, operation, change).await?;
         }
 
-        // also without a change: it may be a repeated write, which only some of the former candidates have
+        // Clear them even if nothing changed: this may be a retried write that only some of them have.
         leadership.former_candidates.clear();
         self.report(leadership).await.ok_or(Refusal::NotLeader)?;
 
@@ -259,8 +259,8 @@ impl Shard {
         Ok(())
     }
 
-    /// Sends a message; `None` unless the follower accepts it. A silent one is waited for until it is lost or no longer
-    /// planned, or this server is no longer the leader.
+    /// Sends a message, and returns `None` unless the follower accepts it. Waits for a silent follower until it is lost
+    /// or no longer planned, or until this server is no longer the leader.
     async fn send(&self, id: &ServerId, follower: Follower, step: Step) -> Option<()> {
         let member = &self.context.member;
         let (index, tree) = (member.view.index(), self.tree());
@@ -301,7 +301,7 @@ impl Shard {
         }
     }
 
-    /// Makes the lists in Current those of this leadership; `None` if the Plan names another leader.
+    /// Writes this leader's server lists to Current; `None` if the Plan names another leader.
     async fn report(&self, leadership: &mut Leadership) -> Option<()> {
         let member = &self.context.member;
         loop {
@@ -318,7 +318,7 @@ impl Shard {
                 return Some(());
             }
 
-            // a delayed report applies only if the entry is as it was; `check_followers` then corrects it
+            // A delayed report applies only if the entry is unchanged, and `check_followers` then corrects it.
             let planned = self.name.planned_servers();
             let report = Transaction::new().set(&*path, entry).increment(CURRENT_VERSION);
             let report = report
@@ -409,18 +409,18 @@ impl Shard {
         let rest = Change::between(&copied, &self.replica());
         self.send(id, follower, Step::Join(rest)).await?;
 
-        // it is no longer a candidate for what it had before
+        // The follower's old copy is gone, so it is no longer one of the former candidates.
         leadership.former_candidates.retain(|former| former != id);
         leadership.followers.insert(id.clone(), follower);
         self.report(leadership).await
     }
 }
 
-/// Cuts the documents of a shard into messages. An empty shard has one, too.
+/// Splits the documents of a shard into messages. Even an empty shard results in one message.
 fn copy_parts(documents: &Object) -> Vec<Change> {
     let mut parts = Vec::new();
     let mut part = Change::default();
-    // the JSON of `part`, only to measure it
+    // Serialize `part` only to measure its size.
     let mut text = Vec::new();
 
     for (key, document) in documents.iter() {

@@ -8,7 +8,7 @@
 //! * `leader`: writes, dropping followers, and copying the shard to them
 //! * `shard`: one shard on this server, and its task
 //!
-//! Begin with `shard`; `leader` and `follower` continue its `impl`, each with the state of its role.
+//! Start with `shard`. `leader` and `follower` each add the methods and the state of one role to it.
 
 mod follower;
 mod leader;
@@ -35,7 +35,7 @@ pub(super) use follower::{LeaderMessage, MESSAGE_PATH};
 /// A change below these paths may concern any shard.
 const SERVER_PATHS: [&str; 2] = [paths::HEALTH, paths::KNOWN_SERVERS];
 
-/// A refresh checks so many shards, in turn. Changes in the agency do not wait for it.
+/// Each refresh checks this many shards, round-robin. Changes in the agency are handled without waiting for a refresh.
 const SHARDS_PER_REFRESH: usize = 100;
 
 /// All shards that are planned for this server, or of which it has a copy.
@@ -50,7 +50,7 @@ pub(super) struct Shards {
 struct KnownShards {
     /// The agency's tree at the last update.
     tree: Tree,
-    /// Each with its task, which ends when its collection has been dropped.
+    /// Each shard with its task, which ends when the collection has been dropped.
     shards: BTreeMap<ShardName, (Arc<Shard>, JoinSet<()>)>,
     /// The position in `shards` at which the next refresh begins.
     next_to_refresh: usize,

@@ -63,7 +63,7 @@ impl Placement {
     }
 }
 
-/// What this server is to a shard. It is lost in a restart, after which all followers catch up.
+/// This server's role for a shard. It is lost in a restart, after which all followers catch up.
 pub(super) enum Role {
     Leader(Leadership),
     Follower(Following),
@@ -75,7 +75,6 @@ impl Default for Role {
     }
 }
 
-/// A shard on this server.
 pub(in crate::dbserver) struct Shard {
     pub(super) name: ShardName,
     pub(super) context: Arc<Context>,
@@ -117,7 +116,7 @@ impl Shard {
         self.context.store.get(&self.name).unwrap_or_default()
     }
 
-    /// The copy, unless this server neither has one nor should have one.
+    /// Returns this server's copy of the shard; `None` if it neither has one nor should have one.
     pub(in crate::dbserver) fn copy(&self) -> Option<Replica> {
         self.context.store.get(&self.name).or_else(|| {
             let is_planned = self.placement(&self.tree()).has(self.me());
@@ -125,7 +124,7 @@ impl Shard {
         })
     }
 
-    /// Changes the copy. The caller holds the role.
+    /// Changes the copy. The caller must hold the lock on `role`.
     pub(super) async fn store(&self, change: ReplicaChange, sync: bool) -> Result<(), Refusal> {
         let record = ShardRecord {
             shard: self.name.clone(),
@@ -177,7 +176,7 @@ impl Shard {
         follower
     }
 
-    /// Deletes the copy of a shard that is not planned here, but not while Current promises that it exists.
+    /// Deletes the copy of a shard that is not planned here, but not while Current still lists this server.
     async fn delete_unneeded_copy(&self) {
         let mut role = self.role.lock().await;
         let tree = self.tree();

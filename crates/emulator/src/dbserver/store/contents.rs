@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::dbserver::log::persistent_state::{LogChange, PersistentState};
 use crate::documents::{Change, Replica, ShardName};
 
-/// Something of which a store has many, by name, and which changes by records.
+/// A kind of item that a store keeps by name, and that is changed by applying records.
 pub(crate) trait Stored: Clone + Debug + Send + 'static {
     type Name: Clone + Debug + Ord + Send;
     type Record: Clone + Debug + DeserializeOwned + Serialize + Send;
@@ -20,7 +20,7 @@ pub(crate) trait Stored: Clone + Debug + Send + 'static {
     /// Name of the journal and of its lock, without their extensions.
     const FILE_STEM: &str;
 
-    /// Returns false if the record does not fit.
+    /// Applies a record. Returns false if it is inconsistent with the current state.
     fn apply(contents: &mut Contents<Self>, record: Self::Record) -> bool;
 
     /// The record that creates this from nothing.
@@ -70,7 +70,7 @@ pub(crate) struct ShardRecord {
 #[serde(rename_all = "camelCase")]
 pub(crate) enum ReplicaChange {
     Apply(Arc<Change>),
-    /// As `Apply`, to an empty replica.
+    /// Like `Apply`, but starts from an empty replica.
     Replace(Arc<Change>),
     Delete,
 }

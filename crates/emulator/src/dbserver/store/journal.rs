@@ -24,7 +24,7 @@ const MIN_REWRITE_BYTES: u64 = 4 << 20;
 #[derive(Debug)]
 pub(super) struct Journal {
     file: LogFile,
-    /// Length at which most records may be obsolete.
+    /// The file length at which the journal is rewritten, because most records may be obsolete by then.
     rewrite_at: u64,
     _lock: DirectoryLock,
 }

@@ -1,6 +1,6 @@
 //! Stores the replicated logs or the shards of a server: in memory, on an emulated disk or in a journal.
 //!
-//! Begin with `contents`, which says what is stored.
+//! Start with `contents`, which says what is stored.
 
 mod contents;
 mod emulated_disk;
@@ -53,7 +53,7 @@ pub(crate) struct Store<T: Stored> {
 enum Medium<T: Stored> {
     Memory,
     Emulated(Disk<T>),
-    /// With a lock of its own, so that readers do not wait for the disk.
+    /// The journal has its own lock, so that readers do not wait for the disk.
     Journal(Arc<Mutex<Journal>>),
 }
 
@@ -93,7 +93,7 @@ impl<T: Stored> Store<T> {
         lock(&self.contents).get(name).cloned()
     }
 
-    /// Stores records. They survive a crash of the process; with `sync`, also one of the machine.
+    /// Stores records. They survive a crash of the process; with `sync`, also a crash of the machine.
     pub(crate) async fn write(&self, records: Vec<T::Record>, sync: bool) -> Result<()> {
         if records.is_empty() {
             return Ok(());

@@ -32,7 +32,7 @@ pub(super) fn add_or_drop(group: &Group, plan: &GroupPlan, ids: &mut IdPool) -> 
         });
     }
 
-    // An empty id cannot be dropped, as no path can name it.
+    // An empty id cannot be dropped, because it cannot be part of a path.
     let mut planned = plan.collections.keys().filter(|id| !id.is_empty());
     let dropped = planned.find(|id| !group.target.collections.contains_key(*id))?;
     let is_reported = group
@@ -93,7 +93,7 @@ fn next_indexes(target: &CollectionEntry, plan: &CollectionEntry, collection: &G
     indexes
 }
 
-/// Compares by id; an index without one is in no list.
+/// Compares by id. An index without an id is never found.
 fn contains_index(indexes: &[Value], index: &Value) -> bool {
     index_id(index).is_some_and(|id| indexes.iter().any(|listed| index_id(listed) == Some(id)))
 }
@@ -221,7 +221,7 @@ fn candidate_servers(group: &GroupTarget, servers: &ClusterServers) -> Vec<Serve
     candidates
 }
 
-/// The Target of the log for one shard sheaf of a new group. The first participant is to be the leader.
+/// The Target of the log for one shard sheaf of a new group. The first participant becomes the leader.
 fn new_log(
     database: &str,
     group: &GroupTarget,

@@ -7,7 +7,7 @@ use rand::seq::IteratorRandom;
 use super::{ClusterServers, Group, GroupAction, collections, log_config, replica_count};
 use crate::supervision::IdPool;
 
-/// Decides about a group.
+/// Chooses the action for a group.
 pub(super) fn decide(
     database: &str,
     group: &Group,
@@ -89,7 +89,7 @@ fn next_target(
     let mut next = log.with_next_version();
     let replicas = replica_count(attributes, servers);
 
-    // An empty id cannot be removed, as no path can name it.
+    // An empty id cannot be removed, because it cannot be part of a path.
     let participants = || log.participants.keys().filter(|server| !server.is_empty());
 
     if let Some(unknown) = participants().find(|server| !servers.health.0.contains_key(*server)) {
@@ -98,7 +98,7 @@ fn next_target(
         next.participants
             .insert(new_participant(log, servers, random)?, Default::default());
     } else if log.participants.len() > replicas {
-        // removed first is a failed server, then a follower, then the planned leader, and last the requested one
+        // Prefer to remove a failed server, then a follower, then the planned leader, and last the requested leader.
         let rank = |server: &ServerId| match server {
             _ if !servers.health.is_ok(server) => 0,
             _ if log.leader.as_ref() == Some(server) => 3,

@@ -130,7 +130,7 @@ impl GroupCollection {
         let path = paths::plan_collection(database, id);
         let plan: Option<CollectionEntry> = tree.read(&path)?;
 
-        // The names of shards are keys.
+        // Shard names are used as keys, so they have to be valid ones.
         let mut shards = plan.iter().flat_map(|plan| &plan.shard_order).flatten();
         if shards.any(|shard| shard.contains('/')) {
             return Err(InvalidEntry::SlashInShardName { path });

@@ -6,7 +6,6 @@ use agencysh_model::{LogTargetConfig, MutableAttributes, ServerId};
 
 use crate::supervision::HealthMap;
 
-/// The DB-servers of the cluster.
 #[derive(Debug, Default)]
 pub(super) struct ClusterServers {
     pub(super) health: HealthMap,

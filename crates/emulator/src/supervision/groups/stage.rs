@@ -62,7 +62,7 @@ impl GroupSupervisor {
             }
         }
 
-        // A precondition fails only if the group has changed, and then it is checked again.
+        // A precondition fails only if the group has changed, in which case the group is checked again.
         round.apply_all(&transactions)?;
         self.tree = tree;
         self.health = servers.health;
@@ -86,7 +86,7 @@ impl GroupSupervisor {
     }
 }
 
-/// Collections and logs, and the attribute with their group.
+/// The sections of collections and logs, each with the attribute that names their group.
 const MEMBERS: [(&str, &str); 2] = [
     ("Collections", "groupId"),
     ("ReplicatedLogs", "properties/implementation/parameters/groupId"),

@@ -37,7 +37,6 @@ impl Goal {
 /// Maximum duration of `resignLeadership` in seconds.
 const RESIGN_TIMEOUT_SECONDS: u64 = 86_400;
 
-/// Executes a step of the job.
 pub(super) fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let job = context.job;
     let ServerParameters { server, undo_moves } = job.parameters()?;
@@ -138,7 +137,7 @@ fn add_shard_subjobs(
             continue;
         };
 
-        // a move to a former follower fails until the leader has dropped it from Current, which is soon
+        // A move to a former follower fails until the leader drops that server from Current, which happens soon.
         let group = shard.group();
         let has_replacements = !replacements.is_empty();
         replacements.retain(|id| shard.servers.contains(id) || !group.is_reported(id));
@@ -278,7 +277,7 @@ fn server_to_remove(tree: &Tree) -> Option<&str> {
     let available: Vec<_> = available_servers(tree).collect();
     let exceeds = |number: u64| available.len() as u64 > number;
 
-    // ordered by cost
+    // The checks are ordered by cost, the cheapest first.
     let is_needed = exceeds(requested.max(1))
         && has_no_jobs(JobState::ToDo)
         && has_no_jobs(JobState::Pending)

@@ -24,7 +24,6 @@ struct FailedServer {
     not_before: Option<String>,
 }
 
-/// Executes a step of the job.
 pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let parameters: FailedServer = context.job.parameters()?;
     match context.job.state {
@@ -125,7 +124,7 @@ pub(super) fn replace_leader(context: &JobContext<'_>, random: &mut StdRng) -> S
     if is_leader {
         Ok(vec![context.finish()])
     } else if context.tree.server(new_leader).is_failed() {
-        // releases the shard for the failover of that server
+        // Failing the job releases the shard for the failover of the new leader.
         Err("the new leader has failed".into())
     } else {
         Err(EarlyExit::Wait)

@@ -39,7 +39,6 @@ fn lacks_follower(tree: &Tree, shard: &Shard<'_>, replication_factor: u64) -> bo
     ((shard.servers.len() - failed_followers(tree, shard)) as u64) < replication_factor
 }
 
-/// Executes `addFollower`.
 pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     let parameters: AddFollower = context.job.parameters()?;
     replan_shard(context, &parameters.shard, |shard, replication_factor| {
@@ -54,7 +53,6 @@ pub(super) fn add_follower(context: &JobContext<'_>, random: &mut StdRng) -> Ste
     })
 }
 
-/// Executes `removeFollower`.
 pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     let parameters: ShardParameters = context.job.parameters()?;
     replan_shard(context, &parameters, |shard, replication_factor| {
@@ -146,7 +144,7 @@ const SERVER_PATHS: [&str; 3] = [paths::HEALTH, paths::CLEANED_SERVERS, paths::C
 /// Compares the number of replicas of each shard with its replication factor.
 #[derive(Debug, Default)]
 pub(crate) struct ReplicationFactorCheck {
-    /// The servers that accepted shards at the last check.
+    /// The servers that could accept shards at the last check.
     eligible_servers: Vec<String>,
     worklist: Worklist,
 }
@@ -156,7 +154,7 @@ impl ReplicationFactorCheck {
     pub(crate) fn enforce(&mut self, round: &mut Round<'_>, ids: &mut IdPool) -> RoundResult {
         let tree = round.tree()?;
 
-        // compared by value: they depend on the locks of servers, which change with each move of a shard
+        // Compare by value: the list depends on the server locks, which change with each move of a shard.
         let eligible: Vec<_> = eligible_servers(&tree, |_| false).map(str::to_owned).collect();
         if eligible != self.eligible_servers {
             self.eligible_servers = eligible;

@@ -6,7 +6,6 @@ use serde_json::json;
 
 use crate::supervision::{IdPool, Round, RoundResult, Worklist};
 
-/// Removes reports about lost shards.
 pub(crate) fn remove_lost_shards(round: &mut Round<'_>, ids: &mut IdPool, worklist: &mut Worklist) -> RoundResult {
     let tree = round.tree()?;
     let sections = [CURRENT_COLLECTIONS, paths::PLAN_COLLECTIONS];

@@ -9,7 +9,7 @@
 //! `failed_server` (also `failedLeader` and `failedFollower`), `followers` (`addFollower` and `removeFollower`),
 //! `move_shard` (and `move_shard_replication1`) and `reconfigure_log`.
 //!
-//! Begin with `runner`. It calls the types, and they call it, because a job can abort a job of any other type.
+//! Start with `runner`. It and the job types call each other, because a job can abort a job of any other type.
 
 mod clean_out_server;
 mod eligibility;

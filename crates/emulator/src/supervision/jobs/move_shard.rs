@@ -27,7 +27,6 @@ pub(super) struct MoveShard {
     expected_target_version: Option<u64>,
 }
 
-/// Executes a step of the job.
 pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let JobContext { job, tree, now } = *context;
     let parameters: MoveShard = job.parameters()?;
@@ -83,7 +82,6 @@ pub(super) fn finish_move(
     finish_and_return_leadership(context, shard, from, JobKind::MoveShard, context.entry())
 }
 
-/// Aborts the job.
 pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> {
     let mut failed = context.fail(reason);
     if context.job.state == JobState::Pending

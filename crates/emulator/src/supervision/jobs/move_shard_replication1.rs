@@ -9,7 +9,6 @@ use serde_json::json;
 use super::followers::is_alive;
 use super::{EarlyExit, JobContext, MoveShard, StepResult, finish_move};
 
-/// Starts the job.
 pub(super) fn start(context: &JobContext<'_>, parameters: &MoveShard) -> StepResult {
     let JobContext { job, tree, now } = *context;
     let (from, to) = (&*parameters.from_server, &*parameters.to_server);
@@ -72,8 +71,8 @@ pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepR
 }
 
 /// Returns the servers of a shard to be planned next; `None` if the shard has moved. Depends on its planned servers and
-/// on the current servers of all shards that move together. `resigned` is the old server as a leader that should
-/// resign.
+/// on the current servers of all shards that move together. `resigned` is the old server's id with the `_` that asks a
+/// leader to resign.
 fn next_servers<'a>(
     servers: &[&'a str],
     current: &[Vec<&str>],
@@ -101,7 +100,7 @@ fn next_servers<'a>(
         return if is_planned(from) && is_in_sync(to) {
             Ok(removes_old.then(|| without(from).collect()))
         } else if !is_planned(from) && all_in_sync {
-            // it is up to the leader when the old follower leaves Current
+            // The leader decides when the old follower leaves Current.
             Ok(None)
         } else {
             Err(EarlyExit::Wait)
@@ -112,10 +111,10 @@ fn next_servers<'a>(
         // the new server has caught up: the old leader has to resign
         Ok(Some(once(resigned).chain(without(from)).collect()))
     } else if leader == resigned && is_leader(resigned) && !is_in_sync(to) {
-        // dropped by one of the last writes; it can only catch up with a leader
+        // One of the last writes dropped the new server. It needs a leader to catch up, so the old one resumes.
         Ok(Some(once(from).chain(without(resigned)).collect()))
     } else if leader == resigned && is_leader(resigned) {
-        // it has resigned: the new server takes over
+        // The old leader has resigned, so the new server takes over.
         let others = without(to).filter(|server| *server != resigned);
         Ok(Some(once(to).chain(others).chain([from]).collect()))
     } else if leader == to && is_leader(to) && all_in_sync && (removes_old || plan_is_executed) {
@@ -136,7 +135,7 @@ pub(super) fn revert(transaction: Transaction, context: &JobContext<'_>, paramet
     let has_old_leader = servers.first().is_some_and(|leader| server_id(leader) != to);
     let group = shard.group();
 
-    // The job adds its server at the end. It stays if the failover of the leader may need it.
+    // The job appends its server to the list. That server stays if the leader's failover may need it.
     let is_added = servers.len() > 1
         && servers.last() == Some(&to)
         && (!parameters.is_leader || is_surplus(context.tree, &shard, to));

@@ -41,7 +41,6 @@ enum OperationKind {
     RemoveParticipant,
 }
 
-/// Executes a step of the job.
 pub(super) fn step(context: &JobContext<'_>) -> StepResult {
     let parameters: ReconfigureLog = context.job.parameters()?;
     let (tree, database) = (context.tree, &*parameters.database);

@@ -36,8 +36,8 @@ pub(crate) struct JobRunner {
 }
 
 impl JobRunner {
-    /// Executes a step of each job: first `failed*` jobs, then the others in `ToDo` unless there was any, then those
-    /// in `Pending`.
+    /// Executes one step of each job: first the `failed*` jobs, then the other jobs in `ToDo` (only if there was no
+    /// `failed*` job), then those in `Pending`.
     pub(crate) fn run(&mut self, round: &mut Round<'_>) -> RoundResult {
         discard_invalid(round, &mut self.validated)?;
 
@@ -188,7 +188,6 @@ fn validate(job: &Job) -> Result<(), EarlyExit> {
     }
 }
 
-/// Aborts a job.
 pub(super) fn abort(context: &JobContext<'_>, reason: &str) -> Vec<Transaction> {
     match context.job.kind() {
         Some(JobKind::CleanOutServer | JobKind::ResignLeadership) => clean_out_server::abort(context, reason),
@@ -237,7 +236,7 @@ fn is_old(job: &Value, now: SystemTime) -> bool {
 /// Transactions of a step.
 pub(super) type StepResult = Result<Vec<Transaction>, EarlyExit>;
 
-/// Reason why a step does nothing else.
+/// Reason why a step ends early.
 #[derive(Debug, PartialEq)]
 pub(super) enum EarlyExit {
     /// The job has to wait.
@@ -286,7 +285,7 @@ pub(super) struct ShardParameters {
 }
 
 impl ShardParameters {
-    /// Finds a shard with replication version 1; without it a job has nothing to do.
+    /// Finds the shard, which must have replication version 1. If it does not exist, the job has nothing to do.
     pub(super) fn find<'a>(&'a self, tree: &'a Tree) -> Result<Shard<'a>, EarlyExit> {
         let collection = tree.collection(&self.database, &self.collection);
         let shard = collection
@@ -316,12 +315,10 @@ impl JobContext<'_> {
         ended.release_locks(tree, &job.id, held.map(|(shard, _)| shard))
     }
 
-    /// Moves the job to `Finished`.
     pub(super) fn finish(&self) -> Transaction {
         self.end(JobState::Finished, None)
     }
 
-    /// Moves the job to `Failed`.
     pub(super) fn fail(&self, reason: &str) -> Transaction {
         self.end(JobState::Failed, Some(reason))
     }
@@ -340,7 +337,7 @@ impl JobContext<'_> {
         age.is_some_and(|age| age.as_secs() >= seconds)
     }
 
-    /// Waits until the timestamp `notBefore` has passed; an invalid or empty one has.
+    /// Waits until the timestamp `notBefore` has passed. An invalid or empty timestamp counts as passed.
     pub(super) fn wait_until(&self, not_before: &str) -> Result<(), EarlyExit> {
         let is_due = parse_timestamp(not_before).is_none_or(|time| time <= self.now);
         if is_due { Ok(()) } else { Err(EarlyExit::Wait) }

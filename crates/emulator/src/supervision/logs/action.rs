@@ -121,7 +121,7 @@ impl LogAction {
         } = &mut plan.participants_config;
 
         match self {
-            // These two do not change the configuration.
+            // These two actions do not change the configuration.
             Self::WriteEmptyTerm { min_term } => {
                 plan.current_term = term_after(*min_term, None);
                 return Some(plan);
@@ -208,7 +208,7 @@ fn term_after(term: u64, leader: Option<ServerInstance>) -> Option<LogTerm> {
 pub(super) enum StatusReport {
     /// There are too few participants for the write concern.
     TargetNotEnoughParticipants,
-    /// The requested leader is no participant or unknown.
+    /// The requested leader is not a participant, or is unknown.
     TargetLeaderInvalid,
     /// The requested leader has `allowedAsLeader: false`.
     TargetLeaderExcluded,
@@ -297,7 +297,7 @@ fn guarded(log: &ReplicatedLog, action: Option<&LogAction>) -> Transaction {
 
     let supervision = log.current.as_ref().and_then(|current| current.supervision.as_ref());
     match supervision.map_or(1, |supervision| supervision.assumed_write_concern) {
-        // also the value of a missing attribute
+        // A missing attribute also reads as 1, so this value cannot be required.
         1 => guarded,
         assumed => guarded.when_equal(format!("{}/supervision/assumedWriteConcern", name.current()), assumed),
     }

@@ -1,4 +1,4 @@
-//! The checks of a log in their order. The first action counts.
+//! The checks of a log, in order. The first check that returns an action wins.
 
 use agencysh_model::{
     CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogPlan, LogPlanConfig, LogTarget, LogTargetConfig,
@@ -50,7 +50,7 @@ impl<'a> LogContext<'a> {
             .map(|(id, flags)| (id, *flags))
     }
 
-    /// The report of a participant, if it is in the planned term or there is none.
+    /// The report of a participant, if it belongs to the planned term or if no term is planned.
     pub(super) fn status_in_term(&self, server: &str) -> Option<&'a LocalStatus> {
         let status = self.current?.local_status.get(server)?;
         self.plan
@@ -104,7 +104,7 @@ impl<'a> LogContext<'a> {
     }
 }
 
-/// Decides about a log. The first action counts; `NoAction` suppresses the remaining checks.
+/// Chooses the action for a log. The first action wins; `NoAction` suppresses the remaining checks.
 pub(super) fn decide(log: &ReplicatedLog, health: &HealthMap, random: &mut StdRng) -> Decision {
     let ReplicatedLog {
         target, plan, current, ..
@@ -247,7 +247,7 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
     let (staying, mut leaving): (Vec<_>, Vec<_>) = log.participants().partition(|(id, _)| target.contains_key(*id));
     let needed = log.plan.participants_config.config.effective_write_concern;
     let mut usable = staying.iter().filter(|(id, _)| log.is_usable(id)).count() as u64;
-    // those that the write concern still needs do not leave yet
+    // Participants that the write concern still needs do not leave yet.
     leaving.retain(|(id, flags)| {
         let is_needed = usable < needed && log.is_usable(id) && flags.allowed_in_quorum;
         usable += u64::from(is_needed);
@@ -262,8 +262,8 @@ fn remove_participant(log: &mut LogContext<'_>) -> Option<LogAction> {
         return readmitted;
     }
 
-    // One that was about to leave, and is wanted again, was counted above. Without it no configuration might be
-    // committed.
+    // A participant that was about to leave but is wanted again was counted above. Readmit it to the quorum, or it
+    // might be impossible to commit any configuration.
     let returning = staying
         .iter()
         .find(|(id, flags)| !flags.allowed_in_quorum && target.get(*id).is_some_and(|wanted| wanted.allowed_in_quorum));

@@ -175,7 +175,7 @@ pub(super) fn replace_removed_leader(log: &mut LogContext<'_>) -> Option<LogActi
         .participants
         .iter()
         .filter(|(id, flags)| *id != leader && flags.allowed_as_leader && log.has_snapshot(id))
-        // One that is not in the Target either would have to be replaced, too.
+        // Skip participants that are not in the Target either, since they would have to be replaced too.
         .filter(|(id, _)| target.contains_key(*id))
         .filter_map(|(id, flags)| Some((id, *flags, log.health.reboot_id(id)?)))
         .collect();
@@ -218,7 +218,8 @@ pub(super) fn switch_to_requested_leader(log: &mut LogContext<'_>) -> Option<Log
 }
 
 /// Makes a forced participant the leader. After a restart it may have lost committed entries, so this waits until the
-/// leader has committed its new reboot id, and has thus sent it all entries. A failed one only causes an election.
+/// leader has committed its new reboot id, and has thus sent it all entries. A failed participant just causes an
+/// election.
 fn switch(log: &mut LogContext<'_>, server: &ServerId, reboot_id: u64) -> Option<LogAction> {
     if log.health.is_ok(server) && !log.has_acknowledged_entries(server, reboot_id) {
         return log.wait(StatusReport::WaitingForConfigCommitted);
@@ -230,7 +231,7 @@ fn switch(log: &mut LogContext<'_>, server: &ServerId, reboot_id: u64) -> Option
     Some(LogAction::SwitchLeader { leader })
 }
 
-/// Forces a participant into each commit; it has all entries once this is committed.
+/// Requires a participant in every commit. Once that setting is committed, the participant has all entries.
 fn force(participant: &ServerId, flags: ParticipantFlags) -> LogAction {
     let flags = ParticipantFlags { forced: true, ..flags };
     LogAction::UpdateParticipantFlags {

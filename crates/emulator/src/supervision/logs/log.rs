@@ -1,4 +1,4 @@
-//! Reads what the tree has about one log.
+//! Reads the entries of one log from the tree.
 
 use agencysh_agency::Value;
 use agencysh_model::{LogCurrent, LogName, LogPlan, LogTarget, Tree};

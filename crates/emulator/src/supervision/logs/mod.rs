@@ -11,7 +11,7 @@
 //! * `checks`: the checks of a log in their order; `election`: those of leaders
 //! * `action`: the actions, their effects and transactions, and `StatusReport`
 //!
-//! Begin with `checks`. `election` continues it, and its result is part of an `action`, so the three refer to each
+//! Start with `checks`. `election` holds more checks, and its result is part of an `action`, so the three refer to each
 //! other.
 
 mod action;

@@ -58,7 +58,7 @@ pub(super) fn health_record(
     record
 }
 
-/// Returns whether a record differs from the persisted one at most in its times and short name.
+/// Returns whether a record equals the persisted one, ignoring its times and short name.
 pub(super) fn is_persisted(record: &Json, persisted: Option<&Value>) -> bool {
     let persisted = |key: &str| persisted?.get(key)?.as_str();
     let mut keys = COPIED_ATTRIBUTES

@@ -15,7 +15,7 @@ const DEFAULT_DURATION: Duration = Duration::from_secs(3600);
 /// Maintenance mode of the cluster.
 #[derive(Debug, Default)]
 pub(crate) struct ClusterMaintenance {
-    /// Set once the first round of the leadership has given `on` an end.
+    /// Set once the first round of the leadership has replaced `on` with an end time.
     is_converted: bool,
 }
 

@@ -31,14 +31,13 @@ pub(crate) struct HealthMonitor {
 struct Acknowledgement {
     /// Age of the leadership; ages of heartbeats are computed from it, as the system clock may be changed.
     leadership_age: Duration,
-    /// System time.
     time: SystemTime,
 }
 
 /// Time that servers have to send a heartbeat to a new leader, in seconds.
 const HEARTBEAT_TIMEOUT_SECONDS: f64 = 55.0;
 
-/// The same in grace periods; the shorter time counts.
+/// The same timeout in grace periods. The shorter of the two applies.
 const HEARTBEAT_TIMEOUT_GRACE_PERIODS: f64 = 5.5;
 
 /// Age of the leadership at the first search for expired servers; at most `1/12` of their grace period.
@@ -96,7 +95,7 @@ impl HealthMonitor {
                 acknowledged.map(|acknowledgement| round.leadership_age.saturating_sub(acknowledgement.leadership_age));
             let before = tree.server(id).status();
             let status = match before {
-                // the age of a heartbeat is unknown when it is seen for the first time
+                // The age of a heartbeat is unknown the first time it is seen, so keep the previous status.
                 Some(before) if is_first => before,
                 _ => clamped_status(role, before, status_by_age(age, round.settings)),
             };
@@ -119,7 +118,7 @@ impl HealthMonitor {
         round.apply_all(&persisted)
     }
 
-    /// Returns whether a missing heartbeat means that a server has failed, and not that the leader is new.
+    /// Returns whether this agent has led for long enough that a missing heartbeat means a failed server.
     fn update_ready(&mut self, round: &Round<'_>, tree: &Tree, transient: &Tree) -> bool {
         if self.is_ready {
             return true;

@@ -31,7 +31,7 @@ struct ConnectionState {
     incomplete_bodies: usize,
     has_unread_body: bool,
     is_authenticated: bool,
-    /// Begin or end of the last request.
+    /// The start or end of the last request.
     last_activity: Instant,
     closing: CancellationToken,
 }
@@ -133,7 +133,7 @@ impl ConnectionLimiter {
         connections.count(ConnectionKind::Client) < self.limits.max_clients || self.close_client(connections)
     }
 
-    /// Idle connections may be those of an agent whose machine crashed: they stay open.
+    /// Closes an idle peer connection if necessary. Those of an agent whose machine crashed would stay open forever.
     fn has_room_for_peer(&self, connections: &ConnectionMap) -> bool {
         connections.count(ConnectionKind::Peer) < self.limits.max_peers
             || connections.close_one(ConnectionKind::Peer, ConnectionState::is_idle)
@@ -141,7 +141,7 @@ impl ConnectionLimiter {
 
     /// Closes a client connection: one without a token, else an idle one, else one that is stalled.
     fn close_client(&self, connections: &ConnectionMap) -> bool {
-        // a body may take its time, but not while others wait for the connection
+        // A slow body is tolerated, but not while other clients wait for a connection.
         let stall_timeout = self.limits.stall_timeout;
         connections.close_one(ConnectionKind::Client, ConnectionState::is_unauthenticated)
             || connections.close_one(ConnectionKind::Client, ConnectionState::is_idle)
@@ -219,8 +219,7 @@ impl TrackedConnection {
         });
     }
 
-    /// Set when a request had its response before its whole body was read. Over HTTP/1 no other request
-    /// can follow.
+    /// Set if a response was sent before the request body was fully read. Over HTTP/1, no other request can follow.
     pub(super) fn has_unread_body(&self) -> bool {
         self.with(|state| state.has_unread_body)
     }

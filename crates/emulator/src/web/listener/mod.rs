@@ -41,7 +41,7 @@ const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(20);
 /// Concurrent requests on one HTTP/2 connection.
 const MAX_HTTP2_STREAMS: u32 = 200;
 
-/// HTTP/2 pings to idle clients.
+/// Interval of HTTP/2 pings to idle clients.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -63,7 +63,6 @@ pub(crate) fn handler<S: Send + Sync + 'static, F: Future<Output = Response> + S
     Box::new(move |request| Box::pin(respond(Arc::clone(&server), request)))
 }
 
-/// Configuration of a listener.
 pub(crate) struct ListenerConfig {
     pub(crate) handler: RequestHandler,
     /// Returns whether a request comes from another agent.
@@ -280,7 +279,7 @@ async fn respond_on_connection(
     };
     let mut response = respond(config, Request::from_parts(head, body), handle).await;
 
-    // the rest of the body would be taken for the next request
+    // the rest of the body would be mistaken for the next request
     if version < Version::HTTP_2 && connection.has_unread_body() {
         response
             .headers_mut()

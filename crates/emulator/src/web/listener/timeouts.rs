@@ -1,7 +1,7 @@
 //! Timeouts for clients that send request headers or bodies, or receive responses, too slowly.
 //!
-//! tower-http's timeouts do another job. They see neither request headers nor the socket, and limit the pause between
-//! two parts of a body, or its total time. Here the limit is a minimum rate; see [`StallTimeout`].
+//! tower-http's timeouts serve a different purpose. They see neither request headers nor the socket, and limit the
+//! pause between two parts of a body, or its total time. Here the limit is a minimum rate; see [`StallTimeout`].
 
 use std::io;
 use std::os::fd::AsRawFd;
@@ -112,8 +112,8 @@ impl Body for LimitedBody {
     }
 }
 
-/// A timeout that waiting uses up and transferred bytes extend. A limit for the time between two bytes
-/// would not do: a client that sends one byte per second would never reach it, and never finish.
+/// A time budget that waiting uses up and transferred bytes extend. A limit on the time between two bytes would not
+/// work: a client that sends one byte per second would never reach it, and never finish.
 #[derive(Debug)]
 pub(super) struct StallTimeout {
     max: Duration,
@@ -179,14 +179,13 @@ impl ClientStream for TlsStream<TcpStream> {
     }
 }
 
-/// Fails when the client sends request headers or receives a response too slowly. Between two requests
-/// there is no timeout. (hyper's own header timeout begins at the end of the previous request, and so
-/// would end idle connections.)
+/// Fails when the client sends request headers or receives a response too slowly. Between two requests there is no
+/// timeout. (hyper's own header timeout starts at the end of the previous request, and so would end idle connections.)
 pub(super) struct TimeoutStream<S: ClientStream> {
     stream: S,
     connection: Arc<TrackedConnection>,
     head_timeout: Duration,
-    /// Runs while request headers are incomplete; with the number of earlier requests.
+    /// Runs while request headers are incomplete. The number counts the requests before this one.
     head_timer: Option<(u64, Pin<Box<Sleep>>)>,
     /// First bytes received, at most as many as [`HTTP2_PREFACE`] has.
     preface: Vec<u8>,

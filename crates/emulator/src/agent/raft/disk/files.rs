@@ -1,4 +1,4 @@
-//! Small checksummed files, and folders of numbered files.
+//! Small checksummed files, and directories of numbered files.
 //!
 //! A small file is a line of JSON and its CRC-32. It is written to a temporary file, synced and renamed, and then its
 //! directory is synced.
@@ -29,7 +29,7 @@ pub(super) fn write_checksummed<T: Serialize>(path: &Path, content: &T) -> Resul
     atomic_file::write(path, text.as_bytes(), 0o644).map_err(io_error("write", path))
 }
 
-/// The rest of a file after `json`.
+/// The checksum line that follows `json` in a file.
 fn checksum_line(json: &[u8]) -> String {
     format!("\n{:08x}\n", crc32fast::hash(json))
 }

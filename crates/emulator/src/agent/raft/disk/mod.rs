@@ -48,12 +48,11 @@ use writer::Writer;
 /// Exists only in data directories of agents.
 pub(crate) const IDENTITY_FILE: &str = "agent.json";
 
-// The other files and folders of a data directory.
+// The other files and subdirectories of a data directory.
 const VOTE_FILE: &str = "vote.json";
 const LOG_FOLDER: &str = "raft-log";
 const SNAPSHOT_FOLDER: &str = "snapshots";
 
-/// Content of `agent.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct AgentIdentity {
@@ -100,7 +99,7 @@ fn read_identity(directory: &Path) -> Result<Option<AgentIdentity>> {
 
 fn create_identity(directory: &Path, id: &str) -> Result<AgentIdentity> {
     let path = directory.join(IDENTITY_FILE);
-    // data without an identity must not pass for that of a new agent
+    // Data without an identity file must not be mistaken for a new agent's data.
     if [VOTE_FILE, LOG_FOLDER, SNAPSHOT_FOLDER]
         .iter()
         .any(|name| directory.join(name).exists())

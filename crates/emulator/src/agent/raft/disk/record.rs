@@ -22,7 +22,7 @@ pub(super) enum RaftLogRecord {
     Committed(LogId),
 }
 
-/// Summary of earlier segments, which may be removed.
+/// Summarizes the earlier segments, so that they can be removed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct SegmentBase {
     /// Last purged entry.

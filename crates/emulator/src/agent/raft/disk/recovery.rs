@@ -9,7 +9,6 @@ use super::segments::{ActiveSegment, ClosedSegment, FORMAT, Segments, newest_seg
 use crate::agent::raft::{Entry, LogId, decode_any_depth};
 use crate::wal::{self, DataDirectoryError, ReplayedFile, Result};
 
-/// Contents of openraft's log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogContents {
     pub(crate) entries: BTreeMap<u64, Entry>,

@@ -1,4 +1,4 @@
-//! The segment files of openraft's log: written at the end, removed at the beginning.
+//! The segment files of openraft's log. New ones are added at the end, and old ones are removed from the front.
 //!
 //! A new segment is filled with zeros, so that a write changes neither the size of the file nor its block allocation.
 //! Measured with entries of 200 bytes, a growing file takes 1.3 times as long for single entries and 2.2 times for
@@ -25,7 +25,6 @@ pub(super) const FORMAT: FileFormat = FileFormat {
     remedy: files::REMEDY,
 };
 
-/// The segments of a log.
 #[derive(Debug)]
 pub(super) struct Segments {
     pub(super) directory: PathBuf,
@@ -85,7 +84,7 @@ impl Segments {
         Ok(())
     }
 
-    /// Closes the active segment and begins one with room for a frame of this length.
+    /// Closes the active segment and starts one with room for a frame of this length.
     fn rotate(&mut self, frame_length: u64) -> Result<()> {
         // the new segment begins with a summary of the old ones, so these have to be durable
         self.active.file.sync()?;
@@ -103,7 +102,7 @@ impl Segments {
         Ok(())
     }
 
-    /// Called after a durable purge; removes the segments without other entries.
+    /// Called after a durable purge. Removes the segments that contain only purged entries.
     pub(super) fn remove_purged(&mut self, upto: LogId) -> Result<()> {
         self.base.purged = self.base.purged.max(Some(upto));
         while let Some(oldest) = self.closed.front()

@@ -34,7 +34,6 @@ pub(crate) struct SnapshotDescription {
     pub(crate) checkpoints: Vec<CompactionPosition>,
 }
 
-/// The directory with the snapshots. Clones share it.
 #[derive(Clone, Debug)]
 pub(crate) struct SnapshotFiles {
     directory: PathBuf,
@@ -72,7 +71,7 @@ impl SnapshotFiles {
 
         let mut older = clean_and_list_files(&self.directory, "snapshot")?;
         older.retain(|(number, _)| *number < index);
-        // the newest of them replaces this one if it gets damaged
+        // Keep the newest of the older snapshots as a fallback, in case this one gets damaged.
         older.pop();
         for (_, path) in older {
             fs::remove_file(&path).map_err(io_error("remove", &path))?;
@@ -85,8 +84,8 @@ impl SnapshotFiles {
         *lock(&self.lock) = None;
     }
 
-    /// Reads the newest snapshot. A damaged one is replaced by an older one, or by none, if the log has the
-    /// entries after that; it has been purged up to `purged`.
+    /// Reads the newest snapshot. If it is damaged, falls back to an older one, or to none, provided that the log has
+    /// all later entries. The log has been purged up to `purged`.
     pub(super) fn read(&self, purged: Option<LogId>) -> Result<Option<(SnapshotDescription, CommittedState)>> {
         let mut damage = None;
         for (index, path) in clean_and_list_files(&self.directory, "snapshot")?.into_iter().rev() {

@@ -19,13 +19,12 @@ use crate::agent::raft::{Entry, LogId, Vote};
 use crate::directory_lock::DirectoryLock;
 use crate::wal::{Frame, Result};
 
-/// A frame of this size is written before further jobs.
+/// Once a frame reaches this size, it is written before more jobs are added.
 const FRAME_FLUSH_BYTES: usize = 4 << 20;
 
 /// Called when a job is durable or has failed.
 pub(crate) type WriteCallback = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// A job for the writer.
 pub(crate) enum WriteJob {
     /// Appends entries to the log.
     Append { entries: Vec<Entry>, done: WriteCallback },
@@ -35,7 +34,7 @@ pub(crate) enum WriteJob {
     Purge { upto: LogId, done: WriteCallback },
     /// Persists a vote.
     Vote { vote: Vote, done: WriteCallback },
-    /// Written with the next frame, as it can be determined again.
+    /// A commit position. It can wait for the next frame, because it can be recomputed if it is lost.
     Committed(LogId),
     /// A snapshot with the log up to this index is durable.
     Snapshot(u64),
@@ -71,7 +70,7 @@ pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<Unbo
         };
         let closed = thread.run();
 
-        // the directory is free when the waiting caller goes on
+        // Release the directory before the waiting caller continues.
         drop(thread);
         drop(lock);
         if let Some(closed) = closed {
@@ -178,8 +177,7 @@ impl WriterThread {
         }
     }
 
-    /// Entries after an installed snapshot may arrive before that is on disk. Without it they would be
-    /// useless.
+    /// Entries that follow an installed snapshot may arrive before the snapshot is on disk, but are useless without it.
     fn wait_for_snapshot_before(&mut self, first: u64) {
         let mut later = VecDeque::new();
         while !self.has_failed && self.requested_purge.is_some() && self.next_index() < first {
@@ -201,7 +199,7 @@ impl WriterThread {
         self.writer.last.map_or(0, |last| last + 1)
     }
 
-    /// Purges only entries that are in a durable snapshot: one that is being installed may fail.
+    /// Purges only entries that a durable snapshot covers, because the installation of a snapshot may still fail.
     fn purge_if_covered_by_snapshot(&mut self) {
         let Some(upto) = self.requested_purge else { return };
         if self.writer.snapshot < Some(upto.index) {
@@ -216,7 +214,7 @@ impl WriterThread {
     }
 
     fn add_committed(&mut self) {
-        // entries of a snapshot may be committed before that is on disk
+        // The entries of a snapshot may be committed before the snapshot is on disk.
         if let Some(committed) = self.committed
             && Some(committed.index) <= self.writer.last
             && self.add([RaftLogRecord::Committed(committed)], None)
@@ -226,7 +224,7 @@ impl WriterThread {
         }
     }
 
-    /// Adds all records to the frame; after an error none of them.
+    /// Adds all records to the frame, or none of them if there is an error.
     fn add(&mut self, records: impl IntoIterator<Item = RaftLogRecord>, done: Option<WriteCallback>) -> bool {
         if let Err(error) = self.frame.records.add(records) {
             if let Some(done) = done {

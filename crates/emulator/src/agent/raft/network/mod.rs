@@ -56,7 +56,7 @@ pub static RAFT_ADDRESS: HeaderName = HeaderName::from_static("x-agency-raft-add
 const HEARTBEAT_TIMEOUT_INTERVALS: u32 = 4;
 /// Base timeout for log entries and snapshots, which are then sent again over another connection.
 const MESSAGE_TIMEOUT: Duration = Duration::from_secs(30);
-/// Extends the timeout of large messages.
+/// The slowest expected transfer rate, from which the extra timeout for large messages is computed.
 const MIN_BYTES_PER_SECOND: usize = 4 << 20;
 /// Responses contain neither entries nor snapshots.
 const MAX_RESPONSE_BYTES: usize = 1 << 20;
@@ -131,8 +131,8 @@ impl RaftNetworkFactory<TypeConfig> for AgentNetwork {
     }
 }
 
-/// A heartbeat in its own task. On a busy machine it takes longer than openraft waits for it, and has to
-/// arrive anyway.
+/// A heartbeat that runs in its own task. On a busy machine it takes longer than openraft waits, but it still has to
+/// arrive.
 struct PendingHeartbeat {
     vote: Vote,
     prev_log_id: Option<LogId>,
@@ -183,14 +183,14 @@ impl RaftPeer {
         }
 
         let response = match self.heartbeat.take().filter(|heartbeat| heartbeat.matches(&message)) {
-            // its response came too late for the previous call, and serves for this one
+            // The response came too late for the previous call, so use it for this one.
             Some(finished) if finished.response.is_finished() => {
                 self.heartbeat = Some(self.start_heartbeat(message));
                 finished.response.await
             }
             pending => {
                 let pending = pending.unwrap_or_else(|| self.start_heartbeat(message));
-                // stays here if openraft drops this future after its timeout
+                // The task is stored in `self`, so it survives if openraft drops this future after its timeout.
                 let response = (&mut self.heartbeat.insert(pending).response).await;
                 self.heartbeat = None;
                 response

@@ -1,8 +1,8 @@
 //! Log entries for the other agents, at most one message in flight to each.
 //!
-//! A leader sends its entries while it still writes them to its own disk (Ongaro's dissertation,
-//! §10.2.1). openraft requests their replication only after that, and then finds the message in flight or
-//! the response received. It counts the leader's own copy no earlier than without this.
+//! A leader sends its entries while it still writes them to its own disk (Ongaro's dissertation, §10.2.1). openraft
+//! requests their replication only after that, and then finds the message in flight or the response received. The
+//! leader's own copy still counts only once it is written.
 
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -22,7 +22,7 @@ use crate::{environment, lock};
 /// An agent needs no heartbeat within this time after its last response.
 const HEARTBEAT_SKIP_TIME: Duration = Duration::from_millis(10);
 
-/// The commit index is sent with the next entries, or after this time without any.
+/// The commit index is sent with the next entries, or on its own if there are none for this long.
 const COMMIT_DELAY: Duration = Duration::from_millis(2);
 
 /// Log entries for one other agent.
@@ -34,7 +34,7 @@ pub(super) struct Outbox {
 
 #[derive(Default)]
 struct ReplicationState {
-    /// Identifies the leadership; everything else is reset with it.
+    /// Identifies the leadership. When it changes, all other fields are reset.
     vote: Option<Vote>,
     /// The last entry that the agent is known to have.
     match_log_id: Option<LogId>,
@@ -42,12 +42,12 @@ struct ReplicationState {
     last_succeeded: bool,
     /// The commit position that the agent has received.
     known_commit: Option<LogId>,
-    /// The newest commit position, which it has to receive.
+    /// The newest commit position, which the agent has to receive.
     commit: Option<LogId>,
     /// True if a task is about to send the commit position.
     has_commit_task: bool,
     last_append: Option<Instant>,
-    /// The message in flight, or a failed one until openraft has its result.
+    /// The message in flight. A failed one stays here until openraft has received its result.
     in_flight: Option<InFlightAppend>,
     append_count: u64,
 }
@@ -56,13 +56,12 @@ struct ReplicationState {
 struct InFlightAppend {
     number: u64,
     first: Option<LogId>,
-    /// True if openraft waits for it, or has before.
+    /// True once openraft has waited for this message.
     was_requested: bool,
     failure: Option<RaftAppendResult>,
     _cancel: oneshot::Sender<()>,
 }
 
-/// A message with entries to be sent.
 struct OutgoingAppend {
     number: u64,
     sent: Instant,
@@ -254,7 +253,7 @@ impl Outbox {
         }
     }
 
-    /// Called when the agent lacks an entry that it is known to have had: it has lost its disk.
+    /// Called when the agent lacks an entry that it once had, which means that it has lost its disk.
     pub(super) fn reset_match_position(&self) {
         lock(&self.state).match_log_id = None;
     }

@@ -1,6 +1,6 @@
 //! Creates collections: `POST /_api/collection`.
 //!
-//! This file has the request of a client; `system` has the system collections of a database.
+//! This file handles the requests of clients; `system` creates the system collections of a database.
 
 pub(super) mod system;
 
@@ -134,7 +134,7 @@ impl Coordinator {
         create: &CreateCollection,
         collections: &[NewCollection],
     ) -> ApiResult<()> {
-        // the ids are reserved beforehand, because the transaction is built without waiting, and possibly several times
+        // Reserve the ids up front: the transaction is built synchronously, and possibly several times.
         let like = prototype(&self.view().tree(), database, create.distribute_shards_like.as_deref())?;
         let shards = like.map_or(create.number_of_shards, |like| like.shards().len() as u64);
         let shard_ids = shards.max(MIN_RESERVED_SHARD_IDS);

@@ -14,11 +14,11 @@ use crate::coordinator::http_json::{JsonBody, object};
 use crate::coordinator::lookup::{SYSTEM_DATABASE, available_db_servers, database};
 use crate::web::ApiResult;
 
-/// Every database has it, on the servers of all its system collections.
+/// Every database has this collection, and it is on the same servers as the other system collections.
 pub(crate) const GRAPHS_COLLECTION: &str = "_graphs";
 /// The first collections of `_system`. All others are distributed like the first of them.
 const SYSTEM_DATABASE_COLLECTIONS: [&str; 4] = ["_users", "_statistics", "_statistics15", "_statisticsRaw"];
-/// Used if there are enough DB-servers.
+/// The replication factor of system collections, if there are enough DB-servers.
 pub(crate) const SYSTEM_REPLICATION_FACTOR: usize = 2;
 
 /// The names of the system collections of `_system`, in the order of their creation.
@@ -27,7 +27,7 @@ pub(crate) fn system_database_collections() -> impl Iterator<Item = &'static str
     SYSTEM_DATABASE_COLLECTIONS.into_iter().chain(others)
 }
 
-/// The id after those of the primary and edge indexes. The bootstrap uses up such low ids, so no later index has one.
+/// The first id after the primary and edge indexes. The bootstrap uses up such low ids, so no later index gets one.
 const FIRST_INDEX_ID: u64 = 3;
 
 /// The secondary indexes of a system collection.
@@ -73,7 +73,7 @@ impl Coordinator {
     }
 
     /// Returns the transaction that adds the missing system collections of `_system` to the Plan, with a replica on
-    /// each of `servers`. The caller has to make sure that the Plan is still that of `tree`.
+    /// each of `servers`. The caller has to make sure that the Plan has not changed since `tree`.
     pub(crate) async fn plan_system_database(&self, tree: &Tree, servers: Vec<ServerId>) -> ApiResult<Transaction> {
         let replication_factor = ReplicationFactor(servers.len() as u64);
         let defaults = DatabaseDefaults {
