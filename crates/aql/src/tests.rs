@@ -422,7 +422,7 @@ fn no_part_of_a_query_causes_a_panic() {
     }
 }
 
-/// `LET v0 = first`, and `count` more variables, in whose `value` the previous one is called `V`.
+/// Builds `LET v0 = first` and `count` more variables. In `value`, `V` stands for the previous variable.
 fn chain_of_variables(first: &str, value: &str, count: usize) -> String {
     let assignments =
         (0..count).map(|number| format!("LET v{} = {} ", number + 1, value.replace('V', &format!("v{number}"))));
@@ -474,7 +474,7 @@ fn nesting_is_limited_and_chains_are_not() {
         assert_eq!(rows(&format!("RETURN 0{}", " + 1".repeat(20_000))), json!([20_000]));
         assert_eq!(rows(&format!("RETURN {{}}{}", ".a".repeat(20_000))), json!([null]));
     };
-    // half the stack of tokio's threads
+    // Use half the stack size of tokio's threads.
     std::thread::Builder::new()
         .stack_size(1 << 20)
         .spawn(checks)

@@ -92,7 +92,7 @@ mod tests {
         assert_eq!(both(&json!(-0.0), &json!(0)), (true, true));
         assert_eq!(both(&json!(0.1), &json!(0.100_000_000_01)), (false, false));
 
-        // as doubles these are equal, exactly they are not
+        // These are equal as doubles, but not as exact values.
         assert_eq!(
             both(&json!(9_007_199_254_740_993_i64), &json!(9_007_199_254_740_992.0)),
             (true, false)

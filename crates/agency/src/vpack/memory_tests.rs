@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 use crate::vpack;
 
-/// Maximal memory per byte of input: a number is one byte on the wire.
+/// Maximum memory per byte of input. A number can take as little as one byte on the wire.
 const BYTES_PER_INPUT_BYTE: u64 = 128;
 
 /// Additional memory for nesting: capacity for some members is reserved on each of at most 200 levels.

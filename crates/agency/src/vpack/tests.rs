@@ -297,7 +297,7 @@ fn inconsistent_input_is_rejected() {
         (b"\x14\x09\x41a\x31\x41a\x32\x02", "vpack.duplicate_name"),
         (b"\x14\x0b\x44_key\x31\x31\x32\x02", "vpack.duplicate_name"),
         (b"\x0b\x0b\x02\x41a\x31\x41a\x32\x03\x06", "vpack.duplicate_name"),
-        // Texts.
+        // Strings.
         (b"\x41\xff", "vpack.not_utf8"),
         (b"\xbf\x01\0\0\0\0\0\0\0\xc3", "vpack.not_utf8"),
         (b"\x14\x06\x41\x80\x31\x01", "vpack.not_utf8"),
@@ -350,8 +350,8 @@ fn four_byte_varint(number: usize) -> [u8; 4] {
     })
 }
 
-/// Each level claims as many members as there are bytes, and begins with the next level. Memory for all of them would
-/// be 38 GB.
+/// Each level claims as many members as there are bytes, and starts with the next level. Allocating them all would take
+/// 38 GB.
 #[test]
 fn member_counts_are_not_trusted_for_allocations() {
     let (levels, size) = (199, 8 << 20);

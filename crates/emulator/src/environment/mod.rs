@@ -243,7 +243,7 @@ impl Driver {
     /// Runs a task that belongs to no server, and blocks until it has ended; can be called within another runtime.
     ///
     /// # Errors
-    /// The run of `deadline` must end. The task goes on without a caller, so that it does not leave its work half done.
+    /// `control` stops the run. The task continues without a caller, so that it does not leave its work half done.
     pub fn run<T: Send + 'static>(
         &self,
         task: impl Future<Output = T> + Send + 'static,

@@ -299,7 +299,7 @@ mod tests {
     use super::*;
     use crate::environment::{simulate, spawn};
 
-    /// Starts a task whose own task counts every second.
+    /// Starts a task that spawns another one, which increments a counter every second.
     fn count_seconds(node: &Arc<Node>) -> Arc<AtomicU64> {
         let seconds = Arc::new(AtomicU64::new(0));
         let counter = Arc::clone(&seconds);

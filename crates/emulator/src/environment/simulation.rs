@@ -208,7 +208,7 @@ impl Simulation {
         }))
     }
 
-    /// The simulation that a deadline belongs to, if there is one.
+    /// The simulation in which the waits under `control` take place, if there is one.
     pub fn of(control: &RunControl) -> Option<Arc<Self>> {
         let simulation: Arc<dyn Any + Send + Sync> = Arc::clone(control.environment().simulation()?) as _;
         simulation.downcast().ok()

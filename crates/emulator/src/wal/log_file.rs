@@ -294,7 +294,7 @@ mod tests {
         let mut before_step = fs::read(&path).unwrap();
 
         for step in erase_steps(start, SIZE) {
-            // a bit for each sector that has reached the device
+            // Each bit stands for one sector that has reached the device.
             for written in 0..1_u32 << SECTORS {
                 let mut crashed = before_step.clone();
                 for at in step.clone().filter(|at| written & (1 << (at / SECTOR_BYTES)) != 0) {

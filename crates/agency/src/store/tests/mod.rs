@@ -51,7 +51,7 @@ fn becomes(before: Option<Json>, operation: &Json, expected: Option<Json>) {
     let tree = |node: Option<Json>| node.map_or_else(|| json!({}), |node| json!({ "v": node }));
     let (before, expected) = (tree(before), tree(expected));
     let tree = after(&before, &json!({ "v": operation }));
-    // for serde_json 1 and 1.0 differ, as they should here
+    // serde_json distinguishes 1 from 1.0, which is what this test needs.
     assert_eq!(tree, expected, "{operation} on {before}");
 }
 

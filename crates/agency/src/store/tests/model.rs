@@ -269,7 +269,7 @@ fn counted(node: Option<&Json>, operation: &Json, sign: i128) -> Result<Json, Fa
     Ok(json!((number + sign * step) as i64))
 }
 
-/// A number without fraction, if it fits in 64 bits with sign.
+/// Truncates a number, if the result fits in a signed 64-bit integer.
 fn truncated(number: &Number) -> Option<i128> {
     let whole = match number.as_f64() {
         Some(double) if number.is_f64() => double.trunc() as i128,

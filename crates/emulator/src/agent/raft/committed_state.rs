@@ -394,7 +394,7 @@ mod tests {
         })
     }
 
-    /// A leader that prepares responds to an inquiry as after it has applied its log.
+    /// A leader that is still preparing answers an inquiry as if it had already applied its log.
     #[test]
     fn i1_ids_in_the_log_are_known_before_they_are_committed() {
         let write = |term, first_index, ids: &[&str]| RaftCommand::Write {

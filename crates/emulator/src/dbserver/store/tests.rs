@@ -129,7 +129,7 @@ async fn a_damaged_journal_is_rejected_with_a_suggested_fix() {
                 let text = error.to_string();
                 assert!(text.contains("replicated-logs.journal") && text.contains("restore"));
             }
-            // Only in the padding between frames, and nothing is lost.
+            // Damage goes unnoticed only in the padding between frames, where nothing is lost.
             Ok(store) => {
                 assert_eq!(whole[bit / 8], 0, "bit {bit}");
                 assert_eq!(last(&store, 1), Some(2), "bit {bit}");

@@ -260,7 +260,7 @@ fn an_unresponsive_server_does_not_delay_others() {
         for id in 1..=20 {
             cluster.wait_until_operational(id, 1, 1, &ABC[..2]).await;
         }
-        // only the latencies of messages, and no timeout
+        // Only message latencies have passed, not a timeout.
         assert!(begun.elapsed() < Duration::from_millis(500), "{:?}", begun.elapsed());
 
         cluster.resume("PRMR-c");

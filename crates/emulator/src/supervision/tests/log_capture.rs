@@ -18,7 +18,7 @@ impl Write for Captured {
 
 /// Returns the number of lines with `text` that `run` logs.
 pub(in crate::supervision) fn logged_lines(text: &str, run: impl FnOnce()) -> usize {
-    // with a single subscriber, tracing caches that other threads, which have none, are not interested
+    // With a single subscriber, tracing would cache the lack of interest of other threads, which have none.
     let _second = tracing::Dispatch::new(tracing::subscriber::NoSubscriber::new());
 
     let captured = Captured::default();

@@ -98,7 +98,7 @@ impl Walk {
         walk
     }
 
-    /// Runs rounds in turns with DB-servers; returns the number of rounds that wrote something, and the transactions.
+    /// Alternates between rounds and DB-servers. Returns the number of rounds that wrote, and the transactions.
     fn rounds(&mut self, count: usize) -> (usize, Vec<Transaction>) {
         let mut busy = 0;
         self.cluster.agency.memory.written.clear();

@@ -349,7 +349,7 @@ mod tests {
         assert!(second.begin_request(|| true).is_rejected);
 
         drop(busy);
-        // an idle one may be that of an agent whose machine crashed
+        // An idle connection may belong to an agent whose machine crashed.
         assert!(!third.begin_request(|| true).is_rejected && is_closing(&first));
     }
 

@@ -156,7 +156,7 @@ fn rf4_any_flipped_bit_is_rejected() {
         fs::write(&path, &bad).unwrap();
         match log.reopen() {
             Err(error) => assert_eq!(error.kind(), "disk.damaged", "bit {bit}: {error}"),
-            // only in the padding between frames
+            // Damage goes unnoticed only in the padding between frames.
             Ok(log) => assert_eq!((indices(&log), good[bit / 8]), (vec![0, 1], 0), "bit {bit}"),
         }
     }
@@ -433,7 +433,7 @@ fn rf4_a_directory_keeps_its_agent() {
     assert!(error.to_string().contains(&id), "{error}");
 }
 
-/// With damage to any file but a snapshot the agent does not start, and the error names the file.
+/// If any file other than a snapshot is damaged, the agent does not start, and the error names the file.
 #[test]
 fn rf4_damage_to_any_file_is_rejected() {
     let directory = used_directory();

@@ -188,7 +188,7 @@ fn c6_4_row_7_a_log_with_too_many_participants_loses_the_one_that_is_missed_leas
         );
     }
 
-    // Of two participants, the leader by Plan is removed, not the one that the Target requests.
+    // Of the two participants, the Plan's leader is removed, not the leader that the Target requests.
     let logs_want_1 = [
         (&*format!("{LOG}/config"), config(1, 1, false)),
         (&*format!("{LOG}/leader"), json!("b")),

@@ -56,7 +56,7 @@ fn contested_round(cluster: &mut Cluster, foreign_write: Transaction) -> bool {
     };
 
     state.supervise(&mut round, ids).unwrap();
-    // the foreign write is among the written transactions
+    // The other client's write is counted among the written transactions too.
     cluster.agency.memory.written.len() > before + 1
 }
 

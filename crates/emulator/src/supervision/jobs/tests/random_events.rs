@@ -176,7 +176,7 @@ fn check(cluster: &SimulatedCluster, reboot_ids: &mut BTreeMap<&str, u64>) {
     }
 }
 
-/// Runs rounds in turns with DB-servers, and checks the invariants after each.
+/// Alternates between rounds and DB-servers, and checks the invariants after each round.
 fn run_rounds(
     cluster: &mut SimulatedCluster,
     suspended: &BTreeSet<&str>,

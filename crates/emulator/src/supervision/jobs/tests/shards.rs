@@ -42,7 +42,7 @@ fn execute_plan(cluster: &mut SimulatedCluster) {
     }
 }
 
-/// Runs rounds in turns with DB-servers; returns all Plans of the shard.
+/// Alternates between rounds and DB-servers, and returns all Plans of the shard.
 fn plans(cluster: &mut SimulatedCluster, rounds: usize) -> Vec<Json> {
     let mut seen = vec![planned(cluster, 5, "s6")];
     for _ in 0..rounds {

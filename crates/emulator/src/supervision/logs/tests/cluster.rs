@@ -125,7 +125,7 @@ impl Cluster {
         agency.stage(|round| logs.supervise(round)).unwrap();
     }
 
-    /// Runs supervision and DB-servers in turns until nothing changes.
+    /// Alternates between the supervision and the DB-servers until nothing changes.
     pub(super) fn settle(&mut self) {
         for _ in 0..200 {
             let before = self.agency.tree();
