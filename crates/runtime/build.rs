@@ -1,4 +1,4 @@
-//! Builds the crate again after a file was added to the standard library.
+//! Rebuilds the crate when a file is added to the standard library.
 
 fn main() {
     println!("cargo::rerun-if-changed=stdlib");

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::prelude::*;
 
-/// Longer durations are cut to this (over 2000 years): they would overflow `Instant`.
+/// Longer durations are clamped to this value, over 2000 years, so that they cannot overflow `Instant`.
 const MAX_DURATION: Duration = Duration::from_secs(1 << 36);
 
 /// Converts an integer or a float to a float.
@@ -100,7 +100,7 @@ pub fn bytes(value: &Dynamic, subject: &str) -> Result<Vec<u8>> {
     }
 }
 
-/// Returns the type of a script value with its article.
+/// Returns the type of a script value for use in a message, such as "an array".
 pub fn type_with_article(value: &Dynamic) -> &'static str {
     type_id_with_article(value.type_id())
 }

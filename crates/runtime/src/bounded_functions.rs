@@ -50,7 +50,7 @@ fn check_blob(run: &Run, bytes: usize) -> Result<()> {
     }
 }
 
-/// Rejects a value that alone exceeds the memory limit, which is otherwise measured after the allocation.
+/// Rejects a single value that would exceed the memory limit. The regular check only runs after the allocation.
 fn check_memory(run: &Run, bytes: usize) -> Result<()> {
     let limit = run.limits.memory;
     if limit == 0 || bytes as u64 <= limit {
@@ -90,7 +90,7 @@ pub(super) fn register(module: &mut Module) {
         collect(&ctx, "to_chars", text.chars())
     });
     module.set_native_fn("split", |ctx: Call, text: &mut Text| {
-        // as in Rhai: an empty string is its only part
+        // As in Rhai, splitting an empty string gives one empty part.
         let empty = text.is_empty().then_some("");
         collect(&ctx, "split", empty.into_iter().chain(text.split_whitespace()))
     });
@@ -191,7 +191,7 @@ fn pad_text(ctx: &Call, text: &mut Text, length: INT, with: &str) -> EngineResul
 }
 
 pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> EngineResult<()> {
-    // as in Rhai
+    // As in Rhai, an empty string is left unchanged.
     if text.is_empty() {
         return Ok(());
     }
@@ -230,7 +230,7 @@ fn collect<T: Into<Dynamic>>(ctx: &Call, func: &'static str, parts: impl Iterato
 
 fn split(ctx: &Call, text: &str, by: &str, parts: INT, backwards: bool) -> EngineResult<Array> {
     let func = if backwards { "split_rev" } else { "split" };
-    // as in Rhai: an empty string is its only part
+    // As in Rhai, splitting an empty string gives one empty part.
     let parts = if text.is_empty() {
         1
     } else {
@@ -279,7 +279,7 @@ fn sort(run: &Run, array: &mut Array, descending: bool) -> Result<()> {
     };
     let compare = |a: &Dynamic, b: &Dynamic| if descending { compare(b, a) } else { compare(a, b) };
 
-    // merge sort by chunks, to check the deadline in between: sorting two sorted halves merges them
+    // Merge sort in chunks, so that the deadline is checked in between. Sorting two sorted halves merges them.
     let mut sorted = CHUNK_LENGTH / 2;
     loop {
         for part in array.chunks_mut(sorted * 2) {
@@ -314,7 +314,7 @@ mod tests {
             calls.extend(parts.map(|new| format!("replace({part}, {new})")));
             for count in [-1, 0, 1, 2, 12] {
                 calls.extend(["split", "split_rev"].map(|name| format!("{name}({part}, {count})")));
-                // Rhai's never ends with an empty string
+                // Skip the empty string, with which Rhai's `pad` loops forever.
                 calls.extend((part != parts[0]).then(|| format!("pad({count}, {part})")));
             }
         }

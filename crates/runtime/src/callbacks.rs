@@ -27,7 +27,7 @@ pub(super) fn register(module: &mut Module) {
 /// A function that is called for each element. It gets `N` other arguments first, such as the accumulator of `reduce`.
 struct Callback<'a, const N: usize> {
     ctx: &'a Call<'a>,
-    /// The function of arrays that calls it, for traces.
+    /// The name of the array function that calls the callback, for stack traces.
     caller: &'static str,
     pointer: &'a FnPtr,
     /// The number of its arguments, if it is a closure of the calling file with a parameter for the element.
@@ -98,7 +98,7 @@ fn filter(ctx: Call, array: &mut Array, test: FnPtr) -> EngineResult<Array> {
 }
 
 fn find(ctx: Call, array: &mut Array, test: FnPtr) -> EngineResult<Dynamic> {
-    // Rhai's `find` has this name in traces
+    // Rhai's own `find` shows up as `index_of` in stack traces.
     let found = position(&ctx, "index_of", array, &test, true)?;
     Ok(found.map_or(Dynamic::UNIT, |index| array[index].clone()))
 }

@@ -64,7 +64,7 @@ impl From<ClientError> for NativeError {
     }
 }
 
-/// A source comes from the command line, so that a dump that cannot be read is an error of usage.
+/// The source is given on the command line, so an unreadable dump is a usage error.
 impl From<SourceError> for NativeError {
     fn from(error: SourceError) -> Self {
         match error {

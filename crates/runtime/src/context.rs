@@ -42,7 +42,7 @@ pub struct NativeContext {
     /// Resource limits.
     pub limits: Limits,
     pub(super) permissions: Permissions,
-    /// A field instead of an extension for speed.
+    /// This is a field rather than an extension because a field is faster to access.
     pub(super) random: random::RandomSource,
     /// Weak, since the resolver and its modules refer to this context.
     pub(super) resolver: OnceLock<Weak<Resolver>>,
@@ -50,7 +50,7 @@ pub struct NativeContext {
 }
 
 impl NativeContext {
-    /// Creates a builder for a context without output that permits everything.
+    /// Creates a builder. By default, the context discards output and permits everything.
     pub fn builder() -> NativeContextBuilder {
         NativeContextBuilder::default()
     }
@@ -195,7 +195,7 @@ impl NativeContextBuilder {
             .environment()
             .simulation()
             .map(|simulation| simulation.seed());
-        // the seed of a simulation comes first, since it has to repeat the whole run
+        // The seed of a simulation takes precedence, since it has to reproduce the whole run.
         if let Some(seed) = simulated.or(self.seed) {
             random.seed(seed);
         }

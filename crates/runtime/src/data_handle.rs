@@ -36,7 +36,7 @@ pub trait SharedData: Any + Send + Sync {
     fn printed(self: Arc<Self>) -> HandleContent;
 }
 
-/// A script value whose copies refer to the same data. Handles are equal only if they do.
+/// A script value whose copies share the same data. Two handles are equal only if they refer to the same data.
 #[derive(Clone)]
 pub struct DataHandle(Arc<dyn SharedData>);
 
@@ -46,7 +46,7 @@ impl DataHandle {
         Self(data)
     }
 
-    /// The handle that a script value is, if any.
+    /// Returns the handle in a script value, or `None` for other values.
     pub fn of(value: &Dynamic) -> Option<Self> {
         value.read_lock::<Self>().map(|handle| handle.clone())
     }
@@ -79,7 +79,7 @@ pub fn to_plain(value: &Dynamic) -> Dynamic {
     to_plain_within(value, &mut Vec::new())
 }
 
-/// Like [`to_plain`], without a copy of values that are neither.
+/// Like [`to_plain`], but does not copy a value that is neither a handle nor a tree.
 pub fn into_plain(value: Dynamic) -> Dynamic {
     if value.is::<DataHandle>() || of_tree(&value).is_some() {
         to_plain(&value)

@@ -3,7 +3,7 @@
 /// Number of decimal digits that show whether a float lies exactly between two rounded values.
 const TIE_DIGITS: usize = 30;
 
-/// JavaScript's `toFixed` writes numbers from this one on with an exponent.
+/// JavaScript's `toFixed` switches to exponential notation at this magnitude.
 const MIN_EXPONENTIAL: f64 = 1e21;
 
 /// Formats a finite number with a fixed number of decimals; up to 100 decimals, ties are rounded away from zero.
@@ -23,7 +23,7 @@ pub fn exponential(number: f64, digits: usize) -> String {
     let (kept, rest) = mantissa.split_at(mantissa.len().saturating_sub(TIE_DIGITS));
     let is_tie = rest.trim_end_matches('0') == "5";
 
-    // Rust rounds a tie to the even digit. That is wrong only after an even digit, where adding one has no carry.
+    // Rust rounds ties to even. That differs only if the last digit is even, so adding one never carries.
     let mut kept = kept.trim_end_matches('.').to_owned();
     match kept.pop().and_then(|last| last.to_digit(10)) {
         Some(last) if is_tie && last.is_multiple_of(2) => format!("{kept}{}e{exponent}", last + 1),

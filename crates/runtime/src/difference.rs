@@ -1,5 +1,5 @@
-//! Describes where two values differ, in lines that fit a terminal. All assertions report with it; each brings its own
-//! equality of values without parts.
+//! Describes where two values differ, in lines that fit a terminal. All assertions use it for their messages, each with
+//! its own definition of equality for scalar values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,10 +13,10 @@ const MAX_DIFFERENCES: usize = 10;
 /// Parts at this depth are compared as a whole.
 const MAX_DEPTH: usize = 250;
 
-/// Characters of a value that shares its line with another one.
+/// Maximum length of a value that is shown on the same line as another one.
 const SHORT_VALUE_CHARS: usize = 40;
 
-/// Characters of a value that has a line for itself.
+/// Maximum length of a value that is shown on a line of its own.
 pub const LONG_VALUE_CHARS: usize = 80;
 
 /// Characters of a long string that are shown before and after its first difference.
@@ -25,12 +25,12 @@ const CONTEXT_CHARS: usize = 30;
 /// Decides whether an actual and an expected value are equal, unless both are arrays or both are maps.
 pub type Equality<'a> = &'a mut dyn FnMut(&Dynamic, &Dynamic) -> bool;
 
-/// Formats a value on one line. Of more than `max_chars` characters the middle is left out.
+/// Formats a value on one line, omitting the middle if it is longer than `max_chars` characters.
 pub fn abbreviated(value: &Dynamic, max_chars: usize) -> String {
     without_middle(&compact(value), max_chars)
 }
 
-/// Formats a value that shares its line with another one.
+/// Formats a value briefly, so that two fit on one line.
 pub fn brief(value: &Dynamic) -> String {
     abbreviated(value, SHORT_VALUE_CHARS)
 }
@@ -50,7 +50,7 @@ pub fn without_middle(text: &str, max_chars: usize) -> String {
 /// The differences between an actual and an expected value.
 #[derive(Debug, Default)]
 pub struct Differences {
-    /// Descriptions of the first ones.
+    /// The descriptions of the first few differences.
     lines: Vec<String>,
     count: usize,
 }
@@ -74,7 +74,7 @@ impl Differences {
         self.count == 0
     }
 
-    /// Returns `headline` with an indented line for each difference that it does not show itself.
+    /// Returns `headline`, followed by an indented line for each difference that it does not already show.
     pub fn below(&self, headline: &str) -> String {
         let mut text = headline.to_owned();
         for line in self.lines.iter().flat_map(|description| description.lines()) {
@@ -119,13 +119,12 @@ enum PathSegment {
     Index(usize),
 }
 
-/// A comparison in progress.
 struct Comparison<'a> {
     is_equal: Equality<'a>,
     path: Vec<PathSegment>,
-    /// The pairs of objects around the current parts: objects can contain themselves.
+    /// The pairs of objects that enclose the current values, to detect cycles.
     enclosing: Vec<(DataHandle, DataHandle)>,
-    /// 0 while differences are only counted.
+    /// Maximum number of differences to describe. It is 0 while differences are only being counted.
     max_lines: usize,
     differences: Differences,
 }
@@ -170,7 +169,7 @@ impl Comparison<'_> {
     }
 
     fn compare_elements(&mut self, actual: &[Dynamic], expected: &[Dynamic]) {
-        // without their common end, one inserted element is one difference instead of one for each later element
+        // Ignore the common suffix, so that an inserted element is one difference rather than one per later element.
         let mut common_end = 0;
         if actual.len() != expected.len() {
             self.add(|| format!("length {}, expected {}", actual.len(), expected.len()));
@@ -207,7 +206,7 @@ impl Comparison<'_> {
         let count_before = self.differences.count;
         let max_lines = std::mem::take(&mut self.max_lines);
 
-        // the segment only counts for the depth
+        // The path segment is a dummy that only serves to track the depth.
         self.compare_at(PathSegment::Index(0), Some(actual), Some(expected));
         let is_equal = self.differences.count == count_before;
 
@@ -243,12 +242,12 @@ fn segment_text(segment: &PathSegment) -> String {
     }
 }
 
-/// Returns whether a string, with its two quotes, cannot share a line with another one.
+/// Returns whether a quoted string is too long to share a line with another one.
 fn is_long(text: &str) -> bool {
     text.contains('\n') || text.chars().count() + 2 > SHORT_VALUE_CHARS
 }
 
-/// Describes two values that differ as a whole. With `is_whole`, the headline shows them already.
+/// Describes two unequal values. `is_whole` means that they are the top-level values, which the headline shows.
 fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
     if let Some(actual) = actual.read_lock::<ImmutableString>()
         && let Some(expected) = expected.read_lock::<ImmutableString>()
@@ -274,7 +273,7 @@ fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
     }
 }
 
-/// The type of a value with its article; `None` where the value says it, as `()` does.
+/// Returns the type of a value with its article, or `None` if the value makes it obvious, as `()` does.
 fn type_text(value: &Dynamic) -> Option<&'static str> {
     match Parts::of(value) {
         Parts::Elements(_) => Some("an array"),

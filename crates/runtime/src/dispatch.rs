@@ -75,7 +75,7 @@ fn add_overloads(module: &mut Module, namespace: &'static str, native: &'static 
     }
 }
 
-/// A function for one number of arguments, which may have any types.
+/// The fallback overload for one argument count. It accepts arguments of any type.
 struct Fallback {
     namespace: &'static str,
     native: &'static FnManifestEntry,
@@ -176,7 +176,7 @@ impl Fallback {
     }
 }
 
-/// Converts an argument to a map or an array if it stands for one. The parts of a tree stay trees.
+/// Converts a handle or tree argument to a map or an array. The values inside a tree remain trees.
 fn to_argument(value: Dynamic) -> Dynamic {
     into_plain(open_tree(value.flatten()))
 }

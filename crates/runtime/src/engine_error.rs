@@ -29,7 +29,7 @@ impl EngineError {
             return Self::from_caught(&inner);
         }
 
-        // the maps of Rhai name the variant of `EvalAltResult`
+        // In Rhai's error maps, `error` is the name of the `EvalAltResult` variant.
         string_member(&map, "error").filter(|name| name.starts_with("Error"))?;
         let outermost = Self {
             message: string_member(&map, "message")?,

@@ -60,7 +60,7 @@ struct ErrorFields {
     message: String,
     context: Map,
     stop: Option<Stop>,
-    /// Raised by a function of the script that a built-in one has called; passed on unchanged.
+    /// An error raised by a script callback of a built-in function. It is passed on unchanged.
     script_error: Option<Box<EvalAltResult>>,
 }
 
@@ -217,7 +217,7 @@ pub fn call<T>(
     }
 }
 
-/// Gives an error without a position that of the call, which Rhai omits for functions in a namespace.
+/// Sets the position of an error to that of the call if it has none. Rhai omits it for functions in a namespace.
 #[cold]
 pub fn at_call(mut error: Box<EvalAltResult>, call: &Call) -> Box<EvalAltResult> {
     if error.position().is_none() {
@@ -226,11 +226,11 @@ pub fn at_call(mut error: Box<EvalAltResult>, call: &Call) -> Box<EvalAltResult>
     error
 }
 
-/// Adapts messages to the program that runs the scripts; its function gets the kind and the message.
+/// Lets the embedding program rewrite error messages. The function receives the kind and the message.
 #[derive(Debug, Default)]
 pub struct MessageAdapter(pub Option<fn(&str, &mut String)>);
 
-/// Separate and cold, to keep successful calls fast.
+/// Adds position and function name to an error. It is a separate, cold function to keep successful calls fast.
 #[cold]
 fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAltResult> {
     if let Ok(run) = NativeContext::of(call)

@@ -21,10 +21,9 @@ const FIBONACCI_HASH: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// Builds script values from JSON.
 ///
-/// `null` becomes `()`, and of duplicate keys the last one counts.
+/// `null` becomes `()`, and the last of several duplicate keys wins.
 pub struct JsonParser<'d> {
     control: &'d RunControl,
-    /// Maximum nesting of arrays and objects.
     max_depth: usize,
     containers: Cell<u32>,
     strings: RefCell<Vec<Option<ImmutableString>>>,
@@ -42,7 +41,7 @@ impl<'d> JsonParser<'d> {
         }
     }
 
-    /// Returns a string; equal recent ones share their memory, as most values of the agency repeat.
+    /// Returns a string, sharing memory with a recent equal one. Most values in an agency occur many times.
     pub fn string(&self, text: &str) -> ImmutableString {
         // only the last eight bytes are hashed; a collision costs no more than an allocation
         let end = text

@@ -13,7 +13,7 @@ use crate::prelude::*;
 pub struct LargeInteger(pub u64);
 
 impl LargeInteger {
-    /// Returns the large integer that a script value is, if it is one.
+    /// Returns the large integer in a script value, or `None` for other values.
     pub fn of(value: &Dynamic) -> Option<Self> {
         value.read_lock::<Self>().map(|number| *number)
     }
@@ -35,7 +35,6 @@ pub(crate) fn as_integer(value: &Dynamic) -> Option<i128> {
     ordinary.or_else(|| Some(LargeInteger::of(value)?.0.into()))
 }
 
-/// Adds the type and its functions.
 pub(crate) fn register(module: &mut Module) {
     module.set_custom_type::<LargeInteger>("LargeInteger");
     module.set_native_fn("to_float", |number: LargeInteger| Ok(number.to_float()));

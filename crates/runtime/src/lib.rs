@@ -12,7 +12,7 @@
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
 //! | `data_handle`, `query` | values that refer to shared data; jq |
 //!
-//! Begin with [`script`]. The context of a run, its errors and its permissions refer to each other: the context holds
+//! Start with [`script`]. The context of a run, its errors and its permissions refer to each other: the context holds
 //! the permissions and the importer, a check of a permission returns an error, and an error takes its trace from the
 //! context.
 

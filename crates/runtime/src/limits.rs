@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 /// Highest call depth that can be configured.
 pub const MAX_CALL_DEPTH: usize = 256;
 
-/// The default memory limit is never higher.
+/// Upper bound for the default memory limit.
 const MAX_DEFAULT_MEMORY_BYTES: u64 = 4 << 30;
 
 /// Resource limits of scripts; `None` means unlimited.

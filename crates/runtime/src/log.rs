@@ -71,7 +71,7 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
     }
     let Some(sink) = &sink.0 else { return Ok(()) };
 
-    // they are older than this message
+    // Log pending server lines first, since they are older than this message.
     log_server_lines(run);
 
     match message.read_lock::<Array>() {
@@ -103,7 +103,7 @@ fn write_record(run: &Run, sink: &LogFunction, level: LogLevel, topic: &str, mes
 /// script, like everything that reaches the sink.
 #[cold]
 pub fn log_server_lines(run: &NativeContext) {
-    // they are taken also without a sink, so that they do not pile up
+    // Drain the lines even if there is no sink, so that they do not pile up.
     let lines = run.extension::<LogLevels>().servers.take();
     let Some(sink) = &run.extension::<LogSink>().0 else {
         return;
@@ -128,7 +128,7 @@ pub const GENERAL_TOPIC: &str = "general";
 #[derive(Debug, Default)]
 pub struct LogLevels {
     topics: Mutex<TopicLevels>,
-    /// Knows the level of its topic, so that servers need no lock to ask for it.
+    /// The servers' log. It has its own copy of its topic's level, so that servers can check it without locking.
     servers: Arc<ServerLog>,
 }
 

@@ -13,7 +13,7 @@ pub struct DeclaredOptions {
     pub function: &'static str,
     /// Position of the map among the arguments, from 0. The receiver of a method is not counted.
     pub argument: usize,
-    /// Several lists, because functions share some and constants cannot be concatenated.
+    /// The allowed keys. There are several lists because functions share some, and constants cannot be concatenated.
     pub key_lists: &'static [&'static [&'static str]],
 }
 
@@ -44,7 +44,7 @@ pub struct CallOptions {
 }
 
 impl CallOptions {
-    /// For maps inside of arguments and for calls from Rust: `#[options(…)]` creates those of a script's call.
+    /// Wraps a map nested in an argument, or one passed from Rust. For calls from scripts, `#[options(…)]` does this.
     ///
     /// # Errors
     /// Those of [`check_keys`].

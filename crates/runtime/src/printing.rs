@@ -24,10 +24,10 @@ const MAX_STRING_CHARS: usize = 256;
 /// Returns the label of a value whose type a higher crate defines, such as a server.
 type Labels = fn(&Dynamic) -> Option<String>;
 
-/// It is static because values are also printed without a run, and because it is the same for all hosts.
+/// The label function is a static because it is the same for all hosts, and values are also printed outside a run.
 static LABELS: OnceLock<Labels> = OnceLock::new();
 
-/// Sets the function that labels the values of higher crates; a second one is ignored.
+/// Sets the function that labels values of types from higher crates. Later calls are ignored.
 pub fn set_labels(labels: Labels) {
     LABELS.get_or_init(|| labels);
 }
@@ -80,7 +80,6 @@ pub fn format_printed(run: &Run, values: &[&mut Dynamic]) -> Result<String> {
 /// Elements printed between two deadline checks.
 const ELEMENTS_BETWEEN_CHECKS: usize = 512;
 
-/// Format settings.
 #[derive(Default)]
 struct Printer<'d> {
     /// Indentation per level; `None` prints one line.
@@ -88,7 +87,7 @@ struct Printer<'d> {
     max_string_chars: Option<usize>,
     /// Checked while printing, since values can be very large.
     control: Option<&'d RunControl>,
-    /// The handles around the value that is being written.
+    /// The handles that enclose the value being written, to detect cycles.
     open: RefCell<Vec<DataHandle>>,
 }
 
@@ -103,7 +102,7 @@ impl<'d> Printer<'d> {
 
     fn text_until_deadline(&self, value: &Dynamic) -> Result<String> {
         let text = self.text(value);
-        // after the deadline the text is incomplete
+        // Fail if the deadline has passed, since the text is then incomplete.
         self.control.map_or(Ok(()), RunControl::check_run)?;
         Ok(text)
     }
@@ -153,7 +152,7 @@ impl<'d> Printer<'d> {
         }
     }
 
-    /// The data of a handle can contain that handle.
+    /// Writes the data of a handle, which may contain the handle itself.
     fn handle(&self, handle: DataHandle, depth: usize, out: &mut String) {
         if self.open.borrow().contains(&handle) {
             out.push_str("...");
@@ -177,12 +176,12 @@ impl<'d> Printer<'d> {
         self.open.borrow_mut().pop();
     }
 
-    /// Checks the deadline at some of the elements.
+    /// Returns false once the deadline has passed. It is only checked every [`ELEMENTS_BETWEEN_CHECKS`] elements.
     fn has_time(&self, index: usize) -> bool {
         !index.is_multiple_of(ELEMENTS_BETWEEN_CHECKS) || self.control.is_none_or(|control| control.check_run().is_ok())
     }
 
-    /// Begins a line at a depth, unless everything is printed on one.
+    /// Starts a new line indented to `depth`, unless everything is printed on one line.
     fn new_line(&self, depth: usize, out: &mut String) {
         if let Some(indent) = self.indent {
             out.push('\n');

@@ -6,7 +6,7 @@ use rhai::{EvalAltResult, Module};
 
 use crate::prelude::*;
 
-/// Returns the text that stands for a map if it is a handle. Data from JSON never is one, since it has no methods.
+/// Returns the label of a map that is a handle. Data from JSON is never a handle, since it has no methods.
 pub(crate) fn label(map: &Map) -> Option<ImmutableString> {
     let label = map.get("_label")?.read_lock::<ImmutableString>()?.clone();
     map.values().any(Dynamic::is_fnptr).then_some(label)
@@ -23,7 +23,7 @@ pub fn kind(value: &Dynamic) -> Option<String> {
 pub(crate) fn register(module: &mut Module) {
     module.set_native_fn("to_string", |call: Call, map: Map| match label(&map) {
         Some(label) => Ok(label),
-        // In Rhai, both functions give the same text for a map.
+        // For an ordinary map, Rhai's `to_debug` gives the same text as the `to_string` that we replace.
         None => call.call_native_fn::<ImmutableString>("to_debug", (map,)),
     });
 

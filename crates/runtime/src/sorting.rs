@@ -1,7 +1,7 @@
 //! Replaces Rhai's functions that compare elements with a function of the script.
 //!
-//! Rhai's ignore the errors of that function, and take a float for "equal" (docs/upstream.md). In addition, a function
-//! with one parameter can return the key to sort by.
+//! Rhai's versions ignore errors in that function, and treat a float result as "equal" (docs/upstream.md). Ours also
+//! accept a function with one parameter, which returns the key to sort by.
 
 use std::cmp::Ordering;
 
@@ -28,7 +28,7 @@ pub(super) fn register(module: &mut Module) {
     changing("dedup").set_into_module(module, dedup);
 }
 
-/// Returns the error for a result of the function that a script has passed to `func`.
+/// Returns the error for a callback of `func` that has returned a value of the wrong type.
 fn wrong_result(ctx: &Call, func: &str, expected: &str, value: &Dynamic) -> Box<EvalAltResult> {
     let found = type_with_article(value);
     let message = format!("the function passed to '{func}' must return {expected}, not {found}");
@@ -59,7 +59,7 @@ fn sorted(ctx: &Call, func: &str, array: &Array, compare: &FnPtr) -> EngineResul
         return sorted_by_key(ctx, func, array, compare);
     }
 
-    // some functions never return 0, or only one of -1 and 1
+    // Some comparison functions never return 0, or return only one of -1 and 1.
     let compared = |a: &Dynamic, b: &Dynamic| call_comparison(ctx, func, compare, a, b);
     merge_sort(array.clone(), &mut |a, b| match compared(b, a)? {
         Ordering::Equal => Ok(compared(a, b)? == Ordering::Greater),
@@ -106,12 +106,12 @@ fn sorted_by_key(ctx: &Call, func: &str, array: &Array, key: &FnPtr) -> EngineRe
     Ok(sorted.into_iter().map(|(_, item)| item).collect())
 }
 
-/// The types of two keys that have no order.
+/// The types of two keys that cannot be compared.
 #[derive(Debug, thiserror::Error)]
 #[error("{0} and {1}")]
 struct IncomparableKeys(&'static str, &'static str);
 
-/// Compares two keys, arrays by their first different elements.
+/// Compares two keys. Arrays are compared lexicographically.
 fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, IncomparableKeys> {
     if let (Some(a), Some(b)) = (as_integer(a), as_integer(b)) {
         return Ok(a.cmp(&b));
@@ -140,7 +140,7 @@ fn compare_keys(a: &Dynamic, b: &Dynamic) -> std::result::Result<Ordering, Incom
         .ok_or_else(|| IncomparableKeys(type_with_article(a), type_with_article(b)))
 }
 
-/// Sorts stably. The sort functions of the standard library panic when a comparison is inconsistent, and cannot fail.
+/// A stable sort. Unlike the standard library's, it allows a comparison to fail or be inconsistent without a panic.
 pub fn merge_sort<T>(mut left: Vec<T>, is_after: &mut dyn FnMut(&T, &T) -> EngineResult<bool>) -> EngineResult<Vec<T>> {
     if left.len() < 2 {
         return Ok(left);

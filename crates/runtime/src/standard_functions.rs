@@ -18,7 +18,7 @@ const MAX_DECIMALS: INT = 1100;
 /// Returns the functions as a module for the global namespace.
 pub fn module() -> Module {
     let mut module = exported_module!(functions);
-    // Rhai's loops over blobs have values of a type without functions
+    // Rhai's own iterator over blobs yields bytes, a type for which scripts have no functions.
     module.set_iter(TypeId::of::<Blob>(), |blob| {
         let bytes = blob.cast::<Blob>().into_iter();
         Box::new(bytes.map(|byte| Dynamic::from_int(byte.into())))
@@ -27,7 +27,7 @@ pub fn module() -> Module {
     module
 }
 
-/// `extract` for strings is `sub_string`, so that it has the same name as for arrays.
+/// Adds `extract` as an alias of `sub_string`, so that strings and arrays use the same name.
 fn add_extract(module: &mut Module) {
     let (text, any) = (TypeId::of::<ImmutableString>(), TypeId::of::<Dynamic>());
     for types in [&[text, any][..], &[text, any, any]] {
@@ -39,7 +39,7 @@ fn add_extract(module: &mut Module) {
     }
 }
 
-/// Replaces `index_of` with a string. Rhai's first tries it as the name of a function (docs/upstream.md).
+/// Replaces `index_of` for a string argument, which Rhai first tries as a function name (docs/upstream.md).
 pub(super) fn replace_index_of(module: &mut Module) {
     fn position(array: &Array, text: &str, start: INT) -> EngineResult<INT> {
         let distance = usize::try_from(start.unsigned_abs()).unwrap_or(usize::MAX);
@@ -280,7 +280,7 @@ mod functions {
     }
 }
 
-/// Returns what a string lacks to a length. `func` is the name for errors.
+/// Returns the padding that extends a string to `length`. `func` is the function name for error messages.
 fn padding(ctx: &Call, func: &'static str, text: &str, length: INT, with: &str) -> EngineResult<String> {
     let length = usize::try_from(length).unwrap_or_default();
     let missing = length.saturating_sub(text.chars().count());

@@ -14,7 +14,7 @@ use crate::large_integer::{LargeInteger, from_unsigned};
 use crate::prelude::*;
 use crate::{call, query};
 
-/// Functions that only read a map or an array: they get its top level, whose values are trees again.
+/// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
 const READERS: [(&str, &[usize]); 22] = [
     ("+", &[1]),
     ("all", &[1]),
@@ -104,7 +104,7 @@ pub fn open_tree(value: Dynamic) -> Dynamic {
     of_tree(&value).map_or(value, |json| top_level(&json))
 }
 
-/// Converts JSON to maps and arrays. `check` is called for each of these, and can stop the conversion.
+/// Converts JSON to maps and arrays. `check` is called for each map and array, and can stop the conversion.
 pub(crate) fn expand<E>(value: &Value, check: &mut impl FnMut() -> Result<(), E>) -> Result<Dynamic, E> {
     if matches!(value, Value::Array(_) | Value::Object(_)) {
         check()?;
@@ -112,7 +112,7 @@ pub(crate) fn expand<E>(value: &Value, check: &mut impl FnMut() -> Result<(), E>
     convert_level(value, |part| expand(part, check))
 }
 
-/// Converts the trees in a value to maps and arrays, for code that knows no trees.
+/// Converts the trees in a value to maps and arrays, for code that cannot handle trees.
 pub fn expand_trees(mut value: Dynamic) -> Dynamic {
     value.deep_scan(|part| {
         if let Some(json) = of_tree(part) {
@@ -151,7 +151,7 @@ impl MapTree {
 }
 
 impl ArrayTree {
-    /// A negative index counts from the end.
+    /// Returns an element. A negative index counts from the end.
     fn element(&self, index: INT) -> Option<Dynamic> {
         let distance = usize::try_from(index.unsigned_abs()).ok()?;
         let index = if index < 0 {
@@ -182,12 +182,11 @@ fn read_only() -> Box<EvalAltResult> {
     NativeError::without_number("tree.read_only", ErrorName::TypeError, message).into_engine_error(Position::NONE)
 }
 
-/// Fails unless an assignment leaves a value as it is: Rhai assigns to `tree.name` after `tree.name.len()`.
+/// Rejects an assignment unless the value is unchanged. Rhai writes `tree.name` back after `tree.name.len()`.
 fn reject_change(old: &Dynamic, new: &Dynamic) -> EngineResult<()> {
     if is_equal(old, new) { Ok(()) } else { Err(read_only()) }
 }
 
-/// Adds the types and the functions of trees.
 pub(crate) fn register(module: &mut Module) {
     add_map_functions(module);
     add_array_functions(module);
@@ -213,7 +212,7 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("index$set$", |tree: MapTree, key: &str, new: Dynamic| {
         reject_change(&tree.member(key), &new)
     });
-    // all values have this property, which would hide the member
+    // Rhai gives every value a `tag` property, which would hide a member of that name.
     module.set_native_fn("get$tag", |tree: MapTree| Ok(tree.member("tag")));
     module.set_native_fn("set$tag", |tree: MapTree, new: Dynamic| {
         reject_change(&tree.member("tag"), &new)
@@ -295,7 +294,7 @@ fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
     for (name, counts) in READERS {
         for &count in counts {
             add_method(module, tree, name, count, move |ctx, value, others| {
-                // the second list of `+` and `zip`
+                // The second operand of `+` and `zip` may be a tree as well.
                 for other in others.iter_mut().filter(|_| matches!(name, "+" | "zip")) {
                     **other = open_tree(other.take());
                 }

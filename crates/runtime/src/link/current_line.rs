@@ -17,7 +17,7 @@ use super::number_at;
 use crate::script::stdlib::SOURCE_PREFIX;
 use crate::{EngineResult, lock};
 
-/// Keyword of a function's new body. The number of its statements in [`CurrentLine::bodies`] follows.
+/// The keyword of a function's new body. It is followed by the index of its statements in [`CurrentLine::bodies`].
 const TRACKED_BODY: &str = "agencysh_tracked_body";
 
 /// Key of an expression that sets the line. Scripts cannot write it.
@@ -28,7 +28,7 @@ const AT_LINE: &str = "line$";
 pub struct ScriptLine {
     /// The name of its source.
     pub source: ImmutableString,
-    /// Where its expression begins.
+    /// The position at which the running expression starts.
     pub position: Position,
 }
 
@@ -117,7 +117,7 @@ impl CurrentLine {
     }
 }
 
-/// Copies the statements of a function, which only a walk can reach.
+/// Copies the statements of a function, which Rhai only exposes through a tree walk.
 fn statements_of(function: &Shared<ScriptFuncDef>) -> Vec<Stmt> {
     let mut module = Module::new();
     module.set_script_fn(Shared::clone(function));

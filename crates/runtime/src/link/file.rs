@@ -16,13 +16,13 @@ use crate::{EngineResult, lock};
 /// The keyword in the body of a gateway.
 pub(super) const ENTER: &str = "enter__file";
 
-/// The variable of a library with the number of its file. Scripts cannot write this name.
+/// The name of the library variable that holds the number of its file. It is not a valid identifier in scripts.
 pub(super) const FILE_NUMBER: &str = "file$";
 
 /// Separates the name of a function from the number of its file, in the name of a gateway for pointers.
 const IN_FILE: &str = "__in_file_";
 
-/// Returns the name of a function as its file has it; pointers and traces may have the name of its gateway.
+/// Returns the name of a function as written in its file, given a gateway name from a pointer or stack trace.
 pub fn written_name(name: &str) -> &str {
     name.rsplit_once(IN_FILE).map_or(name, |(name, _)| name)
 }
@@ -48,20 +48,20 @@ pub struct Export {
 pub struct File {
     pub(super) number: usize,
     pub(super) name: ImmutableString,
-    /// Its functions; and for each name of a function, a variable with the pointer to its gateway.
+    /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
     pub(super) library: Shared<Module>,
     /// Gateways to all its functions, under names that no other file has.
     pub(super) gateways: Module,
-    /// Its functions by number, each with its gateway under the same name.
+    /// The file's functions, indexed by number, each paired with the gateway of the same name.
     functions: Vec<(Shared<ScriptFuncDef>, Shared<ScriptFuncDef>)>,
-    /// For the name in each of its pointers: the numbers of the overloads, those with fewer parameters first.
+    /// Maps the name in a function pointer to the numbers of its overloads, sorted by parameter count.
     pub(super) overloads: HashMap<ImmutableString, Vec<usize>>,
     environment: Mutex<Environment>,
-    /// The number of imports in [`Environment::state`], which each call that leaves the file needs.
+    /// The number of imports in [`Environment::state`], cached because every call that leaves the file needs it.
     top_level_imports: AtomicUsize,
     /// Set once a module has been run.
     exports: OnceLock<Shared<Module>>,
-    /// The exports as last imported, with their levels of sub-modules.
+    /// The exports as they were last imported, and how many levels of sub-modules they include.
     view: Mutex<Option<(usize, Shared<Module>)>>,
     /// The variables that it has exported so far.
     variables: Mutex<Vec<Export>>,
@@ -71,14 +71,14 @@ pub struct File {
     pub(super) extension: Arc<OnceLock<Box<dyn Any + Send + Sync>>>,
 }
 
-/// What the functions of a file run in.
+/// The state in which the functions of a file run.
 #[derive(Default)]
 struct Environment {
     /// Its imports and constants; `None` before its first statement.
     state: Option<GlobalRuntimeState>,
-    /// For each call that has left the file and not returned: the imports of the blocks around that call.
+    /// A stack with the block-level imports that were in scope at each call that has left the file and not returned.
     block_imports: Vec<Imports>,
-    /// Those of finished calls: copying the state and filling a new cache takes longer than most functions.
+    /// Frames of finished calls, kept for reuse: creating one takes longer than running most functions.
     #[expect(clippy::vec_box, reason = "frames are large, and move twice for each call")]
     idle_frames: Vec<Box<Frame>>,
 }
@@ -90,7 +90,7 @@ pub(super) struct Frame {
 }
 
 impl File {
-    /// `is_input` is true for an input of a session.
+    /// Creates a linked file. `is_input` is true for an input of a session.
     pub(super) fn new(
         engine: &Engine,
         number: usize,
@@ -220,7 +220,7 @@ impl File {
         }
     }
 
-    /// The function with a number of [`Self::overloads`].
+    /// Returns a function by its number, as listed in [`Self::overloads`].
     pub(super) fn function(&self, number: usize) -> &ScriptFuncDef {
         &self.functions[number].0
     }
@@ -234,7 +234,7 @@ impl File {
         };
     }
 
-    /// Returns the imports that code of this file has made inside of the blocks and functions that it is in.
+    /// Returns the imports that the running code has made in its enclosing blocks and functions, not at the top level.
     pub(super) fn block_imports(&self, global: &GlobalRuntimeState) -> Imports {
         let top_level = self.top_level_imports.load(Ordering::Relaxed);
         if global.num_imports() <= top_level {
@@ -246,7 +246,7 @@ impl File {
             .collect()
     }
 
-    /// Runs a call that leaves the file. Closures that it calls back have `imports`, too.
+    /// Runs a call into another file. If that calls back a closure of this file, the closure sees `imports`.
     pub(super) fn with_block_imports<T>(&self, imports: Imports, call: impl FnOnce() -> T) -> T {
         if imports.is_empty() {
             return call();
@@ -274,7 +274,7 @@ impl File {
             return Err(format!("'{ENTER}' is a reserved word").into());
         };
 
-        // besides the arguments it has the variables of a caller that uses `call!`
+        // Besides the arguments, the scope holds the caller's variables if the caller used `call!`.
         let mut scope = std::mem::take(caller.scope_mut());
         let mut values: Vec<Dynamic> = function
             .params
@@ -287,7 +287,7 @@ impl File {
         let result = self.run(engine, frame, &mut scope, function, this, &mut values);
         *caller.scope_mut() = scope;
 
-        // Rhai is about to add the gateway to the trace, with the current source: it takes the place of the function
+        // Drop the function's own trace entry. Rhai is about to add one for the gateway, with the current source.
         result.map_err(|error| {
             caller.global_runtime_state_mut().source = Some(self.name.clone());
             match *error {
@@ -297,7 +297,7 @@ impl File {
         })
     }
 
-    /// Returns a frame for one of its functions, at a depth of calls; `None` before its first statement.
+    /// Returns a frame for a call at depth `level`, or `None` if the file has not run its first statement yet.
     pub(super) fn frame(&self, gateways: Shared<Module>, level: usize) -> Option<Box<Frame>> {
         let mut environment = lock(&self.environment);
         let mut frame = match environment.idle_frames.pop() {
@@ -357,7 +357,7 @@ impl File {
         }
 
         for (_, value, aliases) in scope {
-            // a constant that stayed shared with its closures would be locked while one of them runs as its method
+            // Unshare constants. A shared one would be locked while one of its own closures runs as its method.
             let value = if value.is_read_only() { value.flatten() } else { value };
             for alias in aliases {
                 exports.set_var(alias.as_str(), value.clone());

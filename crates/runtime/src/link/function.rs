@@ -8,9 +8,9 @@ use super::file::is_gateway_name;
 use super::{File, file_number};
 use crate::{EngineResult, NativeContext, lock};
 
-/// A function or closure of a linked file, as one built-in function is about to call it.
+/// A function or closure of a linked file, resolved for a call from a built-in function.
 ///
-/// Unlike Rhai's call of a pointer, it knows the files that were loaded a moment ago, and it reuses function caches.
+/// Unlike a call through Rhai's `FnPtr`, it sees files that have only just been loaded, and it reuses function caches.
 pub struct LinkedFunction<'a> {
     pointer: &'a FnPtr,
     file: Arc<File>,
@@ -104,8 +104,8 @@ impl<'a> LinkedFunction<'a> {
     }
 }
 
-/// For `Engine::on_missing_function`: calls a gateway of a module that a built-in function has loaded within the
-/// current expression, so that the run has had no occasion to get it. Returns `None` for all other functions.
+/// For `Engine::on_missing_function`: calls a gateway that the run does not know yet, because a built-in function
+/// loaded its module within the current expression. Returns `None` for all other functions.
 ///
 /// # Errors
 /// What the function throws.
@@ -115,7 +115,7 @@ pub fn call_new_gateway(
     is_method: bool,
     context: &mut EvalContext,
 ) -> EngineResult<Option<Dynamic>> {
-    // every method of a `js` object comes this way
+    // Return early, because every method call on a `js` object passes through this hook.
     if !is_gateway_name(name) {
         return Ok(None);
     }

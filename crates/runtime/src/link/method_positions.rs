@@ -24,25 +24,25 @@ thread_local! {
 /// The name of a method, and its number of parameters with the receiver.
 type Method = (String, usize);
 
-/// For `Engine::on_missing_function`, which has to call it first: the position of the call, if that is known.
+/// Returns the position of the call, if known. `Engine::on_missing_function` must call this before anything else.
 pub fn take_method_position() -> Position {
     POSITION.replace(Position::NONE)
 }
 
-/// Adds these functions to the files of one engine.
+/// Adds the position-recording functions to the files of one engine.
 #[derive(Default)]
 pub(super) struct MethodPositions {
-    /// The functions of the engine that take an object. One in a file would hide them.
+    /// The engine's functions that take an object. A function of the same name in a file would shadow them.
     registered: OnceLock<HashSet<Method>>,
 }
 
 impl MethodPositions {
     /// Returns a function for each method that `ast` calls, for the library of its file.
     ///
-    /// An input of a session `inherits_objects` from earlier inputs; a file has only those that it creates.
+    /// `inherits_objects` is true for an input of a session, which may use `js` objects created by earlier inputs.
     pub(super) fn functions(&self, engine: &Engine, ast: &AST, inherits_objects: bool) -> Module {
         let mut library = Module::new();
-        // errors are not shown at places in the standard library
+        // Error reports never point into the standard library, so it needs no positions.
         if ast.source().is_some_and(|name| name.starts_with(SOURCE_PREFIX)) {
             return library;
         }
@@ -60,7 +60,7 @@ impl MethodPositions {
     }
 }
 
-/// The methods that a script calls; none unless it uses `js` or a module of arangosh, and so has objects.
+/// Returns the methods that a script calls, or none if it uses neither `js` nor an arangosh module.
 fn called_methods(ast: &AST, mut has_objects: bool) -> HashSet<Method> {
     let mut methods = HashSet::new();
     ast.walk(&mut |nodes| {
@@ -97,7 +97,7 @@ fn registered_methods(engine: &Engine) -> HashSet<Method> {
     methods.into_iter().collect()
 }
 
-/// Fails with the error that Rhai has for a missing function.
+/// Records the position of the call, then fails with Rhai's error for a missing function.
 fn note_position(call: Option<NativeCallContext>, arguments: &mut [&mut Dynamic]) -> EngineResult<Dynamic> {
     let call = call.ok_or("a method was called without a context")?;
     POSITION.set(call.call_position());

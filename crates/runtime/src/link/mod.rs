@@ -40,7 +40,7 @@ pub const CLOSURE_PREFIX: &str = "anon$";
 /// Key of the statement that records the state of a file. Scripts cannot write it.
 const RECORD: &str = "record$";
 
-/// Takes the place of `Fn` in linked files: Rhai's pointers are mere names, which any file may have.
+/// Replaces `Fn` in linked files. Rhai's own pointers are just names, which could match a function in any file.
 const POINTER_TO: &str = "Fn$";
 
 /// The number of the running script among the files.
@@ -56,9 +56,9 @@ pub type Imports = Vec<(ImmutableString, Shared<Module>)>;
 #[derive(Default)]
 pub struct Linker {
     files: Mutex<Files>,
-    /// Address of [`Files::gateways`]: tells without a lock whether a run has the latest ones.
+    /// The address of [`Files::gateways`], used to check without locking whether a run has the latest gateways.
     gateways_address: AtomicUsize,
-    /// Levels of sub-modules that any file has named: 1 for `a::b::f()`.
+    /// The deepest level of sub-modules that any file refers to, such as 1 for `a::b::f()`.
     nesting: AtomicUsize,
     /// Set while a file is parsed with [`POINTER_TO`].
     renames_pointers: AtomicBool,
@@ -132,7 +132,7 @@ struct Record {
 /// What a file has done before a [`RECORD`] statement.
 #[derive(Clone)]
 enum Event {
-    /// Nothing yet; it inherits these imports.
+    /// The file is about to start, and inherits these imports.
     Begin(Imports),
     Import,
     Export {
@@ -187,7 +187,7 @@ impl Linker {
         Ok(with_records(ast, &Arc::new(file), inherited))
     }
 
-    /// The linked script that has begun last.
+    /// The linked script that was started most recently.
     pub(crate) fn script(&self) -> Option<Arc<File>> {
         lock(&self.files).script.clone()
     }
@@ -222,7 +222,7 @@ impl Linker {
         Ok(file.finish(scope, |import| files.module_with_id(import)?.exports()))
     }
 
-    /// Returns the exports of a module as they are imported: with only those levels of sub-modules that files name.
+    /// Returns the exports of a module for an import, pruned to the levels of sub-modules that some file refers to.
     ///
     /// Rhai indexes every path through all sub-modules, which takes exponential time in the layers of a program.
     pub fn view(&self, exports: &Shared<Module>) -> Shared<Module> {
@@ -234,7 +234,7 @@ impl Linker {
             .unwrap_or_else(|| Shared::clone(exports))
     }
 
-    /// Gives a run the gateways of modules that were loaded since it got them.
+    /// Updates a run with the gateways of any modules that have been loaded since the last update.
     #[inline]
     pub fn refresh(&self, global: &mut GlobalRuntimeState) {
         if let [_, gateways, _] = &mut global.lib[..]
@@ -244,7 +244,7 @@ impl Linker {
         }
     }
 
-    /// For `Engine::on_var`: returns a pointer if `name` is no variable, but a function of a linked file.
+    /// For `Engine::on_var`: returns a pointer if `name` refers to a function of a linked file rather than a variable.
     #[inline]
     pub fn variable(&self, name: &str, index: usize, context: &mut EvalContext) -> Option<Dynamic> {
         let global = context.global_runtime_state_mut();
@@ -262,13 +262,12 @@ impl Linker {
         context.global_runtime_state().lib[0].get_var(name)
     }
 
-    /// Lets [`Self::refresh`] see that the gateways have changed.
     fn publish(&self, files: &Files) {
         self.gateways_address
             .store(Arc::as_ptr(&files.gateways).addr(), Ordering::Relaxed);
     }
 
-    /// The [`RECORD`] statement: from now on, the file has the exports and imports that it has here.
+    /// Executes a [`RECORD`] statement, which publishes the file's exports and imports up to this point.
     fn record(&self, context: &mut EvalContext, record: &Record) {
         match &record.event {
             Event::Begin(inherited) => self.begin(context, &record.file, inherited),
@@ -278,7 +277,7 @@ impl Linker {
                 alias,
                 position,
             } => {
-                // a script that is reduced to its functions lacks most variables
+                // The variable may be missing if the script has been reduced to its functions.
                 if let Some(value) = context.scope().get(variable).map(Dynamic::flatten_clone) {
                     record.file.add_variable(Export {
                         name: alias.clone(),
@@ -320,7 +319,7 @@ impl Linker {
             .extend([&file.library, &files.gateways, &file.library].map(Shared::clone));
     }
 
-    /// The body of a gateway; `numbers` are those of the file and of its function.
+    /// Executes the body of a gateway. `numbers` holds the file number and the function number.
     fn enter(&self, context: &mut EvalContext, numbers: &[Expression]) -> EngineResult<Dynamic> {
         let global = context.global_runtime_state();
         let caller = file_number(global);
@@ -330,7 +329,7 @@ impl Linker {
         let gateways = Shared::clone(&files.gateways);
         drop(files);
 
-        // only a script that writes the keyword itself can have other numbers
+        // The numbers can only be invalid if a script has used the keyword itself.
         let (Some(file), Some(function)) = (file, number_at(numbers, 1)) else {
             return Err(format!("'{ENTER}' is a reserved word").into());
         };
@@ -366,7 +365,7 @@ pub fn calling_file(call: &NativeCallContext) -> Option<Arc<File>> {
     lock(&resolver.linker.files).get(number).cloned()
 }
 
-/// Returns a script with a [`RECORD`] statement at its beginning, after each export, and after each run of imports.
+/// Inserts a [`RECORD`] statement at the start of a script, after each export and after each group of imports.
 fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
     let mut statements = vec![record_statement(file, Event::Begin(inherited))];
     for run in ast
@@ -413,7 +412,7 @@ fn event_of(statement: &Stmt) -> Option<Event> {
     })
 }
 
-/// Returns whether the linker has added a statement.
+/// Returns whether a statement was inserted by the linker.
 pub fn is_link_statement(statement: &Stmt) -> bool {
     matches!(statement, Stmt::Expr(expression)
         if matches!(&**expression, Expr::Custom(custom, _) if custom.state.is::<Record>()))

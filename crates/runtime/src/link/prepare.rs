@@ -9,7 +9,7 @@ use rhai::{
 use super::{Linker, POINTER_TO};
 use crate::lock;
 
-/// Number of attempts to get closures whose names no other file has.
+/// Maximum number of attempts to make the closure names of a file unique among all files.
 const MAX_ATTEMPTS: usize = 100;
 
 /// The constructs of a script that matter for parsing and linking.
@@ -65,7 +65,7 @@ impl Usage {
 impl Linker {
     /// Returns whether a script has to be linked.
     pub fn is_needed(ast: &AST) -> bool {
-        // the text of `eval` may have imports
+        // Code that is passed to `eval` may contain imports.
         let usage = Usage::of(ast);
         !usage.aliases.is_empty() || usage.has_dynamic_names || usage.uses_js
     }
@@ -97,7 +97,7 @@ impl Linker {
                 break;
             }
 
-            // from the end, so that a blank does not move the places that are still to come
+            // Insert from the end, so that a space does not shift the remaining positions.
             places.sort_unstable_by_key(|place| (place.line(), place.position()));
             for place in places.into_iter().rev() {
                 insert_blank(&mut shifted, place);
@@ -128,7 +128,7 @@ impl Linker {
         }
     }
 
-    /// Returns where the bodies of those closures begin whose names another file has, too.
+    /// Returns the start positions of the closure bodies whose generated names also occur in another file.
     fn ambiguous_closures(&self, ast: &AST, name: &str) -> Vec<Position> {
         let files = lock(&self.files);
         let closures = ast.iter_fn_def();

@@ -56,7 +56,7 @@ pub(super) fn resolve_symlinks(path: &Path, last: FinalSymlink) -> io::Result<Pa
             }
             let target = std::fs::read_link(&real)?;
             real.pop();
-            // an absolute target begins with the root, which replaces `real` when it is pushed
+            // An absolute target starts with the root component, which resets `real` when it is pushed.
             push_components(&mut remaining, &target);
         }
     }

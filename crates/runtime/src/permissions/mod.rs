@@ -133,10 +133,10 @@ struct Denial {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Permissions {
     granted: BTreeSet<Permission>,
-    /// Restrict granted permissions; `None` means everything.
+    /// These fields restrict a granted permission. `None` means no restriction.
     files: Option<Arc<Vec<PathBuf>>>,
     network: Option<Arc<AllowedHosts>>,
-    /// Names, or beginnings of names that end with `*`.
+    /// Variable names, or prefixes followed by `*`.
     environment: Option<Arc<Vec<String>>>,
     pinned: PinnedPaths,
 }
@@ -203,10 +203,10 @@ impl Permissions {
         self
     }
 
-    /// Restricts file access to this folder and the run's temporary folder; call it again for more folders.
+    /// Restricts file access to this directory and the run's temporary directory; call it again for more directories.
     ///
     /// # Errors
-    /// The folder does not exist or is not accessible.
+    /// The directory does not exist or is not accessible.
     pub fn files_below(mut self, folder: &Path) -> Result<Self, PermissionError> {
         let failed = |source| PermissionError::Folder {
             folder: folder.to_owned(),
@@ -275,7 +275,7 @@ impl NativeContext {
         }
     }
 
-    /// Fails with number 9 in a simulated run, whose time would stand still while the system works on `what`.
+    /// Fails with number 9 in a simulated run, because virtual time would stand still while the system handles `what`.
     pub fn require_real_time(&self, what: &str) -> Result<()> {
         if self.control.environment().simulation().is_none() {
             return Ok(());
@@ -299,7 +299,7 @@ impl NativeContext {
     }
 
     /// Like [`Self::permitted_path`] for a file that the host has named, such as the log of a server. It needs no
-    /// permission, unless scripts could have replaced it, or a folder above it, by a link.
+    /// permission, unless scripts could have replaced it, or a directory above it, by a link.
     ///
     /// # Errors
     /// Number 11 for a link to a file that the run may not read.
@@ -310,7 +310,7 @@ impl NativeContext {
         Ok(PermittedPath::new(path.to_owned()))
     }
 
-    /// Returns a context that is only good for checking permissions, for values that do so after the current call.
+    /// Returns a context that can only check permissions, for values that need to do so after the current call.
     pub fn with_same_permissions(&self) -> Arc<Self> {
         let temporary = self.extension::<TempDirectory>();
         Self::builder()
@@ -324,7 +324,7 @@ impl NativeContext {
         path.file_name().is_some() && self.path_in_roots(path, FinalSymlink::Keep).is_ok()
     }
 
-    /// Checks that a path is inside of the permitted folders. Where there are such, the result is the resolved path.
+    /// Checks that a path is inside the permitted directories. If access is restricted, returns the resolved path.
     fn path_in_roots(&self, path: &Path, last: FinalSymlink) -> Result<PathBuf> {
         self.require(Permission::Files)?;
 

@@ -1,5 +1,5 @@
-//! Paths that scripts may use because the host has named them: a script, its folder, module folders and the temporary
-//! folder.
+//! Paths that scripts may use because the host has named them: a script, its directory, module directories and the
+//! temporary directory.
 //!
 //! A script could replace such a path by a link, for itself or for a later script. So the path is *pinned* before any
 //! script runs: it is resolved once, and keeps that meaning for all hosts with clones of the same [`Permissions`].
@@ -35,7 +35,7 @@ impl Permissions {
             return real.clone();
         }
 
-        // Other scripts either cannot create links or may read everything, so their host is free to change its links.
+        // Pinning only matters with restricted file access. Other scripts cannot create links, or may read anything.
         let real = real_path(path);
         if self.files.is_some() {
             pinned.insert(absolute(path), real.clone());
@@ -43,13 +43,13 @@ impl Permissions {
         real
     }
 
-    /// Pins a script and its folder, and returns both.
+    /// Pins a script and its directory, and returns both.
     pub fn pin_script(&self, script: &Path) -> [PathBuf; 2] {
         [script, parent_folder(script)].map(|path| self.pin(path))
     }
 
-    /// Pins the scripts that a search of the `named` files and folders has found. Nobody has named a link among them,
-    /// so it does not permit a target outside of its own folder.
+    /// Pins the scripts found by searching the `named` files and directories. A link among them was not named
+    /// explicitly, so it does not grant access to a target outside its own directory.
     pub fn pin_found_scripts(&self, named: &[PathBuf], found: &[PathBuf]) {
         let searched: Vec<PathBuf> = named.iter().map(|path| self.pin(path)).collect();
         let Some(substitute) = searched.first() else { return };
@@ -60,7 +60,7 @@ impl Permissions {
                 continue;
             }
 
-            // This happens when a folder is searched again after a script has replaced it.
+            // This happens when a directory is searched again after a script has replaced it.
             let folder = parent_folder(script);
             let real = real_path(folder);
             if !searched.iter().any(|searched| real.starts_with(searched)) {
@@ -76,7 +76,7 @@ impl Permissions {
         }
     }
 
-    /// Gives a path a meaning that is permitted anyway, so that it cannot be pinned to the target of a link later.
+    /// Pins a path to `real`, which is permitted anyway, so that it cannot later be pinned to the target of a link.
     fn pin_as(&self, path: &Path, real: PathBuf) {
         lock(&self.pinned.0).entry(absolute(path)).or_insert(real);
     }
@@ -112,7 +112,7 @@ fn absolute(path: &Path) -> PathBuf {
     std::path::absolute(&path).unwrap_or(path)
 }
 
-/// A path that cannot be resolved, such as a loop of links, cannot be opened either.
+/// Resolves a path if possible. Failure is harmless: a path such as a symlink loop cannot be opened either.
 fn real_path(path: &Path) -> PathBuf {
     let path = absolute(path);
     resolve_symlinks(&path, FinalSymlink::Follow).unwrap_or(path)

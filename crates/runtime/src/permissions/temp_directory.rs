@@ -1,4 +1,4 @@
-//! The directory for temporary files, which scripts may use whatever their root folders are.
+//! The directory for temporary files, which scripts may use whatever their root directories are.
 
 #![allow(clippy::disallowed_methods, reason = "scripts do not choose these paths")]
 
@@ -9,7 +9,7 @@ use agencysh_os::process_identity::{has_ended, own_identity};
 
 use crate::prelude::*;
 
-/// Beginning of the directory's name; the identity of the process and `_` follow.
+/// The prefix of the directory name. It is followed by the identity of the process and `_`.
 const PREFIX: &str = "agencysh_";
 
 /// The directory for temporary files of a run.
@@ -31,7 +31,7 @@ impl TempDirectory {
         }
     }
 
-    /// Creates the directory, also again after a script has removed it.
+    /// Returns the directory, creating it on first use or if a script has removed it.
     fn get(&self) -> std::io::Result<PathBuf> {
         let mut created = lock(&self.created);
         if let Some(path) = self.configured.as_ref().or(created.as_ref()) {

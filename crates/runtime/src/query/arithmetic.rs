@@ -142,7 +142,7 @@ fn repeat(text: &str, times: f64) -> Value {
     Ok(JqValue::text(&text.repeat(times.ceil() as usize)))
 }
 
-/// The quotient of two integers, if it is one.
+/// Returns the quotient of two integers if the division has no remainder.
 fn divide_exactly(a: i64, b: i64) -> Option<i64> {
     if a.checked_rem(b)? == 0 { a.checked_div(b) } else { None }
 }
@@ -178,7 +178,7 @@ impl Neg for JqValue {
 
     fn neg(self) -> Value {
         match self {
-            // a multiplication makes a float of `i64::MIN`, which has no opposite
+            // Multiplying by -1 turns `i64::MIN`, whose negation would overflow, into a float.
             Self::Integer(_) | Self::LargeInteger(_) | Self::Float(_) => self * Self::Integer(-1),
             other => Err(Error::typ(other, "number")),
         }

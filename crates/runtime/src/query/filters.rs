@@ -49,7 +49,7 @@ where
     theirs.chain(own.into_iter().map(run)).chain([check_filter()])
 }
 
-/// Returns a filter that passes its input on, or halts the program, which cannot catch that.
+/// Returns a filter that passes its input through, or halts the program in a way that it cannot catch.
 fn check_filter<D: for<'a> DataT<V<'a> = JqValue>>() -> Fun<D> {
     fn checked<'a, T: 'a>(input: T) -> ValXs<'a, T, JqValue> {
         box_once(if budget::count_step() {
@@ -90,14 +90,14 @@ fn own_filters<D: for<'a> DataT<V<'a> = JqValue>>() -> Box<[Filter<RunPtr<D>>]> 
         ("split_matches", v(2), |cv| bome(match_regex(cv, RegexOutput::Both))),
         ("split_", v(2), |cv| bome(match_regex(cv, RegexOutput::Between))),
         ("range", v(3), |mut cv| {
-            // the last argument is on top
+            // The arguments are popped in reverse order.
             let (by, to, from) = (cv.0.pop_var(), cv.0.pop_var(), cv.0.pop_var());
             Box::new(range(from, to, by).map(|value| value.map_err(Exn::from)))
         }),
     ])
 }
 
-/// `range(from; to; by)`. It counts its steps, since it need not end.
+/// Implements `range(from; to; by)`. It counts its steps against the budget, since it may be infinite.
 fn range(from: JqValue, to: JqValue, by: JqValue) -> impl Iterator<Item = Value> {
     let direction = by.cmp(&JqValue::Integer(0));
     let mut next = Some(from);
@@ -217,7 +217,7 @@ fn build_regex(regex: &str, flags: &str) -> Result<Regex, Error> {
     let mut builder = RegexBuilder::new(regex);
     for flag in flags.chars() {
         match flag {
-            // all matches, and none that is empty
+            // These flags (find all matches, skip empty matches) do not affect how the pattern is compiled.
             'g' | 'n' => {}
             'i' => drop(builder.case_insensitive(true)),
             'm' => drop(builder.multi_line(true)),

@@ -38,7 +38,7 @@ fn failed(reason: impl Into<String>) -> NativeError {
 /// # Errors
 /// `query.syntax`, `query.failed`, `limit.size`; the run or its script has to end.
 pub fn query(run: &NativeContext, value: &Dynamic, program: &str) -> NativeResult<Array> {
-    // only on its own thread the remaining stack is known
+    // Run the query on its own thread, because only there do we know how much stack is left.
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new()
             .name("query".to_owned())

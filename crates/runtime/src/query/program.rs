@@ -56,7 +56,7 @@ pub(super) fn run(value: &Dynamic, program: &str) -> NativeResult<Array> {
     let is_tree = of_tree(value).is_some();
     let mut results = Array::new();
     for result in filter.id.run((context, JqValue::new(input_json(value), 0))) {
-        // an exhausted budget cuts values short, so its error comes before any result
+        // Check the budget first: once it is exhausted, values may be truncated.
         budget::check()?;
         match result.map_err(|exception| exception.get_err()) {
             Ok(_) if results.len() >= budget::max_array() => {
@@ -71,13 +71,13 @@ pub(super) fn run(value: &Dynamic, program: &str) -> NativeResult<Array> {
     budget::check().map(|()| results)
 }
 
-/// Converts a result; those of a query on a tree are trees.
+/// Converts a result to a script value. A query on a tree returns trees.
 fn to_result(value: &Json, is_tree: bool) -> NativeResult<Dynamic> {
     if is_tree {
         return Ok(to_tree(value));
     }
 
-    // a value that shares its parts can have more of them than memory holds
+    // Limit the size: a value with shared parts could expand to more than fits in memory.
     let mut containers = 0;
     expand(value, &mut || {
         containers += 1;
@@ -91,7 +91,7 @@ fn to_result(value: &Json, is_tree: bool) -> NativeResult<Dynamic> {
     })
 }
 
-/// Returns the definitions of jaq and our own. In those of jaq, only inner ones call themselves without end.
+/// Returns jaq's definitions and our own. In jaq's, only inner definitions can recurse forever and need a check.
 fn definitions<'s>() -> Vec<Def<&'s str>> {
     let mut definitions: Vec<Def<&str>> = jaq_core::defs().chain(jaq_std::defs()).collect();
     for definition in &mut definitions {
@@ -152,8 +152,8 @@ fn parse(program: &str) -> NativeResult<Term<&str>> {
         })
 }
 
-/// Inserts a budget check at the beginning of each definition, where it keeps tail calls. Everything else that can run
-/// long iterates over an array, an object or `range`, which check the budget themselves.
+/// Inserts a budget check at the start of each definition, where it does not break tail calls. Any other long-running
+/// code iterates over an array, an object or a `range`, and those check the budget themselves.
 fn add_checks(tokens: Vec<Token<&str>>) -> Vec<Token<&str>> {
     let mut checked: Vec<Token<&str>> = Vec::new();
     for Token(text, kind) in tokens {

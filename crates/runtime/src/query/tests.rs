@@ -337,7 +337,7 @@ fn unbounded_recursion_and_nesting_are_errors() {
     for (program, message) in [
         ("def f: 1 + f; f", "calls itself too deep"),
         ("def f: [f]; f", "calls itself too deep"),
-        // that cannot be caught
+        // A program cannot catch the stack limit.
         ("def f: try f catch f; f", "calls itself too deep"),
         ("def f: try (1 + f) catch 1; f", "calls itself too deep"),
         ("def f: f | f; f", "calls itself too deep"),

@@ -31,7 +31,7 @@ pub(super) enum JqValue {
     Object(Object, usize),
 }
 
-/// Converts the input of a query. Stops the query for functions and other values without JSON.
+/// Converts the input of a query. Stops the query at a function or any other value that JSON cannot represent.
 pub(super) fn input_json(value: &Dynamic) -> Json {
     if let Some(json) = of_tree(value) {
         return json;
@@ -46,7 +46,7 @@ pub(super) fn input_json(value: &Dynamic) -> Json {
         return Json::Object(members.collect());
     }
 
-    // JSON has no NaN and no infinities, but jq has
+    // Unlike JSON, jq has NaN and infinities.
     if let Ok(number) = value.as_float() {
         return Json::Double(number);
     }
@@ -203,7 +203,7 @@ fn nesting_depth(container: &Json, depth: usize) -> usize {
 }
 
 fn exact_depth(value: &Json) -> usize {
-    // values that share their parts can have more of them than memory holds
+    // Count the steps: a value with shared parts can be far larger than the memory that it takes.
     if !budget::count_step() {
         return 0;
     }

@@ -17,7 +17,7 @@ use crate::{Limits, MAX_CALL_DEPTH, NativeContext, lock};
 /// Maximum nesting depth of expressions.
 const MAX_EXPRESSION_DEPTH: usize = 256;
 
-/// Levels of calls between our limit and that of the engine.
+/// How far the engine's call depth limit is above ours, so that ours triggers first.
 const CALL_DEPTH_MARGIN: usize = 8;
 
 /// Parsed tokens between two deadline checks.
@@ -58,9 +58,9 @@ pub(super) fn for_parsing(context: &Arc<NativeContext>, linker: &Arc<Linker>, re
     apply_limits(&mut engine, &context.limits);
     engine
         .set_max_expr_depths(MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_DEPTH)
-        // interning costs more time than it saves
+        // Interning strings costs more time than it saves.
         .set_max_strings_interned(0)
-        // it gains less than 1 %, and changes the meaning of some scripts (docs/upstream.md)
+        // The optimizer gains less than 1 %, and changes the meaning of some scripts (docs/upstream.md).
         .set_optimization_level(rhai::OptimizationLevel::None);
     operands::declare(&mut engine);
     register_token_hook(&mut engine, context, repl_input, Arc::clone(linker));
@@ -97,7 +97,8 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
 
 /// Applies the limits that the engine checks itself: all but operations and output.
 fn apply_limits(engine: &mut Engine, limits: &Limits) {
-    // our own check comes first, since its error has a trace; but it needs the use of a variable
+    // Leave a margin: our check should trigger first, as its error has a trace, but it only runs when a variable is
+    // used.
     let call_depth = limits.call_depth.min(MAX_CALL_DEPTH) + CALL_DEPTH_MARGIN;
 
     engine
@@ -118,8 +119,8 @@ fn standard_package() -> Shared<Module> {
     Shared::clone(PACKAGE.get_or_init(|| StandardPackage::new().as_shared_module()))
 }
 
-/// Lets `checks` see each operation and each use of a variable, and `linker` the latter. Log lines of servers
-/// are logged between operations, because that is on the thread of the script.
+/// Calls `checks` for each operation and each use of a variable, and `linker` for each use of a variable. Server log
+/// lines are also written between operations, because that happens on the script's thread.
 fn register_run_hooks(
     engine: &mut Engine,
     context: &Arc<NativeContext>,

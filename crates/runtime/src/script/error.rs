@@ -234,7 +234,7 @@ pub fn split_causes(
     (message, Cause::chain(causes))
 }
 
-/// A call in a report, which stands for the calls inside of the standard library that it has made, too.
+/// A stack frame in a report. It also represents the calls that it led to inside the standard library.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FoldedFrame<'a> {
     /// The call.
@@ -280,7 +280,7 @@ impl ScriptError {
         causes.chain(call_stack).chain(self.context_lines()).collect()
     }
 
-    /// Returns `key: value` for the members of `context` that the message does not have.
+    /// Returns a `key: value` line for each member of `context` that the message does not already mention.
     fn context_lines(&self) -> Vec<String> {
         self.context
             .iter()
@@ -289,7 +289,7 @@ impl ScriptError {
     }
 
     fn context_line(&self, key: &str, value: &Value) -> Option<String> {
-        // the message of an assertion has its values, abbreviated to what matters
+        // An assertion's message already shows these values, abbreviated to the relevant part.
         let is_compared = self.is_assertion() && ["actual", "expected", "item", "pattern"].contains(&key);
         if key == "func" || is_compared {
             return None;

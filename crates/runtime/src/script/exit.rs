@@ -1,4 +1,4 @@
-//! Ends a run whatever the script catches: with an exit code, or with an error.
+//! Ends a run with an exit code or an error, in a way that the script cannot catch.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -12,7 +12,7 @@ use crate::prelude::*;
 
 /// How a script has asked to end its run; clones share it.
 ///
-/// Needed as scripts can catch the engine's error for an ended run on its way through functions.
+/// The engine's own termination error is not enough, because scripts can catch it as it propagates through functions.
 #[derive(Debug, Clone, Default)]
 pub struct ExitRequest(Arc<ExitState>);
 
@@ -30,7 +30,6 @@ enum Exit {
 }
 
 impl ExitRequest {
-    /// Requests the end of the run; only the first request counts.
     fn request(&self, exit: Exit) {
         lock(&self.0.exit).get_or_insert(exit);
         self.0.is_set.store(true, Ordering::Release);

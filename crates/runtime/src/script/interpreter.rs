@@ -35,7 +35,7 @@ impl Interpreter {
         context.resolver.get_or_init(|| Arc::downgrade(&resolver));
         let engine = engine::build(&context, &resolver);
 
-        // `errors::text` finds locations in the sources
+        // The sources live in the context, because `errors::text` looks up locations in them.
         Self {
             engine,
             sources: context.extension(),
@@ -62,7 +62,7 @@ impl Interpreter {
     }
 
     fn parse(&self, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
-        // errors show their line
+        // Store the text first, so that a syntax error can show its line.
         self.sources.add_text(name, text);
         let mut ast = self.resolver.parse_to_run(scope, text)?;
         ast.set_source(name);
@@ -73,7 +73,7 @@ impl Interpreter {
     fn prepare(&self, ast: AST, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
         let parse = |text: &str| self.resolver.parse_to_run(scope, text);
         let ast = self.resolver.linker.prepare(ast, name, text, parse)?;
-        // its closures may have other names now
+        // Store the functions again, because preparing the script may have renamed its closures.
         self.sources.add_functions(name, &ast);
         Ok(ast)
     }
@@ -105,7 +105,7 @@ pub fn without_top_level_code(ast: &AST, scope: &Scope<'_>) -> AST {
     callable
 }
 
-/// The form in which [`without_top_level_code`] keeps a statement, if it does.
+/// Returns the form in which [`without_top_level_code`] keeps a statement, or `None` if it is dropped.
 fn kept_statement(statement: &Stmt, scope: &Scope<'_>) -> Option<Stmt> {
     match statement {
         // computed paths may depend on variables

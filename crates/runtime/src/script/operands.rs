@@ -30,7 +30,7 @@ const OPERATORS: [Token; 8] = [
 /// Rhai turns `item in container` into a call of this function.
 const CONTAINS: &str = "contains";
 
-/// How a comparison is used. Each of Rhai's operators has a custom operator for each use.
+/// The context in which a comparison occurs. Each Rhai operator has one custom operator for each context.
 #[derive(Debug, Clone, Copy)]
 struct Usage {
     /// The result that the assertion expects: `false` below a `!`.
@@ -97,7 +97,7 @@ struct Note {
 pub struct Operands {
     /// The tokens to replace, while a script is parsed the second time.
     replaced: Mutex<HashMap<Position, Replacement>>,
-    /// The position of each replaced token with that of its assertion.
+    /// Pairs of the position of a replaced token and the position of its assertion.
     places: Mutex<HashSet<(Position, Position)>>,
     /// The failed comparisons since the last assertion.
     notes: Mutex<Vec<Note>>,
@@ -106,7 +106,7 @@ pub struct Operands {
 impl Operands {
     /// Returns the failed comparisons in the condition of the assertion `call`, in the order of their evaluation.
     ///
-    /// Those before a call of a function that has assertions of its own are missing.
+    /// If the condition calls a function that has assertions of its own, the comparisons before that call are lost.
     pub fn take(&self, call: &Call) -> Vec<Comparison> {
         let mut notes = std::mem::take(&mut *lock(&self.notes));
         let places = lock(&self.places);
@@ -119,7 +119,7 @@ impl Operands {
     fn note(&self, call: &Call, comparison: Comparison) {
         let (source, position) = (call.call_source().map(str::to_owned), call.call_position());
         let mut notes = lock(&self.notes);
-        // a condition is evaluated from left to right: all others are left over from another one
+        // A condition is evaluated from left to right, so any other notes are left over from a different one.
         notes.retain(|note| note.source == source && note.position < position);
         notes.push(Note {
             source,
@@ -128,7 +128,7 @@ impl Operands {
         });
     }
 
-    /// Returns `ast`, or what `parse` makes of the same text with the custom operators.
+    /// Returns `ast` unchanged, or the result of parsing the same text again with the custom operators.
     pub(super) fn prepare<E>(&self, ast: AST, parse: impl FnOnce() -> Result<AST, E>) -> Result<AST, E> {
         let mut replaced = HashMap::new();
         for (assertion, replacements) in assertions(&ast) {
@@ -223,7 +223,7 @@ fn apply_and_note(
     Ok(value)
 }
 
-/// Evaluates a comparison as Rhai does. Both operands stay: a call consumes its second argument, so that is a copy.
+/// Evaluates a comparison as Rhai does, keeping both operands. A call consumes its second argument, so that is cloned.
 fn apply(call: &Call, left: &mut Dynamic, operator: &str, right: &mut Dynamic) -> EngineResult<Dynamic> {
     match operator {
         "in" => call.call_fn_raw(CONTAINS, true, false, &mut [right, &mut left.clone()]),
@@ -234,9 +234,9 @@ fn apply(call: &Call, left: &mut Dynamic, operator: &str, right: &mut Dynamic) -
 
 /// Returns the position of each assertion, with the replacements in its condition.
 ///
-/// Goes by the name alone. That is harmless for another function `assert`, whose arguments stay the same.
+/// Assertions are recognized by name only. That is harmless for an unrelated `assert`, whose arguments do not change.
 fn assertions(ast: &AST) -> Vec<(Position, Vec<(Position, Replacement)>)> {
-    // a function of the script has to be called by the script, which gives it its imports and constants
+    // If the script defines `contains`, it must make the call itself, so that its imports and constants are visible.
     let has_own_contains = ast.iter_fn_def().any(|function| function.name == CONTAINS);
 
     let mut places = Vec::new();
@@ -275,7 +275,7 @@ fn replacements(condition: &Expr, expected: bool, has_own_contains: bool) -> Vec
             replacements(operand, expected, has_own_contains)
         }
         ("!", [operand]) => replacements(operand, !expected, has_own_contains),
-        // in a call that is written as `contains(…)`, the item comes later
+        // The item comes first only in `item in container`, not in an explicit call of `contains(…)`.
         (CONTAINS, [container, item]) if !has_own_contains && item.start_position() < position => {
             if let (Some(container_token), Some(item_token)) = (single_token(container), single_token(item)) {
                 return vec![

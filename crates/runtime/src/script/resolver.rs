@@ -1,4 +1,4 @@
-//! Resolves imports: standard library, modules of the host, files beside the importing script, module folders.
+//! Resolves imports: standard library, modules of the host, files beside the importing script, module directories.
 
 mod require;
 
@@ -26,7 +26,7 @@ pub use require::require;
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
 
-/// The places where modules are found, besides the standard library and the folder of the importing script.
+/// The places where modules are found, besides the standard library and the directory of the importing script.
 #[derive(Default)]
 pub struct ModuleSearch {
     /// Source texts by module name.
@@ -37,11 +37,11 @@ pub struct ModuleSearch {
     pub namespaces: Vec<&'static str>,
     /// Called with each file where a module is searched, before it is read.
     pub on_import: Option<ImportHook>,
-    /// With it, JavaScript files are modules, too.
+    /// If set, JavaScript files can be imported as well.
     pub translator: Option<Arc<dyn Translator>>,
 }
 
-/// The built-in namespace `assert`, which the import of [`stdlib::ASSERT`] gives.
+/// The built-in `assert` namespace, which an import of [`stdlib::ASSERT`] returns.
 #[derive(Default)]
 pub struct AssertModule(pub OnceLock<Shared<Module>>);
 
@@ -123,7 +123,7 @@ impl Resolver {
         }
     }
 
-    /// Parses a script that is going to run: its assertions note what they compare.
+    /// Parses a script for running, with its assertions instrumented to record the values that they compare.
     pub(super) fn parse_to_run(&self, scope: &Scope<'_>, text: &str) -> Result<AST, ParseError> {
         let parse = || self.parser.parse(scope, text);
         self.context.extension::<Operands>().prepare(parse()?, parse)
@@ -202,7 +202,7 @@ impl Resolver {
         checked
     }
 
-    /// Finds a module: in the standard library, among those of the host, beside the importer, in the module folders.
+    /// Finds a module: in the standard library, among the host's, next to the importer, or in the module directories.
     fn locate(&self, importer: Option<&str>, path: &str) -> Result<ModuleSource, NativeError> {
         // both `stdlib/wait` and `wait` refer to the standard library
         let name = path.strip_prefix("stdlib/").unwrap_or(path);
@@ -222,7 +222,7 @@ impl Resolver {
         }
 
         let files = self.file_names(importer, path);
-        // a name in angle brackets is no file: its imports are relative to the working directory
+        // A name in angle brackets is not a file, so its imports are relative to the working directory.
         let beside = importer
             .filter(|importer| !importer.starts_with('<'))
             .and_then(|importer| Path::new(importer).parent())
@@ -250,7 +250,7 @@ impl Resolver {
             );
         }
 
-        // the message has only the preferred file name of each folder
+        // List only the preferred file name for each directory in the message.
         Err(not_found(path, candidates.iter().step_by(files.len())))
     }
 
@@ -299,7 +299,7 @@ impl Resolver {
         Ok(Some(translated.text.clone()))
     }
 
-    /// Allows modules beside the running `script`, in module folders, and where the run has file access.
+    /// Allows modules beside the running `script`, in module directories, and where the run has file access.
     ///
     /// # Errors
     /// The run must not read the file.

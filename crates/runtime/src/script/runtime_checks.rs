@@ -15,8 +15,8 @@ use rhai::{Dynamic, EvalAltResult, EvalContext, ImmutableString, Position};
 use super::{ExitRequest, TimeoutTrace};
 use crate::{ErrorName, Limits, MAX_CALL_DEPTH, NativeError};
 
-/// Processor time that a script has after its deadline to notice it and to clean up; then again after each error. Time
-/// in which it waits, or is not scheduled, does not count.
+/// The CPU time that a script gets after its deadline to notice it and clean up. It starts again after each error. Time
+/// spent waiting or not scheduled does not count.
 const GRACE_PERIOD: Duration = Duration::from_millis(250);
 
 /// Processor time after which a script that has used no variable, and so cannot get the error, is terminated.
@@ -34,16 +34,16 @@ const TICK_CLOCK: ClockId = ClockId::CLOCK_MONOTONIC_COARSE;
 #[cfg(not(target_os = "linux"))]
 const TICK_CLOCK: ClockId = ClockId::CLOCK_MONOTONIC;
 
-/// A string may take the memory limit divided by this; it is checked when the script holds twice as much.
+/// A single string may use the memory limit divided by this. Strings are checked once the script uses twice that.
 const STRING_MEMORY_DIVISOR: u64 = 8;
 
-/// Operations between two readings of the clock, which takes about a third as long as a short operation.
+/// The clock is read once in this many operations. A reading takes about a third as long as a short operation.
 const OPERATIONS_BETWEEN_READINGS: u32 = 8;
 
-/// Operations after a tick of the clock that each read it: they may all be slow, or each double the size of a value.
+/// After a tick, this many operations each read the clock, since each may be slow or double the size of a value.
 const WATCHED_OPERATIONS: u32 = 64;
 
-/// Checks of one engine. One thread of a run computes at a time, so its counters need no atomic additions.
+/// The checks of one engine. Only one thread of a run computes at a time, so the counters need no atomic increments.
 pub(crate) struct RuntimeChecks {
     control: RunControl,
     exit: ExitRequest,
@@ -117,7 +117,7 @@ impl RuntimeChecks {
         None
     }
 
-    /// The value that terminates the script, unless the next use of a variable is to tell where it is.
+    /// Returns the value that terminates the script, or `None` to let the next use of a variable report the location.
     #[cold]
     fn terminate(&self, stop: Stop) -> Option<Dynamic> {
         if self.timeout_trace.allows_operation(&stop) {
@@ -127,8 +127,8 @@ impl RuntimeChecks {
         Some(Dynamic::from(stop))
     }
 
-    /// Computing takes virtual time, too: otherwise a loop that waits for the clock would never end. The delays
-    /// of a script that waits now and then stay exact: time passes only if it has stood still since the last call.
+    /// Advances virtual time during computation, or else a loop that polls the clock would never end. Time only
+    /// advances if it has stood still since the last call, which keeps the delays of a script that also waits exact.
     #[cold]
     fn pass_virtual_time(&self) -> Result<(), Stop> {
         let Some(simulation) = self.control.environment().simulation() else {
@@ -140,7 +140,7 @@ impl RuntimeChecks {
         }
         *lock(&self.virtual_time) = Some(simulation.now());
 
-        // here, because the ticks of the real clock could not be repeated
+        // Check here rather than on ticks of the real clock, which are not reproducible.
         self.control.check_run()?;
         self.check_deadline()
     }
@@ -180,7 +180,7 @@ impl RuntimeChecks {
     fn check_run(&self) -> Result<(), Stop> {
         self.control.check_run()?;
         self.check_memory();
-        // a simulation checks in `pass_virtual_time`, at points that a seed repeats
+        // A simulation checks in `pass_virtual_time` instead, at points that the seed reproduces.
         if self.is_simulated() {
             Ok(())
         } else {
@@ -261,7 +261,7 @@ impl RuntimeChecks {
             )));
         }
 
-        // a string that doubles stops at the limit, not behind it
+        // Check early, so that a string that keeps doubling stops at the limit rather than beyond it.
         let largest = self.memory_limit / STRING_MEMORY_DIVISOR;
         if self.memory_limit > 0
             && let Some((name, ..)) = context

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-/// Size limit of scripts; also ends the reading of endless devices.
+/// Maximum size of a script. It also stops the reading of endless devices such as `/dev/zero`.
 const MAX_SCRIPT_BYTES: u64 = 64 << 20;
 
 /// Error reading a script file.

@@ -22,7 +22,7 @@ pub struct Sources {
 #[derive(Debug, Default)]
 struct Source {
     text: Arc<str>,
-    /// The parameters of its functions and closures, by name; one of each name.
+    /// The parameters of the source's functions and closures, by name. Only one overload of each name is kept.
     functions: HashMap<String, Vec<String>>,
 }
 
@@ -36,7 +36,7 @@ impl Sources {
         lock(&self.texts).insert(name.to_owned(), source);
     }
 
-    /// Stores from which JavaScript the source called `name` was translated.
+    /// Records the JavaScript from which the source called `name` was translated.
     pub fn add_translation(&self, name: &str, script: Arc<TranslatedScript>) {
         lock(&self.translations).insert(name.to_owned(), script);
     }
@@ -46,7 +46,7 @@ impl Sources {
         lock(&self.translations).contains_key(name)
     }
 
-    /// Returns the location in the file that the user has: for a translated script, that in its JavaScript.
+    /// Maps a location to the user's file: for a translated script, to the corresponding line of the JavaScript.
     pub fn original_location(&self, location: Location) -> Location {
         match lock(&self.translations).get(&location.source) {
             Some(script) => script.source_location(&location.source, script.source_line(location.line)),
@@ -68,7 +68,7 @@ impl Sources {
         lock(&self.repl_inputs).push(name.to_owned());
     }
 
-    /// Returns the latest REPL input that defines `function`, if `name` is one: all inputs are one script.
+    /// If `name` is a REPL input, returns the latest input that defines `function`. All inputs form one script.
     pub fn repl_input_defining(&self, name: &str, function: &str) -> Option<String> {
         let repl_inputs = lock(&self.repl_inputs);
         if !repl_inputs.iter().any(|input| input == name) {
@@ -134,7 +134,7 @@ impl Sources {
             .collect()
     }
 
-    /// Returns the text that has a closure, and the parameters of the closure's function.
+    /// Returns the source text that contains a closure, and the parameters of the closure's function.
     pub fn closure(&self, function: &str) -> Option<(Arc<str>, Vec<String>)> {
         let texts = lock(&self.texts);
         texts

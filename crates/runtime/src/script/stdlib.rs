@@ -2,13 +2,13 @@
 
 use include_dir::{Dir, include_dir};
 
-// a symbolic link to the folder at the top of the repository, so that `cargo package` copies it into this crate
+// a symbolic link to the directory at the top of the repository, so that `cargo package` copies it into this crate
 static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/stdlib");
 
 /// Prefix of embedded modules in error locations.
 pub const SOURCE_PREFIX: &str = "<stdlib>/";
 
-/// The one namespace of built-in functions that scripts may import like a module, although they need not.
+/// The only built-in namespace that scripts may also import like a module. The import is optional.
 pub const ASSERT: &str = "assert";
 
 /// Returns whether an import of `path` gives the namespace [`ASSERT`].
@@ -40,7 +40,7 @@ pub fn module_names() -> Vec<String> {
     names
 }
 
-/// Modules, and folders of modules, that only serve other modules or the commands. Scripts can import them, but the
+/// Modules, and directories of modules, that only serve other modules or the commands. Scripts can import them, but the
 /// reference and completion leave them out.
 const INTERNAL_MODULES: &[&str] = &[
     "agency/support",
@@ -91,7 +91,7 @@ pub fn command_source_name(name: &str) -> String {
     format!("{SOURCE_PREFIX}{COMMANDS}{name}.rhai")
 }
 
-/// Adds the names of the modules in a folder, at any depth.
+/// Adds the names of the modules in a directory, at any depth.
 fn collect(folder: &Dir<'_>, names: &mut Vec<String>) {
     let scripts = folder
         .files()

@@ -1,4 +1,4 @@
-//! Finds the place at which the deadline of a run has ended a script.
+//! Finds out where a script was when the deadline of its run ended it.
 //!
 //! Rhai collects no stack trace for the error that terminates a script, and overwrites its position in each caller
 //! (`docs/upstream.md`). So the deadline is raised as an ordinary error first: by the function that waited, and by each
@@ -15,7 +15,7 @@ use super::sources::Sources;
 use crate::prelude::{Call, lock};
 use crate::{NativeContext, NativeError};
 
-/// Operations after the deadline: enough to reach a variable in each of many nested `catch` blocks.
+/// Operations allowed after the deadline, enough to reach a variable in each of many nested `catch` blocks.
 const MAX_LATE_OPERATIONS: u32 = 256;
 
 /// State of a run whose timeouts get a location and a stack trace. Off until [`Self::begin_run`] is called.
@@ -43,7 +43,7 @@ impl TimeoutTrace {
         *lock(&self.call) = None;
     }
 
-    /// The function in which the script was when the deadline passed; `None` if it computed.
+    /// The built-in function that was waiting when the deadline passed, or `None` if the script was computing.
     pub fn waiting_call(&self) -> Option<WaitingCall> {
         lock(&self.call).clone()
     }
@@ -61,7 +61,7 @@ impl TimeoutTrace {
             && self.late_operations.fetch_add(1, Ordering::Relaxed) < MAX_LATE_OPERATIONS
     }
 
-    /// Remembers a call, unless an earlier one was ended.
+    /// Records the call that the deadline has interrupted, unless an earlier one is already recorded.
     pub(crate) fn record(&self, run: &NativeContext, call: &Call, function: &str) {
         let sources = run.extension::<Sources>();
         let location = call

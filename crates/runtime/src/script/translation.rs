@@ -32,7 +32,7 @@ pub struct TranslatedScript {
 impl TranslatedScript {
     /// Returns the line of the JavaScript for a line of the script; both count from 1.
     pub fn source_line(&self, line: usize) -> usize {
-        // an error at the end of the text may be behind its last line
+        // An error at the end of the text may be positioned after its last line.
         let source_line = self
             .source_lines
             .get(line.saturating_sub(1))

@@ -8,7 +8,7 @@ use super::{ModuleSource, Resolver};
 use crate::link::{self, File};
 use crate::{EngineResult, NativeContext, NativeError, lock};
 
-/// Returns the module that the calling file requires as `path`. It is loaded, unless that has begun already.
+/// Returns the module that the calling file requires as `path`, loading it unless it is already loaded or loading.
 ///
 /// # Errors
 /// It is not found, cannot be read or fails; the engine is not that of a host.
@@ -28,7 +28,7 @@ pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Arc<File>> 
         return Ok(script);
     }
 
-    // a file has the name under which it was found first
+    // A file keeps the name under which it was first found.
     let loading = lock(&resolver.loading)
         .iter()
         .find(|loading| loading.id == source.id)
@@ -60,7 +60,7 @@ impl Resolver {
             result => return result,
         };
 
-        // a folder stands for its `index`; if that is missing too, the error names the path as it was written
+        // A directory resolves to its `index`. If that is missing too, the error names the path as it was written.
         let index = self.locate(Some(importer), &format!("{}/index", path.trim_end_matches('/')));
         index.map_err(|of_index| if is_missing(&of_index) { error } else { of_index })
     }
