@@ -61,7 +61,7 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
                 _ => clamped_index(ctx, second, length, 0)?,
             };
             new_array(array.with_elements(|elements| {
-                // converting the arguments may have run code of the script that shortened the array
+                // Converting the arguments may have run script code that shortened the array.
                 let start = start.min(elements.len());
                 let end = elements.len().min(start + count);
                 elements
@@ -189,7 +189,7 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
 /// The methods that call a function for each element.
 fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     let callback = arg(args, 0).clone();
-    // JavaScript checks this even if there is no element to call it for
+    // JavaScript checks that the callback is a function even if the array is empty.
     if matches!(
         name,
         "every" | "filter" | "find" | "findIndex" | "forEach" | "map" | "some" | "flatMap" | "reduce" | "reduceRight"
@@ -201,7 +201,7 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
         ));
     }
 
-    // the second argument is `this` of the callback, but the initial value of `reduce`
+    // The second argument is the callback's `this`, except in `reduce`, where it is the initial value.
     let by = Iteratee::Function(match args.get(1) {
         Some(this) if !name.starts_with("reduce") => Function::Bound {
             function: callback.clone(),
@@ -216,7 +216,7 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
     Ok(Some(match name {
         "map" => map(ctx, array, &by)?,
         "flatMap" => {
-            // a result is taken apart at once, since the next call may change it
+            // Flatten each result immediately, since the next call of the callback may modify it.
             let mut elements = Vec::new();
             for visited in visit(ctx, array, &by) {
                 elements.extend(elements_of(&concat([visited?.result])));
@@ -278,7 +278,7 @@ fn sort(ctx: &Call, elements: Vec<Dynamic>, order: &Dynamic) -> Result<Vec<Dynam
         keyed.into_iter().map(|(_, element)| element).collect()
     } else {
         merge_sort(elements, &mut |a, b| {
-            // V8 calls the function in this way, which matters if it returns a boolean
+            // V8 passes the elements in this order, which matters if the function returns a boolean.
             let result = call_function(ctx, order, None, vec![b.clone(), a.clone()])?;
             Ok(to_number(ctx, &result)? < 0.0)
         })?

@@ -1,4 +1,4 @@
-//! The assertions of jsunity, which compare as those do: a test that passes there has to pass here.
+//! jsunity's assertions. They compare exactly as the originals do, so a test that passes in arangosh passes here.
 //!
 //! They and those of chai report differences as the namespace `assert` does.
 
@@ -28,7 +28,7 @@ const MAX_DEPTH: usize = 500;
 #[derive(Default)]
 struct FlatText {
     text: String,
-    /// The objects so far, by their id, with their number. Holding them keeps the ids unique.
+    /// The objects visited so far and their serial numbers, by object id. Holding them prevents reuse of an id.
     visited: HashMap<usize, (usize, JsObject)>,
 }
 
@@ -84,17 +84,17 @@ fn has_type(name: &Dynamic, value: &Dynamic) -> bool {
     is_strictly_equal(name, &type_of(value).into())
 }
 
-/// Formats a value that has a line of its own.
+/// Formats a value that is shown on a line of its own.
 fn shown(value: &Dynamic) -> String {
     abbreviated(&printable(value.clone()), LONG_VALUE_CHARS)
 }
 
-/// Formats a value that shares its line with another one.
+/// Formats a value briefly, so that two fit on one line.
 fn shown_briefly(value: &Dynamic) -> String {
     brief(&printable(value.clone()))
 }
 
-/// Adds the paths at which two values differ to the text of an assertion that has failed.
+/// Appends the paths at which two values differ to the message of a failed assertion.
 fn with_differences(
     headline: &str,
     [actual, expected]: [&Dynamic; 2],
@@ -103,7 +103,7 @@ fn with_differences(
     Differences::between(actual, expected, &mut is_equal).below(headline)
 }
 
-/// The error of the assertion `name`. Its kind is that of the namespace `assert`, and so are the names of its `values`.
+/// Builds the error of the assertion `name`, with the same kind and `values` keys as in the `assert` namespace.
 fn failure(
     ctx: &Call,
     name: &str,
@@ -518,7 +518,7 @@ pub mod natives {
             .filter(is_function)
             .map(|action| call(ctx, &action, None, Vec::new()));
         match outcome {
-            // the end of the run is no exception
+            // An error that ends the run, such as a timeout, does not count as a thrown exception.
             Some(Err(problem)) if !problem.unwrap_inner().is_catchable() => Err(problem),
             Some(Err(_)) => Ok(()),
             _ => Err(failure(ctx, "exception", message, "nothing was thrown", &[])),

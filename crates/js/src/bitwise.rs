@@ -1,4 +1,4 @@
-//! The operators for bits. They convert their operands to integers of 32 bits, and use five bits of a shift count.
+//! The bitwise operators. They convert their operands to 32-bit integers, and use the low five bits of a shift count.
 
 use agencysh_macros::natives;
 use rhai::{Dynamic, INT};

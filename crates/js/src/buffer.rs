@@ -1,4 +1,4 @@
-//! `Buffer`: bytes, and their conversion from and to text. Built-in functions take a buffer for a blob.
+//! `Buffer`: bytes, and their conversion to and from strings. Built-in functions accept a buffer in place of a blob.
 
 use agencysh_macros::natives;
 use base64::Engine;
@@ -22,7 +22,7 @@ enum Encoding {
 }
 
 impl Encoding {
-    /// UTF-8 is the default.
+    /// Looks up an encoding by name. The default is UTF-8.
     fn named(ctx: &Call, name: &Dynamic) -> Result<Self> {
         if is_nil(name) {
             return Ok(Self::Utf8);
@@ -63,7 +63,7 @@ impl Encoding {
     }
 }
 
-/// Accepts the alphabet for URLs too, which tokens use, and skips all other characters.
+/// Decodes Base64, including the URL-safe alphabet that tokens use. Skips characters that are in neither alphabet.
 fn decode_base64(text: &str) -> Vec<u8> {
     const LENIENT: GeneralPurpose = GeneralPurpose::new(
         &base64::alphabet::STANDARD,
@@ -77,7 +77,7 @@ fn decode_base64(text: &str) -> Vec<u8> {
         .replace('-', "+")
         .replace('_', "/");
     digits.retain(|digit| digit.is_ascii_alphanumeric() || matches!(digit, '+' | '/'));
-    // a single digit after the last group is less than a byte
+    // A single digit after the last group holds only six bits, which is not enough for a byte.
     if digits.len() % 4 == 1 {
         digits.pop();
     }
@@ -131,7 +131,7 @@ pub(crate) fn to_json(buffer: &JsObject) -> Option<Dynamic> {
     Some(new_object(members.into_iter().collect()))
 }
 
-/// Calls a method of buffers; `None` for those that all objects have.
+/// Calls a buffer method. Returns `None` for the methods inherited from `Object`.
 pub(crate) fn call(ctx: &Call, buffer: &JsObject, name: &str, args: &[Dynamic]) -> MethodResult {
     let (encoding, start, end) = match name {
         "toString" => (Encoding::named(ctx, arg(args, 0))?, arg(args, 1), arg(args, 2)),

@@ -23,7 +23,7 @@ pub(crate) struct Class {
     is_callable: bool,
     /// A class, the name of a built-in one, or `()`.
     parent: Dynamic,
-    /// Properties that each new object gets a copy of, or the result of an [`Initializer`].
+    /// The instance fields. Each new object gets a copy of the value, or the result of an [`Initializer`].
     fields: Properties,
     prototype: Mutex<JsObject>,
 }
@@ -60,12 +60,11 @@ impl Class {
         class.into()
     }
 
-    /// The class and its ancestors.
     fn ancestors(self: &Arc<Self>) -> impl Iterator<Item = Arc<Self>> + use<> {
         std::iter::successors(Some(Arc::clone(self)), |class| class_of(&class.parent))
     }
 
-    /// The built-in class at the end of the ancestors.
+    /// The built-in class that this class ultimately extends, such as `Error`.
     fn built_in_parent(self: &Arc<Self>) -> Option<ImmutableString> {
         self.ancestors().last()?.parent.clone().into_immutable_string().ok()
     }
@@ -78,7 +77,7 @@ fn class_of(value: &Dynamic) -> Option<Arc<Class>> {
     }
 }
 
-/// The name of a built-in class that is given as an object; other values are unchanged.
+/// Replaces the object of a built-in class with its name. Returns other values unchanged.
 fn by_name(class: &Dynamic) -> Dynamic {
     match JsObject::of(class).and_then(|object| object.function()).as_deref() {
         Some(Function::BuiltInClass(name)) => (*name).into(),
@@ -151,7 +150,7 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     };
 
     if let Some(parent) = class.built_in_parent() {
-        // an error has its class also when the constructor does not call `super`
+        // A subclass of `Error` yields an error object even if its constructor does not call `super`.
         initialize_built_in(ctx, &parent, &instance, Vec::new())?;
     }
 
@@ -394,7 +393,7 @@ pub mod natives {
             return Err(error::type_error(ctx, "an object cannot inherit from itself"));
         }
 
-        // the old prototype is returned, so that it is dropped when the object is no longer locked
+        // Return the old prototype from the closure, so that it is dropped after the lock is released.
         object.with(|content| std::mem::replace(&mut content.prototype, parent));
         Ok(object.into())
     }

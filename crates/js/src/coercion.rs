@@ -41,7 +41,7 @@ pub(crate) fn type_of(value: &Dynamic) -> &'static str {
     }
 }
 
-/// The number that a value is, without conversion. The inverse of [`from_number`].
+/// Returns the value if it is a number, without coercing other types. The inverse of [`from_number`].
 pub(crate) fn as_number(value: &Dynamic) -> Option<f64> {
     if let Ok(number) = value.as_int() {
         return Some(number as f64);
@@ -76,14 +76,14 @@ pub(crate) fn to_integer(ctx: &Call, value: &Dynamic) -> Result<INT> {
     Ok(to_number(ctx, value)? as INT)
 }
 
-/// Converts a value to a signed integer of 32 bits, as the operators for bits do.
+/// Converts a value to a signed 32-bit integer, as the bitwise operators do.
 pub(crate) fn to_int32(ctx: &Call, value: &Dynamic) -> Result<i32> {
     // a cast from a float saturates; one between integers wraps around, as JavaScript does
     let remainder = to_number(ctx, value)? % 2f64.powi(32);
     Ok(remainder as INT as i32)
 }
 
-/// Converts a position to an index up to `length`; negative ones count from the end. `()` is `default`.
+/// Converts a position to an index up to `length`. Negative positions count from the end; `()` gives `default`.
 pub(crate) fn relative_index(ctx: &Call, position: &Dynamic, length: usize, default: usize) -> Result<usize> {
     if position.is_unit() {
         return Ok(default);
@@ -98,7 +98,7 @@ pub(crate) fn relative_index(ctx: &Call, position: &Dynamic, length: usize, defa
     })
 }
 
-/// Converts a position to an index up to `length`; negative ones become 0. `()` is `default`.
+/// Converts a position to an index up to `length`. Negative positions give 0; `()` gives `default`.
 pub(crate) fn clamped_index(ctx: &Call, position: &Dynamic, length: usize, default: usize) -> Result<usize> {
     if position.is_unit() {
         return Ok(default);
@@ -152,7 +152,7 @@ fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) 
     Ok(non_array_to_string(&object))
 }
 
-/// The string of a value that is no object.
+/// Converts a primitive value to a string.
 pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
     if let Some(text) = value.read_lock::<ImmutableString>() {
         return text.clone();
@@ -182,7 +182,7 @@ pub(crate) fn function_name(function: &FnPtr) -> &str {
     }
 }
 
-/// The string of an object without its own `toString`, other than an array.
+/// Converts an object to a string, provided that it is not an array and has no `toString` of its own.
 pub(crate) fn non_array_to_string(object: &JsObject) -> ImmutableString {
     if let Some(text) = error::to_string(object) {
         return text;
@@ -201,10 +201,9 @@ pub(crate) fn join(ctx: &Call, array: &JsObject, separator: &str) -> Result<Immu
     join_within(ctx, array, separator, &mut Vec::new())
 }
 
-/// Maximum depth of nested arrays.
 const MAX_JOIN_DEPTH: usize = 500;
 
-/// `null`, `undefined` and references to enclosing arrays are empty strings.
+/// Joins the elements. `null`, `undefined` and cyclic references become empty strings.
 fn join_within(
     ctx: &Call,
     array: &JsObject,

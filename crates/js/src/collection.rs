@@ -29,10 +29,10 @@ pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
     })
 }
 
-/// A hidden property of the result of [`iterable`]: the buffer, `Set` or `Map` that its elements are from.
+/// A hidden property on the result of [`iterable`] that holds the original buffer, `Set` or `Map`.
 const ITERATED: &str = "[[Iterated]]";
 
-/// An array for loops, spreading and destructuring: the value itself, if it is one.
+/// Converts a value to an array for loops, spreading and destructuring. An array is returned as it is.
 pub(crate) fn iterable(ctx: &Call, value: Dynamic) -> Result {
     let value = to_js(value);
     match JsObject::of(&value).map(|object| object.class_name()) {
@@ -174,7 +174,7 @@ pub(crate) fn filter(
 ) -> impl Iterator<Item = Result<IterateeResult>> {
     visit(ctx, collection, by).filter(move |visited| match visited {
         Ok(visited) => truthy(&visited.result) == (accept == Accept::Truthy),
-        // the caller has to see the error
+        // Keep errors, so that the caller sees them.
         Err(_) => true,
     })
 }
@@ -191,7 +191,7 @@ pub(crate) enum Direction {
     Backward,
 }
 
-/// Combines all values into one. `start` is the first value by default, if there is one.
+/// Folds the values into one. Without a `start` value, the first value is used.
 pub(crate) fn reduce(
     ctx: &Call,
     collection: &Dynamic,
@@ -238,7 +238,7 @@ pub(crate) fn keys(value: &Dynamic) -> Vec<Dynamic> {
     }
 }
 
-/// The names of the own enumerable properties of any value; an array can have others than its indexes.
+/// The names of the own enumerable properties of any value. An array can have properties besides its indexes.
 pub(crate) fn own_keys(value: &Dynamic) -> Vec<ImmutableString> {
     let mut names: Vec<_> = keys(value).iter().map(primitive_to_string).collect();
     if let Some(array) = JsObject::of(value).filter(JsObject::is_array) {
@@ -317,7 +317,7 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
         });
     }
 
-    // `to_object` would convert all elements of an array or map of Rhai in order to read one
+    // Avoid `to_object` here: it would convert a whole Rhai array or map just to read one element.
     if let Some(elements) = value.read_lock::<Array>()
         && let Some(index) = properties::to_index(key)
     {

@@ -24,7 +24,7 @@ fn words(ctx: &Call, values: &[Dynamic]) -> Result<Vec<String>> {
     values.iter().map(|value| printed(ctx, value)).collect()
 }
 
-/// The text for a placeholder such as `%d`; `None` if the letter is none.
+/// Formats a value for a placeholder such as `%d`. Returns `None` if `letter` is not a known placeholder.
 fn placeholder(ctx: &Call, letter: char, value: &Dynamic) -> Result<Option<String>> {
     Ok(Some(match letter {
         's' | 'o' | 'O' => printed(ctx, value)?,

@@ -42,7 +42,7 @@ pub(crate) fn new_regex(ctx: &Call, source: &Dynamic, flags: &Dynamic) -> Result
     RegExp::compile(ctx, &source, &flags)
 }
 
-/// An object with the members of a map: those with the `first_keys`, then the others.
+/// Converts a map to an object whose properties start with `first_keys`, followed by the remaining keys.
 fn ordered_object(ctx: &Call, members: Dynamic, first_keys: Dynamic) -> Result {
     let (Some(mut members), Some(first_keys)) = (members.try_cast::<Map>(), first_keys.try_cast::<Array>()) else {
         return Err(error::type_error(

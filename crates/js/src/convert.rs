@@ -13,7 +13,7 @@ use crate::null::null;
 use crate::object::{Accessor, Content, Inner, JsObject, Kind, Properties, define, new_array, new_object};
 use crate::{buffer, date, inspection};
 
-/// 2^53: beyond it, floats skip integers.
+/// 2^53. Above this limit, floats cannot represent every integer.
 const MAX_EXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
 
 /// JavaScript's `Number.MAX_SAFE_INTEGER`: the largest integer whose successor is exact too.
@@ -55,7 +55,7 @@ fn from_nested_data(part: Dynamic) -> Dynamic {
     if part.is_unit() { null() } else { from_data(part) }
 }
 
-/// Converts the top level of a value; `part` converts its elements or members.
+/// Converts the top level of a value, and calls `part` to convert each element or member.
 fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
     let value = value.flatten();
     if value.is_array() {
@@ -90,7 +90,7 @@ pub(crate) fn to_object(value: &Dynamic) -> Option<JsObject> {
     JsObject::of(value)
 }
 
-/// The elements of an array; none for other values.
+/// Returns the elements of an array, or an empty vector for any other value.
 pub(crate) fn elements_of(value: &Dynamic) -> Vec<Dynamic> {
     to_object(value).and_then(|array| array.elements()).unwrap_or_default()
 }
@@ -99,7 +99,7 @@ pub(crate) fn is_function(value: &Dynamic) -> bool {
     value.is_fnptr() || JsObject::of(value).is_some_and(|object| object.function().is_some())
 }
 
-/// Returns whether JSON would have a property with this value.
+/// Returns whether a property with this value would be included in JSON.
 fn is_data(value: &Dynamic) -> bool {
     !(value.is_unit() || is_function(value) || value.is::<Accessor>())
 }
@@ -160,7 +160,7 @@ impl SharedData for Printed {
     }
 }
 
-/// Replaces the values that JavaScript prints in another way than Rhai: `undefined` and floats.
+/// Replaces the values that JavaScript prints differently from Rhai: `undefined` and floats.
 pub(crate) fn printable(value: Dynamic) -> Dynamic {
     if !value.is_unit() && !value.is_float() {
         return value;

@@ -58,7 +58,7 @@ fn components(time: f64) -> Option<[f64; 8]> {
     ])
 }
 
-/// Combines components in the order of [`components`]; those out of range are carried over.
+/// The inverse of [`components`]. Values out of range carry over, so January 32 is February 1.
 fn from_components(components: &[f64]) -> f64 {
     let component = |index: usize, default: f64| components.get(index).map_or(default, |number| number.trunc());
 
@@ -167,7 +167,7 @@ fn component_index(method: &str) -> Option<usize> {
         "Milliseconds",
         "Day",
     ];
-    // after `get` or `set`
+    // Skip the `get` or `set` prefix.
     let name = method.get(3..)?;
     let name = name.strip_prefix("UTC").unwrap_or(name);
     names.iter().position(|known| *known == name)
@@ -245,7 +245,6 @@ fn parse_iso(text: &str) -> Option<OffsetDateTime> {
     OffsetDateTime::parse(&format!("{date}{rest_of_date}T{time}{seconds}{offset}"), &Rfc3339).ok()
 }
 
-/// Names of the months, three letters each.
 const MONTHS: &str = "janfebmaraprmayjunjulaugsepoctnovdec";
 
 /// The number, from 1, of the month that has the same first three letters as `word`.

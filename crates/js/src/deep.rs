@@ -11,7 +11,6 @@ use crate::entries::Entries;
 use crate::equality::same_value_zero;
 use crate::object::{Accessor, Content, JsObject, Kind, Properties};
 
-/// Pairs of values that are still to be compared.
 type Pending = Vec<(Dynamic, Dynamic)>;
 
 /// `_.isEqual(a, b)`: compares contents at any depth.
@@ -35,7 +34,7 @@ pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
     true
 }
 
-/// Compares two objects except for the values in them, which are added to `pending`.
+/// Compares two objects shallowly, and adds the pairs of values inside them to `pending`.
 fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
     let (mut a, mut b) = (a.content(), b.content());
     if a.prototype != b.prototype {
@@ -56,7 +55,7 @@ fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
         (Kind::Function(a), Kind::Function(b)) => Arc::ptr_eq(&a, &b),
         (Kind::Plain, Kind::Plain) => true,
         (Kind::Error, Kind::Error) => {
-            // where an error was created does not count
+            // Ignore the stack trace when comparing errors.
             a.properties.remove("stack");
             b.properties.remove("stack");
             true
@@ -121,7 +120,7 @@ pub(crate) fn clone(value: &Dynamic) -> Dynamic {
     }
 }
 
-/// Copies of objects by the id of the original, and those whose content is not yet copied.
+/// The state of a deep copy: the copies by the id of their original, and the copies that are still to be filled.
 #[derive(Default)]
 struct Copies {
     by_id: HashMap<usize, Dynamic>,
@@ -129,7 +128,7 @@ struct Copies {
 }
 
 impl Copies {
-    /// The copy of a value; if it is an object, its content follows later.
+    /// Returns the copy of a value. The copy of an object is filled in later.
     fn copy_of(&mut self, value: &Dynamic) -> Dynamic {
         let Some(source) = JsObject::of(value).filter(|object| object.function().is_none()) else {
             return value.clone();

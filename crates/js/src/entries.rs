@@ -40,10 +40,10 @@ impl Hash for Key {
     }
 }
 
-/// Keys and values of a `Map`, or the elements of a `Set`, which are keys and values.
+/// The entries of a `Map` or `Set`. In a `Set`, each element is both key and value.
 #[derive(Clone, Default)]
 pub(crate) struct Entries {
-    /// Each value with the serial number of its entry, by which an iteration finds its place after a change.
+    /// Each value has a serial number, which lets an iterator resume at the right entry after a modification.
     map: OrderedMap<Key, (u64, Dynamic)>,
     last_serial: u64,
 }
@@ -80,7 +80,6 @@ impl Entries {
         self.map.iter().map(|(key, (_, value))| (&key.0, value))
     }
 
-    /// Removes and returns all entries.
     pub(crate) fn take(&mut self) -> impl Iterator<Item = (Dynamic, Dynamic)> + use<> {
         std::mem::take(&mut self.map)
             .into_entries()
@@ -120,7 +119,6 @@ pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> Kind, source: &Dynamic) ->
     Ok(JsObject::new(kind(entries)))
 }
 
-/// Changes or reads the entries.
 pub(crate) fn with_entries<T: Default>(object: &JsObject, action: impl FnOnce(&mut Entries) -> T) -> T {
     object.with(|content| match &mut content.kind {
         Kind::Set(entries) | Kind::Map(entries) => action(entries),
@@ -138,10 +136,10 @@ fn pairs(object: &JsObject) -> Vec<[Dynamic; 2]> {
     })
 }
 
-/// The keys and values as they are when their turn comes: with entries that are added meanwhile, without deleted ones.
+/// Iterates over the live entries: those added during the iteration are visited, and deleted ones are skipped.
 pub(crate) fn live_pairs(object: JsObject) -> impl Iterator<Item = [Dynamic; 2]> {
     let mut visited = 0;
-    // the next key is the last one
+    // In reverse order, so that `pop` returns the next key.
     let mut pending: Vec<(u64, Key)> = Vec::new();
 
     std::iter::from_fn(move || {
@@ -159,7 +157,7 @@ pub(crate) fn live_pairs(object: JsObject) -> impl Iterator<Item = [Dynamic; 2]>
             let (serial, key) = pending.pop()?;
             visited = serial;
 
-            // a key that was deleted and added again has a later turn
+            // A key that was deleted and added again is visited at its new position.
             let entry = with_entries(&object, |entries| entries.map.get(&key).cloned());
             if let Some((_, value)) = entry.filter(|(current, _)| *current == serial) {
                 return Some([key.0, value]);
@@ -187,7 +185,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
             this()
         }
         "clear" => {
-            // dropped when the object is no longer locked
+            // Drop the entries only after the lock on the object is released.
             drop(with_entries(object, |entries| std::mem::take(&mut entries.map)));
             Dynamic::UNIT
         }

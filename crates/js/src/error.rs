@@ -62,7 +62,7 @@ pub(crate) fn throw(ctx: &Call, error: JsObject) -> Box<EvalAltResult> {
     Box::new(EvalAltResult::ErrorRuntime(error.into(), ctx.call_position()))
 }
 
-/// Ends the run at something that JavaScript has and we have not. No `catch` of the original was written for that.
+/// Aborts the run at a JavaScript feature that we lack. The script's `catch` blocks were not written for this error.
 pub(crate) fn unsupported(ctx: &Call, message: &str) -> Box<EvalAltResult> {
     abort(ctx, "port.unsupported", message)
 }
@@ -86,7 +86,7 @@ fn is_type_error(message: &str) -> bool {
     beginnings.iter().any(|beginning| message.starts_with(beginning)) || message.contains("for type '()'")
 }
 
-/// The string of a property that has a primitive value; no code of the script runs.
+/// Converts a primitive property to a string without running any script code.
 fn text_property(error: &JsObject, name: &str) -> Option<ImmutableString> {
     let value = error.property(name)?;
     (!value.is_unit() && !value.is::<DataHandle>()).then(|| primitive_to_string(&value))
@@ -203,7 +203,7 @@ pub mod natives {
             return Ok(to_js(error));
         };
 
-        // Rhai wraps the error of a function once for each call, and only the message tells of the innermost one
+        // Rhai wraps an error once for each enclosing call, and the innermost error survives only in the message.
         let innermost = message.lines().next().filter(|_| engine_error.is_some());
         let message = innermost.unwrap_or(&message).to_owned();
         if engine_error.is_some() && !is_type_error(&message) {

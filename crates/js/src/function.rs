@@ -126,7 +126,7 @@ fn collect_rest(arguments: &mut Vec<Dynamic>, fixed: usize) {
     arguments.push(rest.into());
 }
 
-/// Maximum number of parameters that functions are searched for.
+/// The highest parameter count that is tried when looking up a function.
 const MAX_PARAMETERS: usize = 24;
 
 /// The number of arguments that a script function takes; `None` for other functions.
@@ -153,7 +153,7 @@ fn has_function(module: &Module, name: &str, count: usize) -> bool {
             .any(|(_, module)| has_function(module, name, count))
 }
 
-/// Calls a method that the script has defined; `None` if the object has no such property, or it is no function.
+/// Calls a method defined by the script. Returns `None` if the property is missing or is not a function.
 pub(crate) fn invoke(ctx: &Call, object: &JsObject, name: &str, arguments: &[Dynamic]) -> MethodResult {
     let Some(property) = object.property(name) else {
         return Ok(None);
@@ -201,7 +201,7 @@ pub(crate) fn set_property(ctx: &Call, object: &JsObject, name: ImmutableString,
 
     match accessor.setter {
         Some(setter) => drop(call(ctx, &setter, Some(&object.clone().into()), vec![value])?),
-        // what such a module computes is a plain property in arangosh
+        // Our modules use getters for what are plain, writable properties in arangosh, so allow the assignment.
         None if ArangoshModule::of(object).is_some() => object.insert(name, value),
         None => {}
     }

@@ -1,4 +1,4 @@
-//! What can be said about an object without running code: for its printed form, and for completion in the REPL.
+//! Inspects objects without running script code, for printing and for completion in the REPL.
 
 use agencysh_runtime::printing::escape_control_characters;
 use rhai::Dynamic;
@@ -10,12 +10,12 @@ use crate::prototypes::Method;
 /// The members in which the handles of arangosh keep their names.
 const NAME_MEMBERS: [&str; 3] = ["_name", "name", "_id"];
 
-/// Returns the module of arangosh that a value is, or is a handle of, such as `arangosh/collection`.
+/// Returns the arangosh module that a value is or belongs to, such as `arangosh/collection` for a collection.
 pub fn arangosh_module(value: &Dynamic) -> Option<String> {
     Some(ArangoshModule::of(&JsObject::of(value)?)?.path.to_string())
 }
 
-/// Returns the properties of an object and of its prototypes, except for getters; none for other values.
+/// Returns the own and inherited properties of an object, except getters. Other values have no properties.
 pub fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
     let objects = std::iter::successors(JsObject::of(value), JsObject::prototype);
     let entries = objects.flat_map(|object| object.content().properties.into_entries());
@@ -36,13 +36,13 @@ pub fn built_in_methods(value: &Dynamic) -> impl Iterator<Item = &'static str> {
     methods.map(|method| method.name)
 }
 
-/// Returns the text that stands for a module or a handle of arangosh, whose members are not meant for readers.
+/// Returns the label that is printed for an arangosh module or handle instead of its internal members.
 pub(crate) fn label(object: &JsObject) -> Option<String> {
     let module = ArangoshModule::of(object)?;
     if object.prototype().is_none() {
         return Some(format!("[module {}]", module.path));
     }
-    // A handle that takes any member, such as the environment, holds data.
+    // A handle with arbitrary members, such as the environment, holds data and is printed in full.
     if module.member.is_some() {
         return None;
     }

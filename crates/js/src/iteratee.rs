@@ -44,7 +44,7 @@ impl Iteratee {
         }
     }
 
-    /// The value for an entry of a collection.
+    /// Applies the iteratee to an entry of a collection, passing value, key and collection.
     pub(crate) fn apply(&self, ctx: &Call, value: &Dynamic, key: &Dynamic, collection: &Dynamic) -> Result {
         match self {
             Self::Function(function) => call(
@@ -57,7 +57,7 @@ impl Iteratee {
         }
     }
 
-    /// The value for an element alone.
+    /// Applies the iteratee to a single value.
     pub(crate) fn of(&self, ctx: &Call, value: &Dynamic) -> Result {
         match self {
             Self::Identity => Ok(value.clone()),
@@ -69,7 +69,7 @@ impl Iteratee {
     }
 }
 
-/// Returns whether a value is equal to `wanted`; objects can have further properties.
+/// Returns whether a value matches `wanted`. An object may have additional properties.
 fn matches(ctx: &Call, value: &Dynamic, wanted: &Dynamic) -> Result<bool> {
     if JsObject::of(wanted).is_none() || is_function(wanted) {
         return Ok(is_equal(value, wanted));
@@ -84,7 +84,7 @@ fn matches(ctx: &Call, value: &Dynamic, wanted: &Dynamic) -> Result<bool> {
     Ok(!is_nil(value))
 }
 
-/// The position of the values that lodash sorts after all others: `null`, `undefined`, NaN. 0 for other values.
+/// The sort rank of `null`, `undefined` and NaN, which lodash puts last in that order. All other values have rank 0.
 pub(crate) fn rank(value: &Dynamic) -> u8 {
     if is_null(value) {
         1

@@ -29,7 +29,7 @@ fn from_json(value: Value) -> Dynamic {
     }
 }
 
-/// Replaces a parsed value by the result of a function, after its members. The parser has limited the depth.
+/// Applies the reviver of `JSON.parse` to a value, members first. The parser has already limited the depth.
 fn revive(ctx: &Call, reviver: &Dynamic, holder: &Dynamic, key: Dynamic, value: Dynamic) -> Result {
     if let Some(object) = JsObject::of(&value) {
         for (name, member) in collection::own_entries(ctx, &value)? {
@@ -42,18 +42,16 @@ fn revive(ctx: &Call, reviver: &Dynamic, holder: &Dynamic, key: Dynamic, value: 
     call(ctx, reviver, Some(holder), vec![key, value])
 }
 
-/// The object that `this` is for the top-level value in a replacer or reviver.
+/// Wraps the top-level value in the object that a replacer or reviver gets as `this`.
 fn holder_of(value: &Dynamic) -> Dynamic {
     new_object([("".into(), value.clone())].into_iter().collect())
 }
 
-/// Maximum nesting depth of `stringify`.
 const MAX_DEPTH: usize = 500;
 
 /// Maximum width of the indentation of one level.
 const MAX_INDENT: usize = 10;
 
-/// The state of one call of `stringify`.
 struct Writer<'a> {
     ctx: &'a Call<'a>,
     indent: String,
@@ -92,7 +90,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Begins an element or property.
+    /// Writes the separator and indentation before an element or property.
     fn separate(&mut self, is_first: bool) {
         if !is_first {
             self.text.push(',');
@@ -129,7 +127,7 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Returns whether there are none.
+    /// Writes the elements of an array, and returns whether it is empty.
     fn write_elements(&mut self, array: &Dynamic, elements: &[Dynamic]) -> Result<bool> {
         for (index, element) in elements.iter().enumerate() {
             self.separate(index == 0);
@@ -141,7 +139,7 @@ impl Writer<'_> {
         Ok(elements.is_empty())
     }
 
-    /// Returns whether there are none.
+    /// Writes the properties of an object, and returns whether none was written.
     fn write_properties(&mut self, this: &Dynamic, object: &JsObject) -> Result<bool> {
         let has_data = object.with(|content| !matches!(content.kind, Kind::Set(_) | Kind::Map(_) | Kind::RegExp(_)));
         let mut keys = if has_data { object.own_keys() } else { Vec::new() };
@@ -177,7 +175,7 @@ fn primitive_to_json(value: &Dynamic) -> String {
         let number = as_number(value).filter(|number| number.is_finite());
         number.map_or_else(|| "null".to_owned(), number_to_string)
     } else {
-        // also values of other namespaces; null for functions
+        // This also handles values from other namespaces. Functions become `null`.
         to_json(value).unwrap_or_default().to_string()
     }
 }

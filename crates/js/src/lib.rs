@@ -14,7 +14,7 @@
 //! * `inspection`: an object as the REPL sees it
 //! * all other modules: functions of the namespace
 //!
-//! Begin with `object`. The modules call each other as JavaScript's operations do: a conversion calls `toString`, which
+//! Start with `object`. The modules call each other as JavaScript's operations do: a conversion calls `toString`, which
 //! is a property, which may be a getter, which is a function, which converts its arguments.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
@@ -91,7 +91,7 @@ pub struct Rest(Vec<Dynamic>);
 /// A parameter that can be omitted.
 type Optional = Option<Dynamic>;
 
-/// Errors can be caught by scripts.
+/// A result whose error a script can catch.
 type Result<T = Dynamic> = EngineResult<T>;
 
 /// The result of a method; `None` if there is none of this name.
@@ -109,7 +109,7 @@ pub fn module(manifests: impl Iterator<Item = &'static ModuleManifest>) -> Modul
     module
 }
 
-/// Adds a function that gets copies of its arguments: no variable is locked while it calls functions of the script.
+/// Adds a function that takes its arguments by value, so no variable is locked while it calls back into the script.
 fn add_function(
     module: &mut Module,
     registration: FuncRegistration,

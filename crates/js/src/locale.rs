@@ -14,7 +14,7 @@ const PUNCTUATION: &str = " _-,;:!?.'\"()[]{}@*/\\&#%`^+<=>|~$";
 /// Letters with diacritics, after the letter that they are sorted with.
 const DIACRITICS: &str = "aàáâãäå cç eèéêë iìíîï nñ oòóôõöø uùúûü yýÿ";
 
-/// Fails for other locales than the default and English.
+/// Fails for any locale other than the default and English.
 fn check_locale(ctx: &Call, locale: &Dynamic) -> Result<()> {
     let name = to_string(ctx, locale)?;
     if locale.is_unit() || ["en", "en-GB", "en-US"].contains(&name.as_str()) {
@@ -26,7 +26,7 @@ fn check_locale(ctx: &Call, locale: &Dynamic) -> Result<()> {
     ))
 }
 
-/// Checks the arguments of `toLocaleString` and its like, which have one format.
+/// Checks the arguments of `toLocaleString` and similar methods, which support only one format.
 pub(crate) fn check_format(ctx: &Call, args: &[Dynamic]) -> Result<()> {
     if !arg(args, 1).is_unit() {
         return Err(error::range_error(ctx, "options of the format are not supported"));
@@ -40,7 +40,7 @@ type CollationKey = (Vec<(usize, usize, char)>, String, Vec<bool>);
 /// Options of `localeCompare`.
 #[derive(Default)]
 pub(crate) struct CollationOptions {
-    /// "DB9" comes before "DB10".
+    /// Compares digit sequences as numbers, so that "DB9" sorts before "DB10".
     is_numeric: bool,
     ignores_diacritics: bool,
     ignores_case: bool,

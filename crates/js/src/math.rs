@@ -36,7 +36,7 @@ fn extreme(ctx: &Call, numbers: &[Dynamic], wanted: Ordering) -> Result {
 
     for number in numbers {
         let number = to_number(ctx, number)?;
-        // no number compares to NaN, so that it stays the result
+        // Every comparison with NaN fails, so once the result is NaN it stays NaN.
         if number.is_nan() || number.partial_cmp(&best) == Some(wanted) {
             best = number;
         }
@@ -51,7 +51,7 @@ fn to_decimals(ctx: &Call, number: &Dynamic, decimals: Optional, round: fn(f64) 
     Ok(from_number(shift_point(rounded, -decimals)))
 }
 
-/// Multiplies by a power of ten. The point is moved in the text, since 1.005 * 100 is less than 100.5.
+/// Multiplies by a power of ten by moving the decimal point in the string, since `1.005 * 100` is less than 100.5.
 fn shift_point(number: f64, places: INT) -> f64 {
     format!("{number}e{places}").parse().unwrap_or(number)
 }

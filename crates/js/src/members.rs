@@ -74,7 +74,7 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
     properties::check_not_frozen(ctx, object)?;
     let field = |name: &str| descriptor_field(ctx, descriptor, name);
 
-    // what the descriptor omits stays as it is
+    // Attributes that the descriptor omits keep their current values.
     let known = object.own_property(&name);
     let was_hidden = known.is_none() || object.with(|content| content.hidden.contains(&name));
     let is_hidden = field("enumerable")?.map_or(was_hidden, |enumerable| !truthy(&enumerable));
@@ -98,7 +98,7 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
     Ok(())
 }
 
-/// Returns whether a list can grow in place: only a property and the caller refer to it, and it has only elements.
+/// Returns whether a list can grow in place: only one property and the caller refer to it, and it has no properties.
 fn is_unshared(list: &JsObject) -> bool {
     list.is_array() && list.references() == 2 && !list.has_own_keys()
 }

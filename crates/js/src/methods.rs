@@ -20,10 +20,10 @@ use crate::{
     number, properties, regex_methods, run_of, string_methods,
 };
 
-/// Names of methods, separated by spaces; the index is their maximum number of arguments.
+/// Entry `n` lists the methods that take at most `n` arguments, separated by spaces.
 type MethodTable = &'static [&'static str];
 
-/// Frequent methods of objects. As registered functions they are faster than others.
+/// Frequently used object methods. They are registered as functions, which makes their calls faster.
 ///
 /// `tag`, `set_tag`, `take`, `exit` and `sleep` are here because they exist for all values, and would hide a method.
 const OBJECT_METHODS: MethodTable = &[
@@ -118,11 +118,11 @@ pub(crate) fn register(engine: &mut Engine) {
         if !is_method || JsObject::of(receiver).is_none() {
             return Ok(None);
         }
-        // `map` of Rhai's arrays first tries to call its closure as a method of the element
+        // Rhai's `map` on arrays first tries to call its closure as a method of the element.
         if name.starts_with(CLOSURE_PREFIX) {
             return Ok(None);
         }
-        // the engine also asks after the error of a registered function, which must not run again
+        // The engine also calls this hook after a registered function has failed, and that must not run twice.
         if is_registered(name, args.len()) {
             return Ok(None);
         }
@@ -131,7 +131,7 @@ pub(crate) fn register(engine: &mut Engine) {
         let ctx = Call::new_with_all_fields(context.engine(), name, None, global, Position::NONE);
         let args: Vec<Dynamic> = args.iter().map(|argument| argument.flatten_clone()).collect();
         match find_and_call(&ctx, receiver, name, &args) {
-            // the host reports the error that ends the run, at the position of the engine's error
+            // The run is ending. Let the engine raise its own error, whose position the host reports with ours.
             Err(error) if error.position().is_none() && is_ending(&ctx) => Ok(None),
             Err(mut error) if error.position().is_none() => {
                 error.set_position(position);
@@ -205,7 +205,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
         return Ok(Some(result));
     }
 
-    // the method is only chosen here: it must run without the lock, since it locks the object itself
+    // Only select the method here. It locks the object itself, so it must be called after the lock is released.
     type Methods = fn(&Call, &JsObject, &str, &[Dynamic]) -> MethodResult;
     let methods = object.with(|content| -> Methods {
         match &content.kind {
@@ -260,7 +260,6 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
     }))
 }
 
-/// The number of elements or properties.
 fn size(object: &JsObject) -> usize {
     object.element_count().unwrap_or_else(|| object.own_keys().len())
 }

@@ -47,14 +47,14 @@ pub(crate) struct ArangoshModule {
     pub(crate) name: ImmutableString,
     /// Its path as in `import`, such as `arangosh/chai/assert`.
     pub(crate) path: ImmutableString,
-    /// Its function `member`, which gives the properties that it does not declare.
+    /// The module's `member` function, which supplies the properties that the module does not declare.
     pub(crate) member: Option<Dynamic>,
     /// Its function `assigned`, which converts the values that are assigned to properties.
     assigned: Option<Dynamic>,
 }
 
 impl ArangoshModule {
-    /// The module that `object` is, or is a handle of.
+    /// Returns the module of `object`, which is either the module's own object or one of its handles.
     pub(crate) fn of(object: &JsObject) -> Option<Arc<Self>> {
         Self::of_own(object).or_else(|| object.prototype_chain().find_map(|ancestor| Self::of_own(&ancestor)))
     }
@@ -63,7 +63,7 @@ impl ArangoshModule {
         object.with(|content| content.module.clone())
     }
 
-    /// Calls a method that is not among the properties of `object`; `None` leaves it to JavaScript's own methods.
+    /// Calls a method that `object` does not declare. Returns `None` to fall back to JavaScript's built-in methods.
     pub(crate) fn call_undeclared(
         &self,
         ctx: &Call,
@@ -86,7 +86,7 @@ impl ArangoshModule {
             ));
         }
 
-        // arangosh may well have it, so no `catch` may take this for an error of the script
+        // The real arangosh may have this method, so a `catch` must not mistake its absence for a script error.
         let message = format!(
             "{0}.{name} has no translation: the module {0} lacks it; `agencysh doc {1}` lists its methods",
             self.name, self.path
@@ -95,7 +95,7 @@ impl ArangoshModule {
     }
 }
 
-/// A property that the function `member` of an arangosh module gives; `()` for all other objects.
+/// Reads a property through the `member` function of an arangosh module. Returns `()` for all other objects.
 pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> Result {
     match ArangoshModule::of(object).and_then(|module| module.member.clone()) {
         Some(member) => call(ctx, &member, Some(&object.clone().into()), vec![name.into()]),
@@ -124,7 +124,7 @@ pub(crate) fn has_own_property(ctx: &Call, object: &JsObject, name: &str) -> Res
     Ok(object.property(name).is_none() && !undeclared_property(ctx, object, name)?.is_unit())
 }
 
-/// The number of parameters before `rest`, if a function of an arangosh module ends with that one.
+/// For a function of an arangosh module whose last parameter is `rest`, returns the number of parameters before it.
 pub(crate) fn parameters_before_rest(function: &LinkedFunction) -> Option<usize> {
     let (last, others) = function.parameters().split_last()?;
     (last == "rest" && arangosh_name(function.file()).is_some()).then_some(others.len())
@@ -136,12 +136,12 @@ fn arangosh_name(file: &File) -> Option<&str> {
     path.strip_suffix(".rhai")?.rsplit('/').next()
 }
 
-/// The name of an export in JavaScript, where Rhai's reserved words need no `_`.
+/// Returns the JavaScript name of an export, without the `_` that is added to Rhai's reserved words.
 pub fn member_name(name: &str) -> &str {
     name.strip_suffix('_').filter(|word| is_reserved(word)).unwrap_or(name)
 }
 
-/// Returns whether a word has the form of an identifier, but Rhai's lexer does not take it for one.
+/// Returns whether a word looks like an identifier but is reserved in Rhai.
 fn is_reserved(word: &str) -> bool {
     let first = Engine::new_raw().lex([&word]).0.next();
     rhai::is_valid_identifier(word) && !matches!(first, Some((Token::Identifier(_), _)))
@@ -200,7 +200,7 @@ fn property_of(file: &File, export: Export) -> Option<(ImmutableString, Dynamic)
     Some((member_name(&export.name).into(), to_js(export.value)))
 }
 
-/// Gives the object of a file what the file has exported so far. In a cycle, others may have changed it meanwhile.
+/// Copies a file's exports so far into its module object, which other modules in a cycle may have modified.
 fn fill_exports(file: &File) {
     let objects = file
         .extension::<FileObjects>()
@@ -309,7 +309,7 @@ pub mod natives {
         let file = link::calling_file(ctx);
         let objects = objects_of(ctx, file.as_deref())?;
         let module = objects.module.get_or_init(|| {
-            // in a cycle, another module may have got the object before this call
+            // In a `require` cycle, another module may already hold the exports object.
             let exports = objects.exports.get().cloned();
             let exports = exports.unwrap_or_else(|| JsObject::new(Kind::Plain));
 

@@ -8,7 +8,7 @@ use rhai::{Dynamic, FuncRegistration, Module, RhaiFunc};
 
 use crate::{Call, Optional, Rest, Result, add_function};
 
-/// Maximum number of arguments that a call by name can give to a [`Rest`].
+/// Maximum number of arguments that a direct call can pass to a [`Rest`] parameter.
 const MAX_REST_ARGUMENTS: usize = 12;
 
 /// A function whose parameters are required ones, then [`Optional`] ones, then perhaps a [`Rest`].
@@ -42,7 +42,7 @@ impl Native {
         self.entry.name()
     }
 
-    /// The numbers of arguments of a call by name.
+    /// How many arguments a direct call accepts.
     pub(crate) fn arguments(&self) -> RangeInclusive<usize> {
         let rest = if self.has_rest { MAX_REST_ARGUMENTS } else { 0 };
         self.required..=self.required + self.optional + rest

@@ -1,4 +1,4 @@
-//! `null`. Rhai's `()` is `undefined`, since it is the result of all that has none.
+//! JavaScript's `null`. Rhai's `()` represents `undefined`, because it is what code without a result returns.
 
 use std::sync::{Arc, LazyLock};
 
@@ -20,7 +20,7 @@ impl SharedData for Null {
     }
 }
 
-/// The only handle that is no object.
+/// `null` is the only data handle that does not refer to an object.
 static NULL: LazyLock<DataHandle> = LazyLock::new(|| DataHandle::new(Arc::new(Null)));
 
 pub(crate) fn null() -> Dynamic {

@@ -15,7 +15,7 @@ pub(crate) fn is_white_space(letter: char) -> bool {
     letter.is_whitespace() && letter != '\u{85}' || letter == '\u{feff}'
 }
 
-/// Converts digits to a number; NaN if there are none or others.
+/// Converts digits to a number. Returns NaN if the string is empty or contains an invalid digit.
 fn from_digits(digits: &str, radix: u32) -> f64 {
     if digits.is_empty() || !digits.chars().all(|digit| digit.is_digit(radix)) {
         return f64::NAN;
@@ -190,7 +190,7 @@ fn in_radix(number: f64, radix: u32) -> String {
     let base = f64::from(radix);
     let (mut integer, mut fraction) = (number.abs().trunc(), number.abs().fract());
 
-    // half the distance to the next float: digits below it say nothing
+    // Half the distance to the next float. Smaller digits are not significant.
     let mut precision = (number.abs().next_up() - number.abs()) / 2.0;
     let mut decimals = Vec::new();
     while fraction >= precision && fraction > 0.0 {

@@ -21,13 +21,12 @@ pub(crate) type Properties = OrderedMap<ImmutableString, Dynamic>;
 
 /// A reference to a JavaScript object: a plain one, an array, a function, a `Set`, …
 ///
-/// Scripts have it as a [`DataHandle`]: convert it with `into`, since `Dynamic::from` would wrap this type itself.
+/// Scripts see it as a [`DataHandle`]: convert it with `into`, since `Dynamic::from` would wrap this type itself.
 #[derive(Clone)]
 pub(crate) struct JsObject(Arc<Inner>);
 
 pub(crate) struct Inner(Mutex<Content>);
 
-/// State of an object.
 #[derive(Clone, Default)]
 pub(crate) struct Content {
     pub(crate) kind: Kind,
@@ -145,7 +144,6 @@ impl JsObject {
         self.with(|content| content.clone())
     }
 
-    /// The name of the built-in class.
     pub(crate) fn class_name(&self) -> &'static str {
         self.with(|content| content.kind.name())
     }
@@ -159,7 +157,6 @@ impl JsObject {
         Arc::as_ptr(&self.0).addr()
     }
 
-    /// The number of references to the object, this one included.
     pub(crate) fn references(&self) -> usize {
         Arc::strong_count(&self.0)
     }
@@ -248,12 +245,12 @@ impl JsObject {
         self.insert(name, value);
     }
 
-    /// An own property, without a call of its getter.
+    /// Returns an own property without calling its getter.
     pub(crate) fn own_property(&self, name: &str) -> Option<Dynamic> {
         self.with(|content| content.properties.get(name).cloned())
     }
 
-    /// An own or inherited property, without a call of its getter.
+    /// Returns an own or inherited property without calling its getter.
     pub(crate) fn property(&self, name: &str) -> Option<Dynamic> {
         self.own_property(name)
             .or_else(|| self.prototype_chain().find_map(|object| object.own_property(name)))
@@ -334,7 +331,7 @@ impl Inner {
     pub(crate) fn clear(&self) {
         let mut content = lock(&self.0);
         let cleared = std::mem::take(&mut *content);
-        // what is dropped now may refer to this object
+        // Drop the content outside the lock, since it may refer back to this object.
         drop(content);
         drop(cleared);
     }

@@ -5,7 +5,7 @@ use std::sync::Weak;
 
 use crate::object::Inner;
 
-/// Number of registered objects at which dropped ones are removed for the first time.
+/// The initial value of `ObjectRegistry::limit`.
 const MIN_OBJECTS: usize = 1024;
 
 thread_local! {
@@ -16,7 +16,7 @@ thread_local! {
 /// The objects of a host; dropping it clears them, so that cycles are freed.
 pub struct ObjectRegistry {
     objects: Vec<Weak<Inner>>,
-    /// Number of objects at which dropped ones are removed.
+    /// When the registry reaches this size, the entries of dropped objects are removed.
     limit: usize,
 }
 
@@ -57,9 +57,8 @@ impl ObjectRegistry {
     }
 }
 
-/// Registers a new object.
 pub(crate) fn register(object: Weak<Inner>) {
-    // fails while the thread ends; then no cycles are created
+    // This fails only during thread shutdown, when no more cycles are created.
     CREATED_OBJECTS
         .try_with(|created| created.borrow_mut().register(object))
         .ok();

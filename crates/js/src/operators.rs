@@ -54,7 +54,7 @@ pub(crate) fn add(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result {
     calculate(ctx, &a, &b, |a, b| a + b)
 }
 
-/// Unlike in C, no power with the exponent NaN is 1, and an infinite power of 1 or -1 is not either.
+/// Exponentiation. Unlike in C, `1 ** NaN` is NaN, and so are `1 ** Infinity` and `(-1) ** Infinity`.
 fn power(base: f64, exponent: f64) -> f64 {
     if base.abs() == 1.0 && !exponent.is_finite() {
         f64::NAN

@@ -68,7 +68,7 @@ pub(crate) fn set(ctx: &Call, target: &JsObject, path: &Dynamic, value: Dynamic)
     Ok(())
 }
 
-/// Removes the property at a path from `copy`. The objects on the way are replaced by copies, so that no other changes.
+/// Removes the property at a path from `copy`. Objects along the path are copied first, so the original is unchanged.
 pub(crate) fn omit(ctx: &Call, copy: &JsObject, path: &Dynamic) -> Result<()> {
     let mut object = copy.clone();
     let mut keys = keys(ctx, &copy.clone().into(), path)?;

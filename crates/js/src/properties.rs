@@ -19,7 +19,7 @@ use crate::{Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins,
 
 /// The engine's name for `object[key] = value`.
 ///
-/// Setters registered in the usual way reject constants, whose objects can be changed.
+/// A setter registered in the usual way rejects constants, but JavaScript allows changes to an object in a `const`.
 const INDEX_SETTER: &str = "index$set$";
 
 /// Functions that Rhai calls implicitly: name, number of arguments, action.
@@ -30,7 +30,7 @@ const IMPLICIT: [Implicit; 7] = [
     (INDEX_SETTER, 2, |ctx, object, args| {
         assign(ctx, object, &args[0], &args[1]).map(Into::into)
     }),
-    // Rhai has these for all values
+    // Rhai defines these for all values, so they have to be overridden for objects.
     ("get$tag", 0, |ctx, object, _| get_property(ctx, object, "tag")),
     ("set$tag", 1, |ctx, object, args| {
         set_property(ctx, object, "tag".into(), to_js(args[0].clone())).map(Into::into)
@@ -47,7 +47,7 @@ pub(crate) fn is_implicit(name: &str, arguments: usize) -> bool {
         .any(|(known, count, _)| *known == name && *count == arguments)
 }
 
-/// The string of an object, unless it has a method of its own by the name that Rhai has for this.
+/// Converts an object to a string, preferring its own method if it has one with the Rhai name `method`.
 fn to_text(ctx: &Call, object: &JsObject, method: &str) -> Result {
     match invoke(ctx, object, method, &[])? {
         Some(result) => Ok(result),
@@ -55,7 +55,7 @@ fn to_text(ctx: &Call, object: &JsObject, method: &str) -> Result {
     }
 }
 
-/// An implicit function for `null`, which is `args[0]`.
+/// Handles an implicit call whose receiver, `args[0]`, is `null`.
 fn on_null(ctx: &Call, name: &str, args: &[Dynamic]) -> Result {
     let (action, key) = match name {
         "to_string" | "to_debug" => return Ok("null".into()),
@@ -161,7 +161,7 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
     get_property(ctx, object, &to_string(ctx, key)?)
 }
 
-/// Like [`set`]. After `object.a.b = 1`, Rhai also writes `object.a` back, which must not show.
+/// Like [`set`], but ignores the write-back of `object.a` that Rhai performs after `object.a.b = 1`.
 fn assign(ctx: &Call, object: &JsObject, key: &Dynamic, value: &Dynamic) -> Result<()> {
     let would_show = object.is_frozen() || value.is::<DataHandle>() && object.prototype().is_some();
     if would_show {
@@ -265,7 +265,7 @@ pub(crate) fn inherited(ctx: &Call, class: &'static str, name: &str) -> Result {
         .unwrap_or_default())
 }
 
-/// A property that the script has not given to the object.
+/// Looks up a built-in property, as opposed to one that the script has assigned.
 pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
     match computed(object, name) {
         value if value.is_unit() => inherited(ctx, object.class_name(), name),

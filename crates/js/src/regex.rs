@@ -13,8 +13,8 @@ use rhai::Dynamic;
 use crate::object::{JsObject, Kind};
 use crate::{Call, Result, error, run_of};
 
-/// A search that may try more paths runs in a thread of its own, so that the deadline applies. This allows 16 KB of
-/// text for a pattern with one `*`, and about 120 bytes for one with three.
+/// A search that may try more paths than this runs on its own thread, so that the deadline applies. The limit allows 16
+/// KB of text for a pattern with one `*`, and about 120 bytes for a pattern with three.
 const MAX_PATHS_WITHOUT_DEADLINE: f64 = 3e8;
 
 /// Upper bound of the paths that a backtracking search tries: `factor * (text length + 1) ^ exponent`.
@@ -61,7 +61,7 @@ impl SearchCost {
                     factor *= largest + 1.0;
                     exponent += i32::from(counts.ends_with(','));
                 }
-                // the kind of a group, or a lazy quantifier
+                // This `?` introduces a special group, as in `(?:`, or makes a quantifier lazy.
                 '?' if matches!(previous, Some('(' | '*' | '+')) => {}
                 '?' | '|' => factor *= 2.0,
                 _ => {}
@@ -76,7 +76,6 @@ impl SearchCost {
     }
 }
 
-/// A compiled regular expression.
 pub(crate) struct RegExp {
     regex: Regex,
     source: String,

@@ -57,7 +57,7 @@ fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
         .unwrap_or_default();
     let last = last as usize;
     let start = if last > char_count(text) {
-        // beyond the end, where not even an empty pattern matches
+        // Start past the end, where not even an empty pattern matches.
         text.len() + 1
     } else {
         byte_offset(text, last)

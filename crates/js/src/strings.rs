@@ -1,4 +1,4 @@
-//! Functions for strings, and for methods that Rhai has with another meaning; URLs.
+//! Functions for strings and URLs, and for methods whose names mean something else in Rhai.
 
 use agencysh_macros::natives;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -31,7 +31,7 @@ fn decode(ctx: &Call, text: &str) -> Result<ImmutableString> {
     Ok(decoded.as_ref().into())
 }
 
-/// Calls a method whose name has another meaning for Rhai's strings; objects can have it, too.
+/// Calls a method whose name means something else for Rhai's strings. The receiver may also be an object.
 fn method(ctx: &Call, receiver: Dynamic, name: &str, args: &Rest) -> Result {
     call_method(ctx, &to_js(receiver), name, &args.0)
 }

@@ -1,4 +1,4 @@
-//! Expressions with the results that node gives for the same in JavaScript; and what has no counterpart there.
+//! Compares expressions with the results of their JavaScript equivalents in node, and tests what has no equivalent.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! What JavaScript's own names stand for: for the translator, and as values in scripts.
+//! JavaScript's built-in names, such as `Math.floor`. The translator looks them up, and scripts use them as values.
 //!
 //! The names are declared in `table`; this file looks them up.
 
@@ -22,25 +22,25 @@ use crate::object::{JsObject, Kind};
 use crate::prototypes::Method;
 use crate::{Call, Result, error, run_of};
 
-/// What a name of JavaScript is. `js::builtin(path)` returns each of these as a value.
+/// The kind of a built-in JavaScript name. `js::builtin(path)` returns any of these as a value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Builtin {
-    /// A function, which takes the same arguments in `js`.
+    /// A function that has a counterpart with the same arguments in the `js` namespace.
     Function {
         /// Its name in the namespace `js`.
         name: &'static str,
-        /// The numbers of arguments that a call by this name can have.
+        /// How many arguments a direct call of the `js` function accepts.
         arguments: RangeInclusive<usize>,
     },
     /// A constant, or a method such as `Array.prototype.slice`.
     Value,
-    /// An object all of whose members have a path.
+    /// An object such as `Math`, whose members can all be looked up by path.
     Namespace,
     /// A class.
     Class,
 }
 
-/// Finds a name of JavaScript by its path, such as `Math.floor`, `lodash.sortBy` or `assertions.assertEqual`.
+/// Looks up a built-in name by its path, such as `Math.floor`, `lodash.sortBy` or `assertions.assertEqual`.
 pub fn builtin(path: &str) -> Option<Builtin> {
     Some(match NODES.get(path)?.definition {
         Definition::Function(native) => Builtin::Function {
@@ -53,7 +53,7 @@ pub fn builtin(path: &str) -> Option<Builtin> {
     })
 }
 
-/// The name in lodash of a function of underscore, such as `includes` for `contains`.
+/// Returns lodash's name for an underscore function, such as `includes` for `contains`.
 pub fn lodash_name(name: &str) -> &str {
     let renamed = table::UNDERSCORE.iter().find(|(own, _)| *own == name);
     renamed.map_or(name, |(_, in_lodash)| in_lodash)
@@ -96,7 +96,6 @@ enum Definition {
 
 struct Node {
     definition: Definition,
-    /// The names of its members.
     members: Vec<String>,
 }
 
@@ -185,7 +184,7 @@ fn create(path: &str) -> Dynamic {
     };
 
     if let Some(object) = JsObject::of(&value) {
-        // `for…in` over an object that inherits from a prototype does not get its methods
+        // Methods of a prototype are not enumerable, so `for…in` over an object that inherits them skips them.
         let is_enumerable = object.function().is_none() && !path.ends_with(".prototype");
         let insert = if is_enumerable {
             JsObject::insert
@@ -199,11 +198,11 @@ fn create(path: &str) -> Dynamic {
     value
 }
 
-/// The values of the paths without a dot that the scripts of a host have used.
+/// Caches the top-level built-ins, such as `Math`, that the scripts of a host have used.
 #[derive(Default)]
 struct Roots(Mutex<HashMap<String, Dynamic>>);
 
-/// The value of a path; the same object each time.
+/// Returns the value at a path. Repeated calls return the same object.
 pub(crate) fn value(ctx: &Call, path: &str) -> Result {
     if !NODES.contains_key(path) {
         return Err(error::unsupported(ctx, &format!("there is no built-in '{path}'")));

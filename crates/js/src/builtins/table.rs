@@ -1,10 +1,10 @@
-//! JavaScript's names, and those of lodash and jsunity. A path is written as in a script, from one of the roots on.
+//! The built-in names of JavaScript, lodash and jsunity. Paths are written as in a script, such as `Math.floor`.
 
 use std::f64::consts;
 
 use crate::convert::MAX_SAFE_INTEGER;
 
-/// Objects that only have members. The members of `errors` are ArangoDB's errors.
+/// Objects that merely group their members. The members of `errors` are ArangoDB's error codes.
 pub(super) const NAMESPACES: &[&str] = &[
     "JSON",
     "Math",

@@ -14,7 +14,7 @@ use crate::object::{JsObject, Properties, new_array, new_object};
 use crate::operators::add;
 use crate::{Call, Optional, Rest, Result};
 
-/// The iteratees of a list, or the only one.
+/// Converts a list of iteratees, or a single one, to a vector.
 fn iteratees(by: &Dynamic) -> Vec<Iteratee> {
     match to_object(by).and_then(|list| list.elements()) {
         Some(none) if none.is_empty() => vec![Iteratee::Identity],
@@ -55,7 +55,7 @@ fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Res
     Ok(new_array(sorted.into_iter().map(|(_, value)| value).collect()))
 }
 
-/// The values by the result of the iteratee.
+/// Groups the values by the result of the iteratee.
 fn group(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Properties> {
     let by = Iteratee::new(by);
     let mut groups = Properties::default();

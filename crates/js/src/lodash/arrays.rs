@@ -40,7 +40,7 @@ pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
         .collect())
 }
 
-/// The elements whose keys, returned by the iteratee, occur for the first time.
+/// Removes duplicates, keeping the first element for each key that the iteratee returns.
 fn distinct(ctx: &Call, elements: Vec<Dynamic>, by: &Dynamic) -> Result {
     let by = Iteratee::new(by);
     let mut known = Entries::default();
@@ -55,7 +55,7 @@ fn distinct(ctx: &Call, elements: Vec<Dynamic>, by: &Dynamic) -> Result {
     Ok(new_array(distinct))
 }
 
-/// The elements of several lists in one.
+/// Concatenates the elements of several lists.
 fn values_of_all(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Dynamic>> {
     let mut elements = Vec::new();
     for list in lists {
@@ -64,14 +64,14 @@ fn values_of_all(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Dynamic>> {
     Ok(elements)
 }
 
-/// The elements that [`select`] keeps, by whether they are among the others.
+/// Whether [`select`] keeps the elements that are in the other list, or those that are not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Keep {
     Common,
     Distinct,
 }
 
-/// The elements of a list that are in `others`, or not.
+/// Filters a list by membership in `others`.
 fn select(ctx: &Call, list: &Dynamic, others: Vec<Dynamic>, keep: Keep) -> Result {
     let others: Entries = others.into_iter().map(|other| (to_js(other), Dynamic::UNIT)).collect();
     let mut elements = values_of(ctx, list)?;
@@ -79,7 +79,7 @@ fn select(ctx: &Call, list: &Dynamic, others: Vec<Dynamic>, keep: Keep) -> Resul
     Ok(new_array(elements))
 }
 
-/// Returns whether a function takes one of the elements for equal to a value.
+/// Returns whether any of the elements equals `value` according to the comparator `is_equal`.
 fn contains_with(ctx: &Call, elements: &[Dynamic], value: &Dynamic, is_equal: &Dynamic) -> Result<bool> {
     for element in elements {
         if truthy(&call(ctx, is_equal, None, vec![value.clone(), element.clone()])?) {

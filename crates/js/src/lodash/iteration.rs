@@ -28,7 +28,7 @@ fn find_entry(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Option<I
     find(ctx, collection, &Iteratee::new(by), Accept::Truthy)
 }
 
-/// The first of these indexes of a list for whose element the iteratee is truthy.
+/// Returns the first of `indexes` whose element satisfies the iteratee.
 fn find_among(ctx: &Call, list: &Dynamic, by: Optional, indexes: impl Iterator<Item = usize>) -> Result<Option<usize>> {
     let by = Iteratee::new(&by.unwrap_or_default());
     for index in indexes {

@@ -12,7 +12,6 @@ use crate::methods::call_method;
 use crate::object::{JsObject, Kind, Properties, new_array, new_object};
 use crate::{Call, Optional, Rest, Result, deep, error, path, properties};
 
-/// Maximum depth of `merge`.
 const MAX_MERGE_DEPTH: usize = 100;
 
 /// An empty array or object of the kind of `value`; `None` for values that `merge` assigns as a whole.

@@ -13,7 +13,6 @@ use crate::convert::from_number;
 use crate::object::{JsObject, Kind, new_array};
 use crate::{Call, Optional, Result, run_of};
 
-/// Uses the random generator of the run.
 fn draw<T>(ctx: &Call, choose: impl FnOnce(&mut StdRng) -> T) -> Result<T> {
     let drawn = with_generator(&*run_of(ctx)?, choose);
     drawn.map_err(|problem| problem.into_engine_error(ctx.call_position()))
@@ -39,7 +38,7 @@ pub mod natives {
     /// assert(js::random_between(1, 3) in [1, 2, 3]);
     /// ```
     fn random_between(ctx: &Call, lower: Optional, upper: Optional, floating: Optional) -> Result {
-        // the flag may stand in the place of a bound
+        // The `floating` flag may be passed in place of a bound, as in `_.random(5, true)`.
         let given = [lower, upper, floating]
             .into_iter()
             .flatten()

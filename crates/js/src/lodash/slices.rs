@@ -10,7 +10,7 @@ use crate::object::new_array;
 use crate::properties::to_index;
 use crate::{Call, Optional, Result};
 
-/// The element at an index, without a copy of the others; a negative index counts from the end.
+/// Returns one element without copying the list. A negative index counts from the end.
 fn element(ctx: &Call, list: &Dynamic, index: INT) -> Result {
     let length = member(ctx, list, &"length".into())?.as_int().unwrap_or_default();
     let index = if index < 0 { index.saturating_add(length) } else { index };
@@ -21,7 +21,7 @@ fn element(ctx: &Call, list: &Dynamic, index: INT) -> Result {
     }
 }
 
-/// The elements before the last ones, and these.
+/// Splits a list into its leading elements and its last `count` elements.
 fn split_right(ctx: &Call, list: &Dynamic, count: Optional) -> Result<(Vec<Dynamic>, Vec<Dynamic>)> {
     let mut elements = values_of(ctx, list)?;
     let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
