@@ -19,7 +19,7 @@ impl SessionNames {
     }
 }
 
-/// Reports the variables that would get another name in Rhai, under which later entries would not find them.
+/// Reports variables that would have to be renamed in Rhai, so that later entries could not find them.
 pub(crate) fn renamed_variables(source: &Source, scopes: &Scopes<'_>) -> Vec<Finding> {
     let bindings = scopes.bindings.iter().enumerate();
     let shared = bindings.filter(|(id, _)| scopes.session.is_some() && scopes.is_top_level(*id));

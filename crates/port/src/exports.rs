@@ -17,7 +17,7 @@ pub(crate) const LOAD_FUNCTION: &str = "run";
 
 #[derive(Debug, Clone)]
 pub(crate) enum Exports {
-    /// The name of each export, with that of its declaration; in the order of the assignments.
+    /// Pairs of export name and declared name, in the order of the assignments.
     Declared(Vec<(String, String)>),
     /// The file uses `module.exports` as an object.
     Object,
@@ -42,7 +42,7 @@ impl Exports {
     }
 }
 
-/// How the files that a module needs use that module in turn, before it may have run to its end.
+/// How a module is required back by its own dependencies, possibly before it has finished loading.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cycle {
     None,
@@ -74,7 +74,7 @@ pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports),
     Ok((source.edited(edits)?, exports))
 }
 
-/// A first use of `module`, which tells `js::require` to ignore the functions of the file.
+/// Returns an edit that adds an early use of `module`, which tells `js::require` to ignore the file's functions.
 fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Option<Edit> {
     let is_needed = scopes.globals.contains_key("exports") || cycle != Cycle::None;
     let first = source.program.body.first().filter(|_| is_needed)?;
@@ -87,7 +87,7 @@ fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Opt
 /// Makes a file the body of its [`LOAD_FUNCTION`], which returns the value of the last statement.
 pub(crate) fn as_function(text: &str) -> Result<Source, TranslateError> {
     let source = Source::parse(text)?;
-    // the tree of a source has lost the wrapper, whose result is wanted here
+    // Parse again, because `Source` has removed the wrapper function, and we need its result.
     let body = crate::parser::parse(&source.text)
         .map(|program| program.body)
         .unwrap_or_default();
@@ -123,7 +123,7 @@ struct Rewriter<'a> {
 impl<'a> Rewriter<'a> {
     /// `None` if declarations would not mean the same.
     fn declare_all(&mut self, body: &'a [Stmt], cycle: Cycle) -> Option<()> {
-        // functions of Rhai exist from the start, and the others would see them too early
+        // Rhai's functions exist from the start, so the other modules in the cycle would see them too early.
         if cycle == Cycle::UsedWhileLoading {
             return None;
         }
@@ -133,7 +133,7 @@ impl<'a> Rewriter<'a> {
         let mut may_have_returned = false;
         for stmt in body {
             let Some((target, value)) = assignment(stmt).filter(|(target, _)| self.is_export(target)) else {
-                // Rhai publishes the exports at the end: no code in between may look at them
+                // Rhai publishes exports only when the module ends, so no code may read them before that.
                 if is_in_cycle && !self.names.is_empty() && !stmt.is_inert() {
                     return None;
                 }
@@ -167,7 +167,7 @@ impl<'a> Rewriter<'a> {
         (!self.scopes.functions[FILE].uses_this).then_some(())
     }
 
-    /// Replaces a statement by a declaration for each value that is no constant of the file yet.
+    /// Replaces a statement with a declaration for each exported value that is not already a top-level constant.
     fn declare(&mut self, stmt: &Stmt, members: &[(&str, &'a Expr)]) -> Option<()> {
         let mut end = stmt.span.start;
         let mut separator = "";
@@ -191,7 +191,7 @@ impl<'a> Rewriter<'a> {
                 self.unused_name(name)
             };
             if constant.is_none() {
-                // the parser drops parentheses, so those of the value are among what is replaced
+                // The parser drops parentheses, so any around the value are part of the replaced text.
                 let before = Span {
                     start: end,
                     end: value.span.start,
@@ -315,7 +315,7 @@ fn members(literal: &Expr) -> Option<Vec<(&str, &Expr)>> {
     members.collect()
 }
 
-/// Words that may be members, but not variables, in JavaScript; and that Rhai does not reserve.
+/// Returns whether JavaScript allows a word as a member name but not as a variable, while Rhai does not reserve it.
 fn is_keyword(word: &str) -> bool {
     let words = [
         "class",

@@ -1,4 +1,4 @@
-//! Replaces functions by their source text where that is what the program uses.
+//! Replaces functions with their source text wherever the script needs the text rather than the function.
 //!
 //! The `action` of a transaction and the `command` of a task are sent to the server as JavaScript, so they must not be
 //! translated. Tests also build such code with `String(f)`, `f.toString()` and `${f}`.
@@ -10,7 +10,7 @@ use crate::scopes::{Scopes, Source};
 use crate::syntax::{Expr, ExprKind, Key, MemberKind, Part, Program, Property, Span};
 use crate::walk::{self, Visitor};
 
-/// Changes a program whose source is `text`.
+/// Replaces such functions in `program`, whose source is `text`.
 pub(crate) fn keep(program: &mut Program, text: &str) {
     let scopes = Scopes::of(program);
     let mut replacer = Replacer {
@@ -30,7 +30,7 @@ pub(crate) fn keep(program: &mut Program, text: &str) {
     });
 }
 
-/// The source of the function for each use of a name that always is that function, by the offset of the use.
+/// Maps the offset of each name that always refers to the same function to the span of that function.
 fn named_functions(scopes: &Scopes<'_>) -> HashMap<usize, Span> {
     let mut named = HashMap::new();
     for (id, binding) in scopes.bindings.iter().enumerate() {
@@ -98,7 +98,7 @@ impl<'a> Replacer<'a> {
         }
     }
 
-    /// A task has statements to run, not a function; arangosh adds the same call.
+    /// Appends a call to the `command` of a task, as arangosh does: the server expects statements, not a function.
     fn replace_command(&mut self, task: &mut Expr) {
         if let Some(command) = field(task, "command")
             && let Some(source) = self.source_of(command)

@@ -1,4 +1,4 @@
-//! What a module offers: one of arangosh, which the standard library has, one of the user in Rhai, or a translated one.
+//! The interface of a module: an arangosh module from the standard library, a user's Rhai module or a translated one.
 //!
 //! The modules of arangosh are read from their source, so that they are declared once. `stdlib/arangosh/README.md` has
 //! the conventions for their properties and variadic functions.
@@ -10,7 +10,7 @@ use agencysh_js::member_name;
 use agencysh_runtime::script::stdlib;
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
 
-/// The folder of arangosh's modules in the standard library.
+/// The directory of arangosh's modules in the standard library.
 const LIBRARY: &str = "arangosh/";
 
 /// A module as a file refers to it.
@@ -23,14 +23,14 @@ pub(crate) struct Module {
 
 #[derive(Debug, Default)]
 pub(crate) struct Interface {
-    /// By their names in JavaScript.
+    /// The members, keyed by their JavaScript names.
     pub(crate) members: BTreeMap<String, Member>,
-    /// The function that a call of the module itself means.
+    /// The function that runs when the module itself is called.
     pub(crate) call: Option<Function>,
     /// The function that returns all other members by their name.
     pub(crate) other_members: Option<Function>,
     pub(crate) is_library: bool,
-    /// The members of its object have the order of their declarations, which is not that of the original.
+    /// Whether the members of the module object are in declaration order, and that differs from the original order.
     pub(crate) is_reordered: bool,
 }
 
@@ -43,7 +43,7 @@ pub(crate) enum Member {
     Value(String),
     /// Another module of arangosh, with its path.
     Module(String),
-    /// A name of JavaScript.
+    /// A built-in JavaScript name.
     Builtin(String),
 }
 
@@ -60,12 +60,12 @@ pub(crate) struct Function {
 }
 
 impl Function {
-    /// The first of the types of its result: `server` of `server | ()`.
+    /// The first of the documented result types, such as `server` for `server | ()`.
     pub(crate) fn main_result(&self) -> &str {
         self.result.split(' ').next().unwrap_or_default()
     }
 
-    /// Returns whether it has a parameter for each of so many arguments.
+    /// Returns whether the function has enough parameters to use this many arguments.
     pub(crate) fn uses(&self, arguments: usize) -> bool {
         self.has_rest || self.counts.iter().any(|count| *count >= arguments)
     }
@@ -114,7 +114,7 @@ impl Interface {
             let (name, member) = match (member, name.strip_prefix("get_")) {
                 (Member::Function(function), Some(property)) => (property.to_owned(), Member::Getter(function)),
                 (Member::Function(function), None) if name == "member" => {
-                    // other functions of this name know a few names only, and would hide the missing ones
+                    // Other `member` functions know only a few names, and would keep us from reporting missing ones.
                     interface.other_members =
                         Some(function).filter(|function| function.main_result().ends_with("collection"));
                     continue;

@@ -1,4 +1,4 @@
-//! Translates arangosh JavaScript into Rhai. Begin with [`translate`].
+//! Translates arangosh JavaScript into Rhai. Start with [`translate`].
 //!
 //! A file passes through these steps:
 //!
@@ -50,20 +50,20 @@ pub trait Files: Sync {
     /// Returns the text of a file.
     ///
     /// # Errors
-    /// It cannot be read, or must not be.
+    /// The file cannot be read, or reading it is not permitted.
     fn read(&self, file: &Path) -> io::Result<String>;
 
     /// Returns whether a path is a regular file.
     fn is_file(&self, path: &Path) -> bool;
 
-    /// Returns the regular files directly in a folder.
+    /// Returns the regular files directly in a directory.
     fn list(&self, folder: &Path) -> Vec<PathBuf>;
 }
 
-/// Where modules are found, besides the folder of the file that requires them.
+/// Where modules are found, besides the directory of the file that requires them.
 #[derive(Debug, Clone)]
 pub struct Search {
-    /// The folders for names such as `@arangodb/testutils/helper`.
+    /// The directories for names such as `@arangodb/testutils/helper`.
     pub module_path: Vec<PathBuf>,
     /// arangosh's working directory, as an absolute path. All relative paths are relative to it.
     pub working_dir: PathBuf,
@@ -80,7 +80,7 @@ pub struct Entry<'a> {
     pub session: Option<&'a SessionNames>,
 }
 
-/// The names that a session has already, as they are written in Rhai.
+/// The names that a session has already defined, as they are written in Rhai.
 #[derive(Debug, Clone, Default)]
 pub struct SessionNames {
     /// Its variables.
@@ -96,7 +96,7 @@ pub struct SessionNames {
 pub struct TranslatedFile {
     /// Its absolute path, without `.` and `..`.
     pub source: PathBuf,
-    /// True if it was given, and not just needed.
+    /// Whether the file was passed to [`translate`], rather than found as a dependency.
     pub is_root: bool,
     /// Its number of lines.
     pub lines: usize,
@@ -109,7 +109,7 @@ pub struct TranslatedFile {
 pub struct Translation {
     /// The script.
     pub text: String,
-    /// The places without a translation, by line.
+    /// The constructs that could not be translated, ordered by line.
     pub findings: Vec<Finding>,
     /// For each line of the script, the line of the JavaScript that it comes from.
     pub source_lines: Vec<Line>,
@@ -117,7 +117,7 @@ pub struct Translation {
     pub undeclared_names: Vec<String>,
 }
 
-/// A place without a translation.
+/// A construct that could not be translated.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Finding {
     /// Line in the JavaScript file.
@@ -142,7 +142,7 @@ pub enum TranslateError {
     },
 }
 
-/// Expressions are translated recursively; this is enough for all that the parser lets through.
+/// The translator is recursive. This stack size is enough for the deepest nesting that the parser accepts.
 const STACK_BYTES: usize = 256 << 20;
 
 /// Translates files, and all files that they require or load; each of them once, the roots first.

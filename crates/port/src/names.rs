@@ -4,7 +4,7 @@ use agencysh_js::member_name;
 
 use crate::syntax::{Expr, ExprKind};
 
-/// Words that are no names in Rhai.
+/// Words that Rhai does not accept as identifiers.
 const RESERVED: &[&str] = &[
     "Fn",
     "as",
@@ -114,7 +114,7 @@ pub(crate) fn rhai_name(name: &str) -> String {
     }
 }
 
-/// The name in Rhai of an export: a reserved word gets a `_`. `None` if `js::require` would find another one.
+/// Returns the Rhai name of an export, adding `_` to a reserved word. `None` if `js::require` could not map it back.
 pub(crate) fn export_name(name: &str) -> Option<String> {
     Some(rhai_name(name)).filter(|written| member_name(written) == name)
 }

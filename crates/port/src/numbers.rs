@@ -6,7 +6,6 @@ const RADIX_PREFIXES: [(&str, u32); 4] = [("0x", 16), ("0o", 8), ("0b", 2), ("0"
 /// 2^53: from here on, a float cannot tell neighbouring integers apart.
 const EXACT_INTEGER_LIMIT: f64 = 9_007_199_254_740_992.0;
 
-/// A literal's value.
 #[allow(clippy::cast_precision_loss, reason = "JavaScript has floating point numbers only")]
 pub(crate) fn value(literal: &str) -> Option<f64> {
     let literal = literal.replace('_', "").to_lowercase();
@@ -41,7 +40,7 @@ pub(crate) fn rhai(literal: &str) -> Option<String> {
     })
 }
 
-/// The name of the member that a number means as a key.
+/// Returns the property name that a number literal denotes when it is used as a key.
 pub(crate) fn key(literal: &str) -> String {
     value(literal).map_or_else(|| literal.to_owned(), |value| format!("{value}"))
 }

@@ -10,7 +10,6 @@ use crate::syntax::{
     Pattern, PatternEntry, Program, Span, Stmt, StmtKind,
 };
 
-/// A syntax error in the source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SyntaxError {
     /// Byte offset.
@@ -75,7 +74,7 @@ fn span(node: Node<'_>) -> Span {
     }
 }
 
-/// The children that are no comments.
+/// Returns the named children, without comments.
 fn named<'t>(node: Node<'t>) -> Vec<Node<'t>> {
     let mut cursor = node.walk();
     node.named_children(&mut cursor)
@@ -479,7 +478,7 @@ fn shorthand_key(pattern: &Pattern) -> String {
     }
 }
 
-/// The value of a field is evaluated for each object, like the body of a method.
+/// Wraps the value of a class field in a function, since it is evaluated anew for each instance.
 fn initializer(value: Expr) -> Expr {
     let span = value.span;
     let body = Body::Expr(Box::new(value));

@@ -10,7 +10,7 @@ use crate::requires::Required;
 use crate::scopes::{BindingId, BindingKind, Scopes, Source};
 use crate::syntax::{Expr, ExprKind};
 
-/// Maximum number of aliases between a name and its path; `var a = b, b = a` has no end.
+/// Maximum length of a chain of aliases. The limit breaks cycles such as `var a = b, b = a`.
 const MAX_ALIASES: usize = 16;
 
 /// The meaning of a name, or of a chain of members, that is known at translation.
@@ -64,7 +64,7 @@ impl Path {
                 Self::library_module("globals")?.member(name)
             }
             "_" => Some(Self::Builtin("lodash".to_owned())),
-            // these are known under their names only after a `require`
+            // These are not globals: a script has to `require` them.
             "assertions" | "errors" | "lodash" | "underscore" => None,
             _ => [name.to_owned(), format!("assertions.{name}")]
                 .into_iter()
@@ -92,7 +92,7 @@ impl Path {
         Module::library(name).map(Self::Module)
     }
 
-    /// The path of a member; `None` if it is one of a value, which is only known at run time.
+    /// Returns the path of a member, or `None` if the member belongs to a value that is only known at run time.
     pub(crate) fn member(&self, name: &str) -> Option<Self> {
         match self {
             Self::Builtin(path) if path == "underscore" => builtin_member("lodash", lodash_name(name)),
@@ -121,7 +121,7 @@ impl Path {
         }
     }
 
-    /// Returns whether it is the same wherever it is evaluated, so that a variable with it can be an alias.
+    /// Returns whether the path has the same value everywhere, so that a variable that holds it can be an alias.
     fn is_constant(&self) -> bool {
         match self {
             Self::Builtin(path) => !matches!(builtin(path), Some(Builtin::Value)) || path.starts_with("errors."),
@@ -157,12 +157,12 @@ fn builtin_member(path: &str, name: &str) -> Option<Path> {
 }
 
 impl Scopes<'_> {
-    /// The path that an expression is, without calling anything but `require`.
+    /// Resolves an expression to a path. The only call that it may contain is `require`.
     pub(crate) fn path(&self, expr: &Expr) -> Option<Path> {
         self.path_within(expr, MAX_ALIASES)
     }
 
-    /// The name of JavaScript that an expression is.
+    /// Returns the built-in name, such as `Math.floor`, that an expression refers to.
     pub(crate) fn builtin(&self, expr: &Expr) -> Option<String> {
         match self.path(expr)? {
             Path::Builtin(path) => Some(path),
@@ -197,7 +197,7 @@ impl Scopes<'_> {
         }
     }
 
-    /// A member that any file assigns to is no longer known.
+    /// Returns the path of a member, unless some file assigns to it, which makes its value unknown.
     pub(crate) fn member_path(&self, object: &Path, name: &str) -> Option<Path> {
         let member = object.member(name)?;
         (!self.assigned_members.contains(&member)).then_some(member)

@@ -64,7 +64,7 @@ impl Plan {
             }
         }
 
-        // In a session, a `fn` would replace that of an earlier entry with the same name.
+        // In a session, a `fn` would replace a function of the same name from an earlier entry.
         if scopes.session.is_none() {
             plan.lift_functions(scopes);
         }
@@ -78,7 +78,7 @@ impl Plan {
             .filter_map(|id| Some((id, inner_helper(scopes, id)?)))
             .collect();
 
-        // they may call each other, so one that has to stay keeps its callers there
+        // If a function cannot be lifted, neither can the functions that call it.
         while let Some(staying) = lifted.keys().copied().find(|id| {
             let mut free = scopes.info(lifted[id]).free.iter();
             free.any(|used| !lifted.contains_key(used) && !self.is_visible_in_fn(scopes, *used))
@@ -107,7 +107,7 @@ impl Plan {
             })
     }
 
-    /// Names stay, unless Rhai would misread them. Different names stay different.
+    /// Chooses the Rhai names. A name is kept unless Rhai would misread it, and distinct names stay distinct.
     fn choose_names(&mut self, scopes: &Scopes<'_>, suite: Option<&Suite>) {
         self.taken = scopes.bindings.iter().map(|binding| binding.name.clone()).collect();
         let mut renamed: HashMap<(&str, bool), String> = HashMap::new();
@@ -166,7 +166,7 @@ impl Plan {
         &self.names[id]
     }
 
-    /// Returns whether a `fn` has this name, and any or this number of parameters.
+    /// Returns whether a `fn` has this name and, if `params` is given, that number of parameters.
     pub(crate) fn has_function(&self, name: &str, params: Option<usize>) -> bool {
         let mut named = self.functions.iter().filter(|(id, _)| self.names[**id] == name);
         named.any(|(_, counts)| params.is_none_or(|params| counts.contains(&params)))
@@ -181,7 +181,7 @@ impl Plan {
     pub(crate) fn interface(&self, scopes: &Scopes<'_>, exports: &Exports) -> Option<Interface> {
         let Exports::Declared(names) = exports else { return None };
         let is_reordered = !names.iter().map(|(_, local)| top_level_offset(scopes, local)).is_sorted()
-            // a file without exports is taken for a script, whose functions are public
+            // A file without exports is treated as a script, all of whose functions are public.
             || names.is_empty() && !self.functions.is_empty();
 
         let mut interface = Interface {
@@ -227,14 +227,14 @@ fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> 
     (scopes.is_called_plainly(id) && keeps_name).then_some(function)
 }
 
-/// The function of a declaration inside of another one, if nothing but its free variables could keep it there.
+/// Returns the function of a nested declaration, if only its free variables could prevent lifting it.
 fn inner_helper<'a>(scopes: &Scopes<'a>, id: BindingId) -> Option<&'a Function> {
     let binding = &scopes.bindings[id];
     let function = scopes.function_of(id).filter(|_| binding.function != FILE)?;
 
-    // as a value, it would be another object in each call of the outer function
+    // If it is used as a value, each call of the outer function has to create a distinct function object.
     let is_only_called = scopes.name_of(function) == Some(id) && scopes.call_exprs(function).is_some();
-    // a name that gets a number is worth it only where a closure would need `js::invoke`
+    // Lifting may add a number to the name. That is only worthwhile if a closure would need `js::invoke`.
     let has_good_name =
         (!needs_number(scopes, id) || binding.is_captured()) && !is_called_by_runner(&rhai_name(&binding.name));
     let mut outer = scopes.functions_between(binding.function, FILE);

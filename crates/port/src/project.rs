@@ -17,7 +17,6 @@ use crate::suites::{self, Suite};
 use crate::types::Types;
 use crate::{Entry, Files, Finding, Search, TranslateError, TranslatedFile, Translation, entry, specs};
 
-/// A file's position among all files.
 type FileId = usize;
 
 /// The position of an [`Entry`], which takes the place of the first root.
@@ -86,7 +85,7 @@ struct Graph {
     needs: Vec<Vec<FileId>>,
     /// Files that `internal.load` runs.
     loaded: HashSet<FileId>,
-    /// Files, each with one whose exports it uses while it is being loaded.
+    /// Pairs of a file and a module whose exports that file uses while it is still loading.
     early_uses: Vec<(FileId, FileId)>,
 }
 
@@ -165,7 +164,7 @@ impl Graph {
         }
     }
 
-    /// Returns whether a file needs another one, also by way of others.
+    /// Returns whether `from` depends on `to`, directly or indirectly.
     fn reaches(&self, from: FileId, to: FileId) -> bool {
         let mut seen = HashSet::new();
         let mut pending = self.needs[from].clone();
@@ -233,7 +232,7 @@ struct Project<'a> {
 }
 
 impl Project<'_> {
-    /// Collects the globals and the members of modules that any file assigns to: no file may take them for known.
+    /// Collects the globals and module members that any file assigns to. Their values are unknown in every file.
     fn find_assignments(&mut self) {
         let mut members = Vec::new();
         let mut globals = HashSet::new();
@@ -314,7 +313,7 @@ impl Project<'_> {
         self.units[id].as_ref().ok()?.interface.clone()
     }
 
-    /// The places where a file would see other members of a module than the original does, or another order.
+    /// Reports where a file enumerates a module whose members, or their order, differ from the original.
     fn enumerations(&self, id: FileId, unit: &Unit) -> Vec<Finding> {
         let scopes = Scopes::of(&unit.source.program);
 

@@ -1,4 +1,4 @@
-//! Finds the files that `require` and `internal.load` mean.
+//! Resolves the arguments of `require` and `internal.load` to files.
 
 use std::path::{Component, Path as FilePath, PathBuf};
 
@@ -21,9 +21,9 @@ pub(crate) enum Required {
     Module(Module),
     /// `js::require` with this path.
     Object(String),
-    /// `js::require` with the argument as it is; all files of the folder that it names have been translated.
+    /// `js::require` with the argument as it is; all files of the directory that it names have been translated.
     Computed,
-    /// The same, but nothing is known about the argument.
+    /// `js::require` with the argument as it is, about which nothing is known.
     Unknown,
     Missing(String),
 }
@@ -37,7 +37,7 @@ pub(crate) struct Request<'a> {
 
 /// The module or file that a request names.
 pub(crate) enum Target {
-    /// `import_path` is the path by which the script finds the file's script.
+    /// A JavaScript file. `import_path` is the path under which its translation is imported.
     File {
         file: PathBuf,
         import_path: String,
@@ -60,11 +60,11 @@ pub(crate) struct Finder<'a> {
     pub(crate) files: &'a dyn Files,
 }
 
-/// The beginning of a string that is computed from constants.
+/// The part at the start of a computed string that is known from constants.
 #[derive(Default)]
 struct Prefix {
     text: String,
-    /// Something unknown follows.
+    /// Whether an unknown part follows.
     is_open: bool,
 }
 
@@ -118,7 +118,7 @@ impl Finder<'_> {
         Some(Request { call, is_load, target })
     }
 
-    /// For a name of which only the beginning is known: all sources in the first matching folder that has any.
+    /// Resolves a name of which only a prefix is known, to all sources in the first matching directory that has any.
     fn computed_target(&self, beginning: &str, folder: &FilePath) -> Target {
         let Some((known, _)) = beginning.rsplit_once('/') else {
             return Target::Unknown;
@@ -162,7 +162,7 @@ impl Finder<'_> {
         Target::Missing(name.to_owned())
     }
 
-    /// The JavaScript file that a path means: itself, with `.js`, or its `index.js`.
+    /// Resolves a path to a JavaScript file, trying the path itself, then with `.js`, then its `index.js`.
     fn source_at(&self, path: &FilePath) -> Option<PathBuf> {
         let with_js = PathBuf::from(format!("{}.js", path.display()));
         [path.to_owned(), with_js, path.join("index.js")]
@@ -188,7 +188,7 @@ impl Finder<'_> {
             .map(|folder| normalized(&self.search.working_dir.join(folder)))
     }
 
-    /// The folders to which a name may be relative.
+    /// The directories to which a name may be relative.
     fn bases(&self, name: &str, folder: &FilePath, is_load: bool) -> Vec<PathBuf> {
         let working_dir = &self.search.working_dir;
         if !is_load && !is_file_path(name) {
@@ -225,7 +225,7 @@ impl<'a> Request<'a> {
 
     /// Returns whether the result is used outside of functions, and so while the file is being loaded.
     pub(crate) fn is_used_at_once(&self, scopes: &Scopes<'a>) -> bool {
-        // a wrapper is called at once
+        // A function that is called immediately, such as a wrapper, counts as top-level code.
         let kept = scopes
             .functions
             .iter()

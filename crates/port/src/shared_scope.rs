@@ -38,7 +38,7 @@ impl SharedScope {
 
     /// Adds the accessors to a file, and their names to `published`.
     pub(crate) fn publish(&self, source: Source, published: &mut HashSet<String>) -> Result<Source, TranslateError> {
-        // the tree of a source has lost the wrapper, whose variables are private
+        // Parse again, because `Source` has removed the wrapper function, whose variables must stay private.
         let body = parser::parse(&source.text)
             .map(|program| program.body)
             .unwrap_or_default();

@@ -69,7 +69,7 @@ impl Source {
         self.line_of(start) < self.line_of(end)
     }
 
-    /// Returns whether an offset is the first on its line that is not white space, and the line before is empty.
+    /// Returns whether `offset` is the first non-blank character of a line that follows an empty line.
     pub(crate) fn follows_blank(&self, offset: usize) -> bool {
         let before = self.between(0, offset);
         before[before.trim_end().len()..].matches('\n').count() > 1

@@ -18,7 +18,7 @@ const MOCHA_GLOBALS: [&str; 8] = [
     "xit",
 ];
 
-/// Adds to a spec what arangosh does around it. Any other file stays as it is.
+/// Adds the code that arangosh runs around a spec. Returns any other file unchanged.
 pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateError> {
     let is_spec = file
         .file_stem()
@@ -36,7 +36,7 @@ pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateE
         return Ok(source);
     }
 
-    // the names are aliases, which hold in the whole file wherever they are declared
+    // These names become aliases, which are valid in the whole file, so they can be declared at its end.
     let names = used.join(", ");
     let ending = format!("\n;const {{ {names} }} = require('mocha'); require('mocha').run();");
     let end = Span {
@@ -44,7 +44,7 @@ pub(crate) fn complete(source: Source, file: &Path) -> Result<Source, TranslateE
         end: source.text.len(),
     };
     if source.program.body.iter().any(has_return) {
-        // the tests that are declared before a `return` run all the same
+        // Wrap the file in a function, so that tests declared before a top-level `return` still run.
         let beginning = (Span { start: 0, end: 0 }, "(function () {".to_owned());
         return source.edited(vec![beginning, (end, format!("\n}}());{ending}"))]);
     }

@@ -8,7 +8,7 @@ use crate::syntax::{
 use crate::walk::{self, Identifiers, Visitor};
 use crate::wrapper::{top_level_names, uses_own_this};
 
-/// Functions of jsunity's suites, and of test files.
+/// The hooks of a jsunity suite, each with its name in our test files.
 const HOOKS: &[(&str, &str)] = &[
     ("setUp", "set_up"),
     ("setUpAll", "set_up_all"),
@@ -16,17 +16,17 @@ const HOOKS: &[(&str, &str)] = &[
     ("tearDownAll", "tear_down_all"),
 ];
 
-/// With these variables, ArangoDB's runner asks a file for something else than its tests, and reads what it returns.
+/// ArangoDB's test runner sets these variables to ask a file for a return value instead of running its tests.
 pub(crate) const PHASE_NAMES: [&str; 2] = ["getOptions", "runSetup"];
 
 /// A suite whose members have become functions of the file.
 pub(crate) struct Suite {
-    /// The names of the functions, with the name of the test in arangosh where it does not follow from that.
+    /// Maps each function name to the name of the test in arangosh, where that cannot be derived from it.
     pub(crate) functions: BTreeMap<String, Option<String>>,
 }
 
 impl Suite {
-    /// Returns whether the test runner would call a function that is no member of the suite.
+    /// Returns whether the test runner would call this function although it is not a member of the suite.
     pub(crate) fn would_run(&self, name: &str) -> bool {
         is_called_by_runner(name) && !self.functions.contains_key(name)
     }
@@ -74,7 +74,7 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
         moved.push(stmt);
     }
 
-    // the rest of the file must not know the names that become its own
+    // The suite's local names move to the top level, so the rest of the file must not use the same names.
     let others = body
         .iter()
         .enumerate()
@@ -147,7 +147,7 @@ fn member_uses_this(member: &Property) -> bool {
     matches!(value.function(), Some(Function { body: Body::Block(body, _), .. }) if uses_own_this(body))
 }
 
-/// `suite` of the statement `jsunity.run(suite);`.
+/// Returns `suite` for the statement `jsunity.run(suite);`.
 fn run_argument(stmt: &Stmt) -> Option<&Expr> {
     let StmtKind::Expr(Expr {
         kind: ExprKind::Call { callee, args, .. },
@@ -223,7 +223,7 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
     let name = hook.clone().unwrap_or_else(|| function_name(&key));
     let title = (hook.is_none() && camel_case(&name) != key).then_some(key);
 
-    // scopes find a name by its offset, and a variable may have that of the member's beginning
+    // Names are identified by offset. Use the end of the member, since a variable may be at its start.
     let at = Span {
         start: span.end - 1,
         end: span.end,
@@ -240,9 +240,9 @@ fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
     Some((name, title, stmt))
 }
 
-/// A function that calls another one, with the name of the test if it is `setUp` or `tearDown`.
+/// Builds a function that calls `callee`. For `setUp` and `tearDown`, it passes on the name of the test.
 fn call_of(callee: Expr, key: &str, span: Span) -> Function {
-    // the parameter needs an offset of its own, too: the one before that of the function's name
+    // The parameter also needs a unique offset, so it takes the one before the function's name.
     let at = Span {
         start: span.end - 2,
         end: span.end - 1,

@@ -22,7 +22,6 @@ pub(crate) struct Comment {
     pub(crate) text: String,
 }
 
-/// A parsed file.
 #[derive(Debug)]
 pub(crate) struct Program {
     pub(crate) body: Vec<Stmt>,
@@ -112,7 +111,7 @@ pub(crate) enum StmtKind {
 
 #[derive(Debug, Clone)]
 pub(crate) struct Case {
-    /// `None` is `default`.
+    /// The value after `case`, or `None` for `default`.
     pub(crate) test: Option<Expr>,
     pub(crate) body: Vec<Stmt>,
     pub(crate) span: Span,
@@ -236,7 +235,7 @@ pub(crate) enum ExprKind {
         pattern: String,
         flags: String,
     },
-    /// `None` is a hole.
+    /// An array literal. `None` is a hole, as in `[1, , 2]`.
     Array(Vec<Option<Expr>>),
     Object(Vec<Property>),
     Function(Box<Function>),
@@ -312,7 +311,7 @@ impl Stmt {
         matches!(self.kind, StmtKind::Empty)
     }
 
-    /// Returns whether the moment at which it runs makes no difference.
+    /// Returns whether the statement has the same effect no matter when it runs.
     pub(crate) fn is_inert(&self) -> bool {
         match &self.kind {
             StmtKind::Function(_) | StmtKind::Empty => true,
@@ -333,13 +332,13 @@ impl Stmt {
 }
 
 impl Expr {
-    /// Returns whether it is a primitive value.
+    /// Returns whether the expression is a primitive literal.
     pub(crate) fn is_literal(&self) -> bool {
         use ExprKind::{Bool, Null, Number, Str, Undefined};
         matches!(self.kind, Bool(_) | Null | Number(_) | Str(_) | Undefined)
     }
 
-    /// Returns whether its evaluation runs no code.
+    /// Returns whether evaluating the expression runs no code.
     pub(crate) fn is_inert(&self) -> bool {
         match &self.kind {
             ExprKind::Name(_) | ExprKind::Regex { .. } | ExprKind::Function(_) => true,
@@ -349,7 +348,7 @@ impl Expr {
         }
     }
 
-    /// Returns whether it can be repeated: it has no effects and costs nothing.
+    /// Returns whether the expression can be evaluated repeatedly: it is cheap and has no side effects.
     pub(crate) fn is_simple(&self) -> bool {
         match &self.kind {
             ExprKind::Name(_) | ExprKind::This => true,
@@ -371,7 +370,7 @@ impl Expr {
         matches!(self.kind, ExprKind::Spread(_))
     }
 
-    /// The expression that a member, an index or a call follows, and whether by `?.`.
+    /// For a member access, index or call, returns the expression on its left and whether `?.` joins them.
     pub(crate) fn link(&self) -> Option<(&Expr, bool)> {
         match &self.kind {
             ExprKind::Member { object, optional, .. }
@@ -385,7 +384,7 @@ impl Expr {
         }
     }
 
-    /// Returns whether a `?.` may skip it.
+    /// Returns whether a `?.` in this chain may short-circuit it.
     pub(crate) fn is_optional_chain(&self) -> bool {
         self.link()
             .is_some_and(|(object, optional)| optional || object.is_optional_chain())
@@ -407,7 +406,7 @@ impl Expr {
         }
     }
 
-    /// The name of a member that is known: `a.b` and `a["b"]`.
+    /// Returns object and member name for an access with a constant name: `a.b` or `a["b"]`.
     pub(crate) fn member(&self) -> Option<(&Expr, &str)> {
         match &self.kind {
             ExprKind::Member { object, name, .. } => Some((object, name)),

@@ -187,7 +187,7 @@ pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
 #[derive(Default)]
 pub(crate) struct Identifiers {
     pub(crate) names: HashSet<String>,
-    /// Those that are read.
+    /// The identifiers that are read.
     pub(crate) uses: HashSet<String>,
 }
 

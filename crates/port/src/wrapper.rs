@@ -23,7 +23,7 @@ pub(crate) fn unwrap(program: &mut Program) {
         return;
     }
 
-    // the variables of the function become those of the file, where no other code may know their names
+    // The function's variables move to the top level, so no other code there may use the same names.
     let others = [&program.body[..at], &program.body[at + 1..]].concat();
     let outer = Identifiers::of(&others).names;
     if top_level_names(body).iter().any(|name| outer.contains(name)) {
@@ -34,7 +34,7 @@ pub(crate) fn unwrap(program: &mut Program) {
     program.body.splice(at..=at, body);
 }
 
-/// The statements of a function that a statement calls without arguments, if they mean the same in its place.
+/// Returns the body of a function that `stmt` calls without arguments, if it can replace the call unchanged.
 fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
     let StmtKind::Expr(Expr {
         kind: ExprKind::Call { callee, args, .. },

@@ -1,7 +1,7 @@
 //! Assignments.
 //!
 //! Rhai evaluates the value before the target, assigns only to members of variables, and locks the variable meanwhile.
-//! Where that may show, the assignment is a call of `js::set_member`.
+//! Where the difference could be observed, the assignment becomes a call of `js::set_member`.
 
 use super::Emitter;
 use super::calls::needs_list;
@@ -19,7 +19,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn assign(&mut self, target: &'a Pattern, value: &'a Expr) {
         match target {
             Pattern::Target(target) => self.assign_to(target, value),
-            // scripts without declarations begin so: `db = require('internal').db`
+            // Skip `db = require('internal').db`, a common first line in scripts that do not declare their variables.
             Pattern::Name(name)
                 if self.variable_of(target).is_none()
                     && Path::global(&name.text).is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
@@ -56,7 +56,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Assigns a value that is known already to a member.
+    /// Assigns an already translated value to a member.
     pub(super) fn assign_member(&mut self, target: &'a Expr, value: rhai::Expr) {
         match self.object_and_key(target) {
             Some((object, key)) => self.push_effect(js("set_member", [object, key, value])),
@@ -82,7 +82,7 @@ impl<'a> Emitter<'a> {
         let is_direct =
             !has_accessor && !self.target_depends_on(target, value) && !self.assignment_races(target, value);
 
-        // members convert arrays and maps
+        // Assignment to a member converts Rhai's arrays and maps, so a plain operand is enough.
         let value = self.operand(value);
         if is_direct {
             self.set(object, key, value)
@@ -117,7 +117,7 @@ impl<'a> Emitter<'a> {
         self.push_unsupported(target, &construct, "use a variable or function of your own instead");
     }
 
-    /// The parts of a member that can be assigned to.
+    /// Translates the object and the key of a member that is assigned to.
     pub(super) fn object_and_key(&mut self, target: &'a Expr) -> Option<(rhai::Expr, rhai::Expr)> {
         if self
             .scopes
@@ -134,7 +134,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether it matters that the object and the key of a target are evaluated first, and in this order.
+    /// Returns whether the object and the key of a target must be evaluated before `value`, and in that order.
     fn target_depends_on(&self, target: &Expr, value: &Expr) -> bool {
         match &target.kind {
             ExprKind::Index { object, index, .. } => {
@@ -148,7 +148,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// A target that can be read and then assigned to. Its parts are evaluated once, before `value`.
+    /// Translates a target that is both read and assigned to. Its object and key are evaluated once, before `value`.
     fn place(&mut self, target: &'a Expr, value: Option<&Expr>) -> Option<rhai::Expr> {
         if let Some(id) = self.scopes.binding_of(target) {
             return Some(self.variable(id));
@@ -178,7 +178,7 @@ impl<'a> Emitter<'a> {
         Some(object.index(key))
     }
 
-    /// `target += value;` and its kin. Returns the new value.
+    /// Translates compound assignments such as `target += value;`. Returns the new value.
     pub(super) fn compound(&mut self, operator: BinaryOp, target: &'a Expr, value: &'a Expr) -> rhai::Expr {
         let Some(place) = self.place(target, Some(value)) else {
             self.reject_assignment(target.span);
@@ -250,7 +250,7 @@ impl<'a> Emitter<'a> {
             }
 
             if this.types.expr(target).is(Kinds::INT) {
-                // the old value of an integer follows from the new one, without a variable
+                // For an integer, compute the old value from the new one instead of saving it in a temporary.
                 let undo = if by > 0 { "-" } else { "+" };
                 return this
                     .step(target, place.clone(), place, by)
@@ -263,7 +263,7 @@ impl<'a> Emitter<'a> {
         })
     }
 
-    /// Assigns the number before or after `old`. Returns the new value.
+    /// Assigns `old` plus or minus one to the target. Returns the new value.
     fn step(&mut self, target: &Expr, place: rhai::Expr, old: rhai::Expr, by: i8) -> rhai::Expr {
         if self.types.expr(target).is(Kinds::INT) {
             self.push(StmtKind::Assign {
@@ -295,7 +295,7 @@ impl<'a> Emitter<'a> {
     }
 }
 
-/// Rhai's own assignment operator for an operator, where it means the same for integers.
+/// Returns Rhai's compound assignment operator, if it has the same meaning for integers as JavaScript's.
 fn rhai_compound(operator: BinaryOp) -> Option<&'static str> {
     match operator {
         BinaryOp::Add => Some("+="),

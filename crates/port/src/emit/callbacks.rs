@@ -17,7 +17,7 @@ pub(super) struct Iteration<'a> {
 }
 
 impl<'a> Emitter<'a> {
-    /// Adds the loop that a call becomes; false if it stays a call.
+    /// Translates a call such as `forEach` to a loop. Returns false if it has to remain a call.
     pub(super) fn callback_loop(&mut self, call: &'a Expr) -> bool {
         let Some(iteration) = self.loop_of(call) else {
             return false;
@@ -53,10 +53,10 @@ impl<'a> Emitter<'a> {
         let list = if self.types.expr(collection).is(Kinds::ARRAY) {
             list
         } else if is_lodash {
-            // lodash takes missing collections for empty ones
+            // lodash treats a missing collection as an empty one.
             self.call_builtin("lodash.values", [list].into())
         } else if self.scopes.session.is_some() {
-            // A session also has arrays of Rhai, which lack `values`.
+            // In a session, the list may be a Rhai array, which has no `values` method.
             js("value", [list]).method("values", [])
         } else {
             // a loop over a `Map` would get pairs
@@ -123,7 +123,7 @@ impl<'a> Emitter<'a> {
         };
 
         let info = self.scopes.info(callback);
-        // the callback of a `Map` or an object gets a key where that of an array gets the index
+        // The second argument of the callback is an index only for arrays. For a `Map` or an object it is a key.
         let max_params = if self.types.expr(collection).is(Kinds::ARRAY) {
             2
         } else {
@@ -136,7 +136,7 @@ impl<'a> Emitter<'a> {
             && callback.name.is_none()
             && !info.uses_arguments
             && (callback.arrow || !info.uses_this)
-            // lodash stops at false
+            // lodash stops iterating when the callback returns `false`.
             && !(is_lodash && info.returns.iter().any(Option::is_some))
             && !collection.is_spread()
             && !collection.is_optional_chain()
@@ -149,7 +149,7 @@ impl<'a> Emitter<'a> {
         })
     }
 
-    /// Returns whether an expression becomes a statement: also the result of a callback that becomes a loop does.
+    /// Returns whether an expression becomes a statement. That includes the result of a callback that becomes a loop.
     pub(super) fn is_statement(&self, expr: &Expr) -> bool {
         match self.scopes.parent(expr) {
             Parent::Stmt(stmt) => matches!(stmt.kind, StmtKind::Expr(_)),

@@ -14,7 +14,7 @@ use crate::types::Kinds;
 /// Maximum number of arguments that functions of `js` pass on one by one.
 pub(super) const MAX_ARGUMENTS: usize = 12;
 
-/// Methods for which Rhai has functions with another meaning, and those that any function may be asked for.
+/// Methods that mean something else in Rhai, and methods that can be called on any function.
 const INDIRECT_METHODS: &str = "apply bind replace split trim";
 
 /// Returns whether arguments have to be passed as a list.
@@ -56,7 +56,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether the arguments of a call assign to a member with the name of the called one.
+    /// Returns whether the arguments of a call may replace the method being called, as in `a.f(a.f = g)`.
     fn is_replaced_by_arguments(&self, call: &Expr, callee: &Expr) -> bool {
         let name = callee.member().map(|(_, name)| name);
         let mut written = self
@@ -67,7 +67,7 @@ impl<'a> Emitter<'a> {
         written.any(|member| member.member().map(|(_, name)| name) == name)
     }
 
-    /// A call of a method that is read before its arguments are evaluated.
+    /// Translates a method call in which the method must be looked up before the arguments are evaluated.
     fn call_of_property(
         &mut self,
         call: &'a Expr,
@@ -96,7 +96,7 @@ impl<'a> Emitter<'a> {
         js("invoke", self.operands(call, args).after([function]))
     }
 
-    /// A call by Rhai itself, if the function is known and has a parameter for each argument.
+    /// Translates to a plain Rhai call, if the function is known and has a parameter for each argument.
     fn direct_call(&mut self, call: &'a Expr, id: BindingId, args: &'a [Expr]) -> Option<rhai::Expr> {
         let function = self
             .scopes
@@ -117,7 +117,7 @@ impl<'a> Emitter<'a> {
         })
     }
 
-    /// Arguments for a function of a script, which may keep and change them.
+    /// Translates the arguments for a script function, which may keep or modify them.
     pub(super) fn arguments(&mut self, call: &Expr, args: &'a [Expr]) -> Items {
         self.items(
             parentheses(call),
@@ -126,7 +126,7 @@ impl<'a> Emitter<'a> {
         )
     }
 
-    /// Arguments that pass through `js`.
+    /// Translates the arguments for a function of `js`, which converts Rhai's arrays and maps itself.
     pub(super) fn operands(&mut self, call: &Expr, args: &'a [Expr]) -> Items {
         self.items(
             parentheses(call),
@@ -153,7 +153,7 @@ impl<'a> Emitter<'a> {
             return self.plain_method(receiver, call, name, args);
         }
 
-        // Rhai evaluates all arguments of a chain before its first object
+        // Rhai evaluates all arguments in a method chain before the object that the chain starts with.
         let may_throw_first = self.at.is_in_try && object.link().is_some() && self.scopes.path(object).is_none();
         let is_out_of_order = args
             .iter()
@@ -185,7 +185,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// `receiver.name(args)`, unless Rhai would call something else than the receiver's method.
+    /// Emits `receiver.name(args)`, or an indirect call if Rhai would resolve the name to a different function.
     pub(super) fn method(&self, receiver: rhai::Expr, name: &str, args: Items, starts_line: bool) -> rhai::Expr {
         if !is_member_name(name) || is_listed(INDIRECT_METHODS, name) || self.plan.has_function(name, Some(args.len()))
         {
@@ -205,7 +205,7 @@ impl<'a> Emitter<'a> {
         )
     }
 
-    /// A method of an array of Rhai; `plain` has the list of them.
+    /// Translates a method call on a Rhai array. The `plain` module lists the supported methods.
     fn plain_method(&mut self, list: rhai::Expr, call: &Expr, name: &str, args: &'a [Expr]) -> rhai::Expr {
         let args = self.arguments(call, args);
         match name {
@@ -233,7 +233,7 @@ impl<'a> Emitter<'a> {
             return Some(answer);
         }
 
-        // `[].slice.call(arguments)`: methods are members of the prototype only
+        // In `[].slice.call(arguments)`, the method has to be taken from the prototype.
         if let Some((owner, method)) = object.member()
             && matches!(owner.kind, ExprKind::Array(_))
             && matches!(name, "apply" | "call")

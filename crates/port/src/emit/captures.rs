@@ -3,7 +3,7 @@
 //! * it locks such a variable during a method call or an assignment to a member, and while the closure in it runs:
 //!   any use is a "data race" then, even to pass on a closure that has captured it;
 //! * it reads a variable that is the first argument of a function after the other arguments;
-//! * all rounds of a `for` loop have the same variable.
+//! * all iterations of a `for` loop share one variable.
 
 use super::Emitter;
 use super::effects::is_listed;
@@ -26,23 +26,23 @@ const SIMPLE_METHODS: &str = "add at charAt charCodeAt clear concat delete endsW
 /// Methods that become functions of `js`, which get a copy of the variable.
 const FUNCTION_METHODS: &str = "apply bind call match replace replaceAll split";
 
-/// The closures through which code can get at a variable.
+/// The closures through which code can reach a variable.
 #[derive(Default)]
 struct Access {
-    /// Functions that use the variable, also by way of each other, and that are only called by their names.
+    /// The functions that use the variable, directly or through each other, and are only ever called by name.
     functions: Vec<BindingId>,
-    /// One of the closures is a value that any code may get.
+    /// Whether one of the closures escapes as a value, so that any code might call it.
     is_open: bool,
 }
 
 impl<'a> Emitter<'a> {
-    /// Returns whether a closure uses a variable. Callbacks that become loops are none, and a `fn` has no variables.
+    /// Returns whether a closure captures a variable. Callbacks that become loops do not count, nor does a `fn`.
     pub(super) fn is_captured(&self, id: BindingId) -> bool {
         if let Some(known) = self.captured[id].get() {
             return known;
         }
 
-        // whether a callback becomes a loop may depend on this very answer
+        // Store a provisional answer to stop the recursion: whether a callback becomes a loop may depend on it.
         self.captured[id].set(Some(true));
         let binding = &self.scopes.bindings[id];
         let is_captured = binding.references.iter().any(|reference| {
@@ -54,7 +54,7 @@ impl<'a> Emitter<'a> {
         is_captured
     }
 
-    /// Returns whether each round of a loop has a variable of its own, and a closure may keep it.
+    /// Returns whether each iteration of a loop has its own copy of a variable, and a closure may keep that copy.
     pub(super) fn outlives_round(&self, id: BindingId) -> bool {
         let binding = &self.scopes.bindings[id];
         binding.kind != BindingKind::Var
@@ -66,7 +66,7 @@ impl<'a> Emitter<'a> {
             })
     }
 
-    /// Returns whether a use of a variable has to be `js::handle(name)`, which reads it at once and leaves it unlocked.
+    /// Returns whether a variable must be read with `js::handle(name)`, which reads it immediately without locking it.
     pub(super) fn needs_copy(&self, expr: &'a Expr, id: BindingId) -> bool {
         let is_changed = self
             .later_operands(expr)
@@ -93,7 +93,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether the variable with a closure may be used again while that closure runs.
+    /// Returns whether the variable that holds a closure may be used again while that closure is running.
     pub(super) fn is_reentrant(&self, id: BindingId, function: &Function, call: Span) -> bool {
         // a function expression that has a name of its own
         let is_own_name = self.scopes.bindings[id].function == self.scopes.id_of(function);
@@ -122,7 +122,7 @@ impl<'a> Emitter<'a> {
             && self.is_reached_from(id, span)
     }
 
-    /// The operands after this one, which Rhai may evaluate before it.
+    /// The span of the operands after `expr`, which Rhai may evaluate before it.
     fn later_operands(&self, expr: &Expr) -> Option<Span> {
         let Parent::Expr(user) = self.scopes.parent(expr) else {
             return None;
@@ -152,7 +152,7 @@ impl<'a> Emitter<'a> {
         })
     }
 
-    /// Returns whether the members and methods after `link` may need the variable that their chain has locked.
+    /// Returns whether the rest of a method chain after `link` may use the variable that the chain has locked.
     ///
     /// `None` stands for a variable that any closure may have captured.
     fn chain_races(&self, link: &'a Expr, variable: Option<BindingId>) -> bool {
@@ -190,9 +190,9 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether a call is that of a collection's method, which cannot call a function of the file.
+    /// Returns whether a call is a collection method that only sends a request, and so runs no code of this file.
     fn only_sends_request(&self, object: &Expr, method: &str, args: &[Expr]) -> bool {
-        // these would run while the arguments are converted
+        // Getters and conversion methods would run while the arguments are converted.
         let has_conversions = !self.scopes.accessors.is_empty()
             || ["toJSON", "toString", "valueOf"]
                 .iter()
@@ -256,7 +256,7 @@ impl<'a> Emitter<'a> {
         access
     }
 
-    /// Returns whether a function is an argument of a built-in one that calls it and does not keep it.
+    /// Returns whether a function is passed to a built-in function that calls it immediately and does not keep it.
     fn is_called_at_once(&self, function: FunctionId) -> bool {
         self.scopes
             .call_with(function)
@@ -283,7 +283,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether a value may be a closure that has captured a variable, or a literal with one.
+    /// Returns whether a value may be a closure that has captured a variable, or a literal that contains one.
     ///
     /// `None` stands for any variable. Rhai does not look into objects of `js`.
     fn may_hold_closure(&self, value: &Expr, variable: Option<BindingId>) -> bool {

@@ -45,7 +45,7 @@ impl<'a> Emitter<'a> {
         (Some(format!("{prefix}{}", member_key(name, member.kind))), value)
     }
 
-    /// A class; those of JavaScript are given by their names.
+    /// Translates a reference to a class. Built-in classes are passed by name.
     pub(super) fn class_value(&mut self, class: &'a Expr) -> rhai::Expr {
         match self.scopes.builtin(class) {
             Some(name) if !name.contains('.') && !matches!(builtin(&name), Some(Builtin::Value)) => {
@@ -80,7 +80,7 @@ impl<'a> Emitter<'a> {
         js("call_super", self.operands(call, args).after(first))
     }
 
-    /// Returns whether a later declaration hides, at an offset, the variable with which an expression begins.
+    /// Returns whether the variable at the start of an expression is shadowed at `offset` by a later declaration.
     fn is_hidden_at(&self, expr: &Expr, offset: usize) -> bool {
         let Some(name) = expr.root().and_then(Expr::name) else {
             return false;

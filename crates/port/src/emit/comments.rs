@@ -1,6 +1,6 @@
 //! Comments, blank lines and line breaks.
 //!
-//! All comments become line comments: Rhai's block comments nest, so that JavaScript's could end somewhere else.
+//! All comments become line comments. Block comments nest in Rhai, so a copied one might end in a different place.
 
 use super::Emitter;
 use crate::rhai::{self, Item, Items, StmtKind};
@@ -9,11 +9,11 @@ use crate::syntax::{self, Comment, Span};
 /// A comment that begins with one of these names is an instruction to that linter.
 const LINTERS: &[&str] = &["jshint", "jslint", "eslint"];
 
-/// Beginnings of block comments that declare names to linters.
+/// Prefixes of the block comments that declare names for linters.
 const LINTER_DIRECTIVES: &[&str] = &["global ", "globals ", "exported "];
 
 impl<'a> Emitter<'a> {
-    /// Takes the next comment, if it fulfils a condition.
+    /// Takes the next comment if it satisfies `holds`.
     fn take_comment(&mut self, holds: impl Fn(&Comment) -> bool) -> Option<&'a Comment> {
         let comment = self
             .source
@@ -35,9 +35,9 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Adds the comments that head the file: all before its code, except those that describe its first statement.
+    /// Adds the file's header comments: those before the code, except any that describe the first statement.
     pub(super) fn heading(&mut self) {
-        // "use strict" is no code
+        // "use strict" does not count as code.
         let mut statements = self.source.program.body.iter();
         let first = statements
             .find(|stmt| !matches!(&stmt.kind, syntax::StmtKind::Expr(expr) if expr.is_literal()))
@@ -71,7 +71,7 @@ impl<'a> Emitter<'a> {
         lines_of(comment).pop()
     }
 
-    /// Arguments, elements or members in the layout of the source. `within` begins before their bracket.
+    /// Translates arguments, elements or members, keeping the source layout. `within` starts before the bracket.
     pub(super) fn items<T>(
         &mut self,
         within: Span,
@@ -146,7 +146,7 @@ fn lines_of(comment: &Comment) -> Vec<String> {
     lines[start..end].to_vec()
 }
 
-/// A line of a block comment; the indentation after a leading star stays.
+/// Strips the leading star from a line of a block comment, keeping the indentation after it.
 fn without_star(line: &str) -> String {
     let line = line.trim();
     match line.strip_prefix('*') {

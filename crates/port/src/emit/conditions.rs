@@ -7,7 +7,6 @@ use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind};
 use crate::types::{Kinds, Type};
 
-/// JavaScript's two kinds of equality.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Equality {
     /// `===`
@@ -98,7 +97,7 @@ impl<'a> Emitter<'a> {
     }
 }
 
-/// Whether a value of a type is `null` or `undefined`.
+/// Builds the test for `null` or `undefined`, given the inferred type of the value.
 pub(super) fn is_nullish(value: rhai::Expr, value_type: Type) -> rhai::Expr {
     if value_type.may_be(Kinds::NULL) {
         js("is_nil", [value])
@@ -107,7 +106,7 @@ pub(super) fn is_nullish(value: rhai::Expr, value_type: Type) -> rhai::Expr {
     }
 }
 
-/// The truthiness of a value of a type.
+/// Builds the test for truthiness, given the inferred type of the value.
 pub(super) fn truth(value: rhai::Expr, value_type: Type) -> rhai::Expr {
     if value_type.is(Kinds::BOOL) {
         return value;

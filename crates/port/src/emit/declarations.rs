@@ -1,4 +1,4 @@
-//! Declarations, and the variables that they make.
+//! Declarations of variables and functions.
 
 use super::Emitter;
 use super::jumps::FrameKind;
@@ -8,18 +8,18 @@ use crate::rhai::{self, Item, Items, js};
 use crate::scopes::{BindingId, BindingKind, FILE, Source};
 use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Stmt, StmtKind};
 
-/// The declarations of a block that are needed before their place: Rhai has no hoisting.
+/// The declarations of a block that have to move up, because Rhai does not hoist them.
 pub(super) struct Hoisting {
-    /// For each statement, the one before which it has to stand. Only functions move.
+    /// For each statement, the index of the statement that it must precede. Only functions move.
     pub(super) positions: Vec<usize>,
-    /// Variables that are declared without a value, with the statement before which that happens.
+    /// Variables to declare early without a value, each with the index of the statement that it must precede.
     pub(super) variables: Vec<(usize, BindingId)>,
-    /// For each statement, whether it is a `fn`, which is no code of its block.
+    /// For each statement, whether it becomes a `fn` and so is not executed as part of the block.
     is_fn: Vec<bool>,
 }
 
 impl Hoisting {
-    /// Returns whether no code stays after a statement.
+    /// Returns whether the statement at `at` is the last one that the block executes after hoisting.
     pub(super) fn is_last(&self, at: usize) -> bool {
         (at + 1..self.positions.len()).all(|later| self.is_fn[later] || self.positions[later] <= at)
     }
@@ -71,7 +71,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// For each statement, the first one during which its code may run.
+    /// For each statement, the index of the earliest statement during which its code may run.
     fn first_calls(&self, body: &[Stmt], functions: &[Option<BindingId>]) -> Vec<usize> {
         let mut first: Vec<usize> = functions
             .iter()
@@ -96,7 +96,7 @@ impl<'a> Emitter<'a> {
         first
     }
 
-    /// The statement before which a variable has to exist, if its own declaration is too late or too deep.
+    /// The index of the statement before which a variable must be declared, if its declaration is too late or nested.
     fn early_position(&self, body: &[Stmt], positions: &[usize], id: BindingId) -> Option<usize> {
         let binding = &self.scopes.bindings[id];
         let own = statement_at(body, binding.at)?;
@@ -110,7 +110,7 @@ impl<'a> Emitter<'a> {
             .filter_map(|reference| Some((statement_at(body, reference.at)?, reference)));
 
         if !declares(&body[own], binding.at) {
-            // a `var` belongs to the whole function, and keeps its value from one round of a loop to the next
+            // A `var` belongs to the whole function, and keeps its value from one loop iteration to the next.
             let is_local = binding
                 .sources
                 .iter()
@@ -130,7 +130,7 @@ impl<'a> Emitter<'a> {
         early_uses.map(|(at, _)| positions[at]).min()
     }
 
-    /// Returns whether the declaration of a variable is a `let` in its place.
+    /// Returns whether a variable still has to be declared, so that its declaration becomes a `let`.
     pub(super) fn is_fresh(&self, id: BindingId) -> bool {
         !self.out.declared.contains(&id) && !self.plan.is_global(id)
     }
@@ -140,7 +140,7 @@ impl<'a> Emitter<'a> {
         self.scopes.binding_at(name.span.start)
     }
 
-    /// Returns whether a pattern is more than a name that nothing uses.
+    /// Returns false if a pattern is just a name that is never used.
     pub(super) fn is_used(&self, pattern: &Pattern) -> bool {
         self.variable_of(pattern)
             .is_none_or(|id| !self.scopes.bindings[id].references.is_empty())
@@ -161,12 +161,12 @@ impl<'a> Emitter<'a> {
             .unwrap_or_default()
     }
 
-    /// A variable or function, as the current code reaches it.
+    /// Returns the expression by which the current code refers to a variable or function.
     pub(super) fn variable(&self, id: BindingId) -> rhai::Expr {
         let name = self.variable_name(id);
 
         if self.plan.functions.contains_key(&id) {
-            // before its definition, Rhai does not know a function as a value
+            // Rhai cannot use a function name as a value before the function's definition.
             let is_known = self.out.declared.contains(&id) && !self.at.is_movable;
             return if is_known {
                 rhai::Expr::Name(name)
@@ -291,7 +291,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether the state has the first value of a variable from the beginning.
+    /// Returns whether a variable is initialized directly in the literal of the file's state object.
     fn starts_in_state(&self, id: BindingId) -> bool {
         let binding = &self.scopes.bindings[id];
         let is_once = self.scopes.is_top_level(id) && binding.kind == BindingKind::Let;

@@ -1,4 +1,4 @@
-//! What code may change, and so whether it may be evaluated at another moment than in the original.
+//! Side effects of expressions, which decide whether the translation may change the order of evaluation.
 
 use super::Emitter;
 use crate::operator::{BinaryOp, UnaryOp};
@@ -14,17 +14,17 @@ const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries ever
     getTime has hasOwnProperty includes indexOf join keys lastIndexOf map match padEnd padStart reduce repeat replace \
     slice some split startsWith substr substring toFixed toLowerCase toString toUpperCase trim values";
 
-/// Beginnings of the names of built-in functions that change nothing.
+/// Name prefixes of the built-in functions that have no side effects.
 const READING_FUNCTIONS: &str = "Array Boolean Error JSON. Math. Number Object.entries Object.keys Object.values \
     String lodash.is lodash.size parse";
 
-/// Returns whether a list of names, separated by whitespace, has a name.
+/// Returns whether `name` is in a whitespace-separated list.
 pub(super) fn is_listed(names: &str, name: &str) -> bool {
     names.split_whitespace().any(|listed| listed == name)
 }
 
 impl<'a> Emitter<'a> {
-    /// Returns whether an expression may change something.
+    /// Returns whether an expression may have side effects.
     pub(super) fn has_effects(&self, expr: &Expr) -> bool {
         match &expr.kind {
             _ if expr.is_inert() || self.scopes.path(expr).is_some() => false,
@@ -87,7 +87,7 @@ impl<'a> Emitter<'a> {
         self.scopes
             .function_in(argument)
             .is_some_and(|function| match &function.body {
-                // a function that is named here could be this very code
+                // Do not follow a function that is passed by name: it could be the one that is being analyzed.
                 Body::Expr(result) if argument.function().is_some() => self.has_effects(result),
                 _ => true,
             })
@@ -120,7 +120,7 @@ impl<'a> Emitter<'a> {
             .is_some_and(|id| self.scopes.bindings[id].is_constant())
     }
 
-    /// Returns whether it shows if `second` is evaluated before `first`.
+    /// Returns whether evaluating `second` before `first` could change the behavior.
     pub(super) fn order_matters(&self, first: &Expr, second: &Expr) -> bool {
         self.is_affected_by(first, second) || self.is_affected_by(second, first)
     }
@@ -130,7 +130,8 @@ impl<'a> Emitter<'a> {
         match self.scopes.binding_of(read) {
             Some(id) => self.is_changed_by(id, code.span),
             None if self.is_fixed(read) => false,
-            // members are assumed to stay, unless the code names their object: else each `a.b.f(g())` needs a detour
+            // Assume that members do not change unless `code` mentions their object. Otherwise every `a.b.f(g())` would
+            // need a workaround.
             None if read.is_simple() => self.is_mutated_in(read, code.span) || self.index_is_changed(read, code.span),
             None => self.has_effects(code),
         }
@@ -158,7 +159,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether a part of the source may change the variable that `place` begins with, or what is in it.
+    /// Returns whether the code in `span` may change the variable at the root of `place`, or its contents.
     pub(super) fn is_mutated_in(&self, place: &Expr, span: Span) -> bool {
         let Some(id) = place.root().and_then(|root| self.scopes.binding_of(root)) else {
             return self.scopes.calls_in(span).any(|call| self.has_effects(call)) && self.scopes.path(place).is_none();
@@ -180,7 +181,7 @@ impl<'a> Emitter<'a> {
         uses.any(|reference| reference.expr.is_none_or(|expr| self.is_mutation(expr)))
     }
 
-    /// Returns whether a use of a variable changes a part of it, or gives the whole to a function that could.
+    /// Returns whether a use of a variable modifies its contents, or passes it to a function that could.
     fn is_mutation(&self, name: &Expr) -> bool {
         let mut expr = name;
         while let Parent::Expr(user) = self.scopes.parent(expr) {

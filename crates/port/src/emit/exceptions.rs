@@ -29,7 +29,7 @@ impl<'a> Emitter<'a> {
             this.braces(finalizer, *finalizer_span, Tail::Nothing);
         });
 
-        // the result of a closure is the note of a jump
+        // Each closure returns the note of the jump that has left it, if any.
         let mut jumps = frame.passing;
         let overrides = !cleanup_frame.passing.is_empty();
         if overrides {
@@ -76,7 +76,7 @@ impl<'a> Emitter<'a> {
             _ => self.unused_name("error"),
         };
         let handler = self.block(|this| {
-            // also if it is not used: this passes on the errors that JavaScript would not have thrown
+            // Call `js::caught` even if the error is unused: it rethrows errors that JavaScript would not have thrown.
             let caught = js("caught", [rhai::Expr::name(&error)]);
             match param.as_ref().filter(|param| this.is_used(param)) {
                 Some(param) => this.destructure(param, caught, Mode::Declare),

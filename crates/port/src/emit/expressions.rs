@@ -29,7 +29,7 @@ const MAX_EXCERPT_CHARS: usize = 60;
 const LOWER_CASE_GLOBALS: &str = "after afterEach aqlQuery before beforeEach clear clearInterval clearTimeout describe \
     escape eval exit fm help it more quit setInterval setTimeout testOptions tutorial unescape";
 
-/// Returns whether arangosh may have a global of this name. If only we lack it, no `catch` may hide that.
+/// Returns whether arangosh may define this global. If it does, a `catch` must not hide that we lack it.
 fn may_be_predefined(name: &str) -> bool {
     !name.starts_with(char::is_lowercase)
         || ["assert", "print", "start_", "stop_"]
@@ -61,7 +61,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// As [`Self::value`], for an argument of `js`: it converts Rhai's arrays and maps.
+    /// Like [`Self::value`], but for an argument of a `js` function, which converts Rhai's arrays and maps itself.
     pub(super) fn operand(&mut self, expr: &'a Expr) -> rhai::Expr {
         if let Some(variable) = self.evaluated(expr) {
             return variable.clone();
@@ -181,7 +181,7 @@ impl<'a> Emitter<'a> {
         js("handle", [variable])
     }
 
-    /// Returns whether a name is a variable of Rhai here, which closures capture and Rhai locks.
+    /// Returns whether a name becomes a Rhai variable, which closures capture and Rhai locks.
     pub(super) fn is_variable(&self, id: BindingId) -> bool {
         !self.plan.functions.contains_key(&id) && self.variable(id) == rhai::Expr::Name(self.variable_name(id))
     }
@@ -211,7 +211,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// A member, an index or a call, which `?.` further left may skip.
+    /// Translates a member access, index or call, which an earlier `?.` in the chain may skip.
     fn chain(&mut self, expr: &'a Expr) -> rhai::Expr {
         let mut links: Vec<&'a Expr> = std::iter::successors(Some(expr), |link| Some(link.link()?.0)).collect();
         links.reverse();
@@ -254,7 +254,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// A chain that is `()` if its `object` is missing.
+    /// Translates a chain that evaluates to `()` if `object` is `null` or `undefined`.
     fn tested_chain(&mut self, chain: &'a Expr, object: &'a Expr) -> rhai::Expr {
         let outer = self.at.evaluated.len();
         let value = self.block_value(|this| {
@@ -279,7 +279,7 @@ impl<'a> Emitter<'a> {
         value
     }
 
-    /// `a` of the callee `a.f`.
+    /// Returns `a` for the callee `a.f`.
     pub(super) fn receiver_of(&self, callee: &'a Expr) -> Option<&'a Expr> {
         let (ExprKind::Member { object, .. } | ExprKind::Index { object, .. }) = &callee.kind else {
             return None;
@@ -287,7 +287,7 @@ impl<'a> Emitter<'a> {
         self.scopes.call_of(callee).map(|_| &**object)
     }
 
-    /// Evaluates an expression now, and lets all that follows use that value.
+    /// Evaluates an expression into a temporary, which later translations of that expression then use.
     pub(super) fn evaluate(&mut self, expr: &'a Expr) -> rhai::Expr {
         let is_known = self.evaluated(expr).is_some() || self.is_constant_name(expr);
         let value = self.value(expr);
@@ -309,7 +309,7 @@ impl<'a> Emitter<'a> {
             .map(|(_, value)| value)
     }
 
-    /// `b` of `a.b` and `a[b]`.
+    /// Translates the key `b` in `a.b` or `a[b]`.
     pub(super) fn key(&mut self, member: &'a Expr) -> rhai::Expr {
         match &member.kind {
             ExprKind::Index { index, .. } => self.operand(index),
@@ -339,7 +339,7 @@ impl<'a> Emitter<'a> {
             _ => return rhai::Expr::Unit,
         };
 
-        // Rhai's strings and numbers have no members that are missing; `?.` says that the author expects anything
+        // In Rhai, a missing member of a string or number is an error. A `?.` suggests that any type may occur.
         let is_length = matches!(expr.member(), Some((_, "length")))
             && self
                 .types
@@ -383,7 +383,7 @@ impl<'a> Emitter<'a> {
         self.missing_handle_member(expr, object, name)
     }
 
-    /// Returns whether there is a reason to expect a string, a number, a boolean or a function: no object of `js`.
+    /// Returns whether a value is likely to be a string, number, boolean or function rather than a `js` object.
     pub(super) fn may_be_primitive(&self, expr: &Expr) -> bool {
         let value_type = self.types.expr(expr);
         if !value_type.is_unknown() {

@@ -12,7 +12,7 @@ impl<'a> Emitter<'a> {
     /// A function as a value: a closure.
     pub(super) fn function_value(&mut self, function: &'a Function) -> rhai::Expr {
         if let Some(construct) = function.unsupported {
-            // only its call ends the run, so that the other tests of a file can run
+            // Abort only when the function is called, so that the other tests in the file can still run.
             let body =
                 self.block(|this| this.push_unsupported(function.span, construct, "rewrite it as a plain function"));
             return rhai::Expr::closure(Vec::new(), body);
@@ -62,7 +62,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// `fn name(…) { … }`, and an overload for each smaller number of arguments that it gets.
+    /// Emits `fn name(…) { … }`, and an overload for each smaller argument count with which it is called.
     pub(super) fn named_function(&mut self, id: BindingId, function: &'a Function) {
         let was_movable = std::mem::replace(&mut self.at.is_movable, true);
         let (params, body) = self.params_and_body(function);
@@ -97,7 +97,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// A variadic function has a last parameter for the list of the remaining arguments.
+    /// Translates parameters and body. A variadic function gets a last parameter for the remaining arguments.
     fn params_and_body(&mut self, function: &'a Function) -> (Vec<String>, Block) {
         let outer = std::mem::replace(&mut self.at.function, self.scopes.id_of(function));
         let temporaries = self.at.temporaries.len();
@@ -138,7 +138,7 @@ impl<'a> Emitter<'a> {
             return;
         }
 
-        // a statement after these would hide the results that their other branches give
+        // Descend into blocks and `if`: appending `()` after them would discard the results of other branches.
         match body.iter_mut().rfind(|stmt| stmt.is_code()).map(|last| &mut last.kind) {
             Some(StmtKind::Block(inner)) => self.end_with_unit(inner),
             Some(StmtKind::If { then, otherwise, .. }) if !otherwise.is_empty() => {
@@ -181,7 +181,7 @@ impl<'a> Emitter<'a> {
             Pattern::Default(inner, _) => self.param_name(function, inner),
             Pattern::Array { .. } => self.unused_name("entry"),
             _ => {
-                // in `servers.map(({ id }) => …)` it is a `server`
+                // Name the parameter after the list: in `servers.map(({ id }) => …)` it becomes `server`.
                 let call = self.scopes.call_with(self.scopes.id_of(function));
                 let method = call.and_then(|(callee, _)| callee.member());
                 let element = method.and_then(|(list, _)| singular(list));

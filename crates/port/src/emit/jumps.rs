@@ -1,7 +1,7 @@
 //! `break`, `continue` and `return`.
 //!
 //! Rhai's jumps leave one loop, and no closure. A jump that goes further is passed on: it leaves the innermost frame
-//! with a note of where it is going, and the code after that frame jumps again.
+//! with a *note*, a string that names its target, and the code after that frame checks the note and jumps again.
 
 use super::Emitter;
 use crate::rhai::{self, Block, StmtKind};
@@ -9,7 +9,7 @@ use crate::scopes::BindingId;
 use crate::suites::PHASE_NAMES;
 use crate::syntax::{self, Expr, Span, Stmt};
 
-/// A jump; the numbers are positions among the frames.
+/// A jump. The numbers are indexes into the stack of frames.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Jump {
     Break(usize),
@@ -17,28 +17,28 @@ pub(super) enum Jump {
     Return,
 }
 
-/// A construct around a statement.
+/// A construct that encloses a statement, such as a loop or a function.
 pub(super) struct Frame<'a> {
     pub(super) kind: FrameKind<'a>,
     pub(super) labels: Vec<&'a str>,
     /// The jumps that pass through it.
     pub(super) passing: Vec<Jump>,
-    /// The variable in which they note their target, if it is a loop.
+    /// For a loop, the variable in which the `passing` jumps record their target.
     note: Option<String>,
 }
 
 pub(super) enum FrameKind<'a> {
-    /// `uses_self`: closures inside use its `this`.
+    /// A function. `uses_self` is set if closures inside it use its `this`.
     Function {
         is_arrow: bool,
         uses_self: bool,
     },
-    /// The closure around a block of `try … finally`. It returns the note of a jump; a result is in an array.
+    /// The closure around a block of `try … finally`. It returns the note of a jump, or a result in an array.
     Protected,
     Loop(Round<'a>),
     /// A callback that has become the body of a loop.
     Callback,
-    /// `is_loop`: a loop that runs once lets `break` leave it.
+    /// A `switch`. `is_loop` is set if it is wrapped in a loop that runs once, so that `break` can leave it.
     Switch {
         is_loop: bool,
     },
@@ -46,29 +46,29 @@ pub(super) enum FrameKind<'a> {
     Labeled,
 }
 
-/// The code that runs between two rounds of a loop, and so before each `continue`.
+/// The code that runs between two iterations of a loop, which has to be repeated before each `continue`.
 #[derive(Default, Clone)]
 pub(super) struct Round<'a> {
     pub(super) update: Option<&'a Expr>,
-    /// Rhai's `continue` skips the condition of `do … while`.
+    /// The condition of a `do … while`, which Rhai's `continue` would skip.
     pub(super) condition: Option<&'a Expr>,
-    /// Variables of which the body has copies, with their own names.
+    /// The loop variables that the body copies under another name.
     pub(super) copies: Vec<BindingId>,
 }
 
-/// The construct that ends with a statement, so that a jump there needs no code.
+/// The construct in which a statement is the last one. A jump to the end of that construct needs no code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tail {
     Nothing,
     File,
     /// The function, whose result is the statement's value.
     Function,
-    /// A case of a `switch` or a round of a loop, which this jump would end, too.
+    /// A `switch` case or a loop iteration, whose end has the same effect as this jump.
     Before(Jump),
 }
 
 impl<'a> Emitter<'a> {
-    /// Returns the statements that `write` adds inside of a frame, which gets its position.
+    /// Runs `write` inside a new frame, passing it the frame's index, and returns the statements that it adds.
     pub(super) fn in_frame(
         &mut self,
         kind: FrameKind<'a>,
@@ -95,7 +95,7 @@ impl<'a> Emitter<'a> {
         self.pass_on(&frame.passing, &rhai::Expr::Name(note));
     }
 
-    /// Continues the jump that a variable has noted.
+    /// Emits the code that resumes whichever of `jumps` is recorded in `note`.
     pub(super) fn pass_on(&mut self, jumps: &[Jump], note: &rhai::Expr) {
         for jump in jumps.iter().filter(|jump| **jump != Jump::Return) {
             let test = note.clone().binary("==", self.note_of(*jump));
@@ -160,7 +160,7 @@ impl<'a> Emitter<'a> {
         if let Some(position) = function
             && matches!(self.at.frames[position].kind, FrameKind::Callback)
         {
-            // the callback has become the body of a loop, so `return` ends a round
+            // The callback has become a loop body, so `return` only ends the iteration.
             if let Some(value) = value {
                 self.effect(value);
             }
@@ -196,7 +196,7 @@ impl<'a> Emitter<'a> {
             return self.leave_function(None);
         };
 
-        // a `switch` that is no loop does not stop Rhai's `break` and `continue`
+        // A `switch` that is not wrapped in a loop does not intercept Rhai's `break` and `continue`.
         let frames = &self.at.frames;
         let innermost = frames
             .iter()
@@ -220,7 +220,7 @@ impl<'a> Emitter<'a> {
         self.push(StmtKind::Continue);
     }
 
-    /// Leaves the frame at a position with a note of the jump, which the code after that frame continues.
+    /// Leaves the frame at `position` and records the jump, so that the code after the frame can resume it.
     fn pass_through(&mut self, position: usize, jump: Jump) {
         let note = self.note_of(jump);
         self.at.frames[position].pass(jump);
@@ -229,7 +229,7 @@ impl<'a> Emitter<'a> {
         }
 
         let variable = self.at.frames[position].note.clone().unwrap_or_else(|| {
-            // each level has a name of its own, since inner loops assign to those of outer ones
+            // Each nesting level needs its own variable, since inner loops also assign to those of outer loops.
             let level = self.at.frames[..position]
                 .iter()
                 .filter(|frame| frame.passes_jumps())
@@ -241,7 +241,7 @@ impl<'a> Emitter<'a> {
         self.push(StmtKind::Break);
     }
 
-    /// `"break outer"`
+    /// Returns the string that identifies a jump, such as `"break outer"`.
     fn note_of(&self, jump: Jump) -> rhai::Expr {
         let (word, target) = match jump {
             Jump::Break(target) => ("break", target),
@@ -258,12 +258,12 @@ impl<'a> Emitter<'a> {
 }
 
 impl Frame<'_> {
-    /// Returns whether it is a function in the source.
+    /// Returns whether the frame is a function in the JavaScript source.
     fn is_function(&self) -> bool {
         matches!(self.kind, FrameKind::Function { .. } | FrameKind::Callback)
     }
 
-    /// Returns whether it is a function or closure in Rhai.
+    /// Returns whether the frame is a function or closure in the Rhai output.
     fn is_closure(&self) -> bool {
         matches!(self.kind, FrameKind::Function { .. } | FrameKind::Protected)
     }

@@ -9,7 +9,7 @@ use crate::scopes::Parent;
 use crate::syntax::{Expr, ExprKind, Key, MemberKind, Property, Span};
 
 impl<'a> Emitter<'a> {
-    /// An array or object; one of Rhai if it `is_plain` and can be.
+    /// Translates an array or object literal. With `is_plain`, it becomes a Rhai array or map if possible.
     pub(super) fn literal(&mut self, expr: &'a Expr, is_plain: bool) -> rhai::Expr {
         let (class, literal) = match &expr.kind {
             ExprKind::Array(items) if items.iter().flatten().any(Expr::is_spread) => {
@@ -36,7 +36,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether it could show that Rhai sorts the members of a literal.
+    /// Returns whether the script could notice that Rhai sorts the keys of this object literal.
     pub(super) fn needs_order(&self, literal: &Expr) -> bool {
         matches!(&literal.kind, ExprKind::Object(properties) if !are_sorted(properties))
             && !self.is_only_compared(literal)
@@ -154,13 +154,13 @@ fn values(properties: &[Property]) -> impl Iterator<Item = (Span, (&Key, MemberK
     })
 }
 
-/// Returns whether a map of Rhai can have these members: their names are known, and differ.
+/// Returns whether these members fit in a Rhai map: their names are constant and distinct.
 fn is_map(properties: &[Property]) -> bool {
     let mut seen = HashSet::new();
     values(properties).all(|(_, (key, kind, _))| matches!(key, Key::Name(name) if seen.insert(member_key(name, kind))))
 }
 
-/// An argument of `js` with these members in this order: a map if they are sorted, else an object.
+/// Builds an argument for `js` that keeps the order of the members: a map if they are sorted, or else an object.
 pub(super) fn ordered_map(members: Items) -> rhai::Expr {
     let keys: Vec<&str> = members.items.iter().filter_map(|item| item.key.as_deref()).collect();
     let Some(last_unsorted) = keys.windows(2).rposition(|pair| pair[0] > pair[1]) else {

@@ -10,7 +10,7 @@ use crate::scopes::{BindingId, BindingKind, Parent};
 use crate::syntax::{Expr, ExprKind, Pattern, Span, Stmt, StmtKind};
 use crate::types::Kinds;
 
-/// The head of a `for … in` of Rhai, and the statements with which each round begins.
+/// The head of a Rhai `for … in` loop, and the statements that start each iteration.
 pub(super) struct Head {
     pub(super) element: String,
     pub(super) index: Option<String>,
@@ -153,7 +153,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// The variable of a loop for a pattern, and the statements that take its value from there.
+    /// Returns the loop variable for a pattern, and the statements that bind the pattern to its value.
     pub(super) fn loop_variable(&mut self, pattern: &'a Pattern, wanted: &str, mode: Mode) -> (String, rhai::Block) {
         let own = self
             .variable_of(pattern)
@@ -210,7 +210,7 @@ impl<'a> Emitter<'a> {
     }
 
     fn iterable(&mut self, list: &'a Expr) -> rhai::Expr {
-        // Rhai would loop over characters, which are no strings, and refuse a number before the run
+        // Rhai would iterate over a string as characters rather than strings, and reject a number at compile time.
         let list_type = self.types.expr(list);
         let may_be_primitive = list_type.may_be(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING);
 
@@ -248,7 +248,7 @@ impl<'a> Emitter<'a> {
             this.while_loop(labels, test, round, body);
         });
 
-        // the variables of the loop must not hide others after it
+        // The loop variables must not shadow variables of the same name that are used after the loop.
         let mut namesakes = own
             .iter()
             .flat_map(|id| self.scopes.bindings_named(&self.scopes.bindings[*id].name));
@@ -271,7 +271,7 @@ impl<'a> Emitter<'a> {
             .map(|test| self.condition(test))
             .filter(|test| *test != rhai::Expr::Bool(true));
         let (body, frame) = self.in_frame(FrameKind::Loop(round.clone()), labels, |this, position| {
-            // each round has variables of its own, which closures keep
+            // In JavaScript, each iteration has its own variables, which closures keep. Copy them to get the same.
             let outer_names = this.at.renamed.clone();
             for id in &round.copies {
                 let copy = this.unused_name(&format!("this_{}", this.plan.name(*id)));
@@ -305,7 +305,7 @@ impl<'a> Emitter<'a> {
         self.at.renamed = inner_names;
     }
 
-    /// Renames variables of a loop's body that would hide those of the `code` that the translation moves there.
+    /// Renames the variables of a loop body that would shadow those used by `code`, which is moved into the body.
     fn rename_hiding_variables(&mut self, body: &Stmt, code: Span) {
         for id in self
             .scopes

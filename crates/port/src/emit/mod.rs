@@ -4,7 +4,7 @@
 //!   `exceptions`, `jumps`
 //! * expressions: `expressions`, `operators`, `conditions`, `strings`, `literals`, `functions`, `classes`, `calls`
 //! * names of JavaScript, of arangosh and of other files: `modules`, `handles`
-//! * where Rhai's values, variables and order of evaluation are JavaScript's: `plain`, `captures`, `effects`
+//! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`
 //! * `comments`: comments, blank lines and line breaks
 
 mod assignments;
@@ -62,7 +62,6 @@ pub(crate) struct Analysis<'a> {
     pub(crate) assigned_globals: &'a HashSet<String>,
 }
 
-/// Translates a file.
 pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
     let Analysis {
         mut findings,
@@ -118,7 +117,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
     }
 }
 
-/// Translates the code of one file. Each module of this folder adds the methods for its constructs.
+/// Translates the code of one file. Each module of this directory adds the methods for its constructs.
 struct Emitter<'a> {
     source: &'a Source,
     scopes: &'a Scopes<'a>,
@@ -127,7 +126,7 @@ struct Emitter<'a> {
     exports: &'a Exports,
     suite: Option<&'a Suite>,
     assigned_globals: &'a HashSet<String>,
-    /// For each variable whether it is captured, once that is known.
+    /// Caches for each variable whether a closure captures it.
     captured: Vec<Cell<Option<bool>>>,
     out: Output,
     at: Place<'a>,
@@ -136,11 +135,10 @@ struct Emitter<'a> {
 /// The translation so far.
 #[derive(Default)]
 struct Output {
-    /// The statements of the current block.
     block: rhai::Block,
     findings: Vec<Finding>,
     undeclared_names: Vec<String>,
-    /// Number of findings that have a comment in the script.
+    /// The number of findings that have already been marked with a comment in the script.
     marked_findings: usize,
     /// Number of comments of the source that have been taken.
     taken_comments: usize,
@@ -148,7 +146,7 @@ struct Output {
     aliases: BTreeMap<String, String>,
     /// Variables and functions that have been declared.
     declared: HashSet<BindingId>,
-    /// Inner functions that go before the current statement of the file, with their comments.
+    /// Inner functions that have been lifted to the top level, to be inserted before the current top-level statement.
     lifted: rhai::Block,
 }
 
@@ -158,7 +156,7 @@ struct Place<'a> {
     line: Line,
     /// The function of the source, which may have become the body of a loop.
     function: FunctionId,
-    /// The innermost last.
+    /// The enclosing constructs, innermost last.
     frames: Vec<Frame<'a>>,
     /// Variables that the translation has added, and that are still needed.
     temporaries: Vec<String>,
@@ -168,14 +166,13 @@ struct Place<'a> {
     evaluated: Vec<(&'a Expr, rhai::Expr)>,
     /// The parent of the class around the code.
     parent_class: Option<&'a Expr>,
-    /// The function around the code may be moved before other declarations.
+    /// Whether the enclosing function may be hoisted above other declarations.
     is_movable: bool,
-    /// A `catch` is around the code, and may see how far it has got.
+    /// Whether the code is inside a `try`, whose `catch` could observe partial side effects.
     is_in_try: bool,
 }
 
 impl Emitter<'_> {
-    /// Adds a statement to the current block.
     fn push(&mut self, kind: rhai::StmtKind) {
         self.out.block.push(rhai::Stmt {
             kind,
@@ -242,14 +239,14 @@ impl Emitter<'_> {
         rhai::Expr::Block { body, is_inline: true }
     }
 
-    /// Declares a variable of the translation's own.
+    /// Declares a temporary variable.
     fn temporary(&mut self, wanted: &str, value: rhai::Expr) -> rhai::Expr {
         let name = self.unused_name(wanted);
         self.push_let(&name, value);
         rhai::Expr::Name(name)
     }
 
-    /// A name that hides nothing which the current function uses. It stays taken up to the end of the statement.
+    /// Returns a name that shadows nothing that the current function uses, and reserves it until the statement ends.
     fn unused_name(&mut self, wanted: &str) -> String {
         let wanted = names::rhai_name(wanted);
         let mut name = wanted.clone();
@@ -266,7 +263,7 @@ impl Emitter<'_> {
     fn is_name_taken(&self, name: &String) -> bool {
         let (scopes, plan) = (self.scopes, self.plan);
 
-        // only the variables that the outermost function around the code declares or uses can be hidden
+        // Only variables that the outermost enclosing function declares or uses can be shadowed.
         let functions = scopes.functions_between(self.at.function, FILE);
         let outermost = functions.last().and_then(|id| scopes.functions[id].function);
         let is_near = |offset: usize| outermost.is_none_or(|function| function.span.contains(offset));
@@ -283,7 +280,7 @@ impl Emitter<'_> {
             || self.at.temporaries.contains(name)
     }
 
-    /// Adds a place to the report.
+    /// Adds a finding to the report.
     fn report(&mut self, span: Span, construct: &str, advice: &str) {
         let line = self.source.line_of(span.start);
         self.out.findings.push(Finding {

@@ -1,7 +1,7 @@
-//! Names of JavaScript, and the modules of arangosh and of the user.
+//! Built-in JavaScript names, arangosh's modules and the user's modules.
 //!
-//! A call of a module's function is one of Rhai, through an `import`. All that Rhai's modules cannot do goes to the
-//! same module as an object, `js::require(path)`.
+//! A call of a module's function becomes a plain Rhai call through an `import`. Anything that Rhai's modules cannot
+//! do uses the same module as an object, obtained with `js::require(path)`.
 
 use agencysh_js::{Builtin, builtin};
 
@@ -45,7 +45,7 @@ impl<'a> Emitter<'a> {
         alias
     }
 
-    /// Adds the import for `require(…)` or one of its members. Returns whether nothing else is left to do there.
+    /// Adds the import for `require(…)` or one of its members. Returns whether the import fully replaces `expr`.
     pub(super) fn import(&mut self, expr: &Expr) -> bool {
         let call = std::iter::successors(Some(expr), |expr| Some(expr.member()?.0))
             .last()
@@ -58,7 +58,7 @@ impl<'a> Emitter<'a> {
             return false;
         };
 
-        // a module of the user runs where it is required
+        // A user module runs when it is required, so its import has to stay at this position.
         if !module.interface.is_library && !self.out.aliases.contains_key(&module.path) {
             let alias = self.alias_of(&module);
             self.push(StmtKind::Import {
@@ -102,7 +102,7 @@ impl<'a> Emitter<'a> {
         script.splice(at..at, imports);
     }
 
-    /// A path that is not called.
+    /// Translates a path that is used as a value rather than called.
     pub(super) fn path_value(&mut self, path: &Path, span: Span) -> rhai::Expr {
         match path {
             Path::Builtin(name) => {
@@ -246,7 +246,7 @@ impl<'a> Emitter<'a> {
         rhai::Expr::call(format!("{}::{}", self.alias_of(module), function.name), args)
     }
 
-    /// A call of `require` that is no import.
+    /// Translates a call of `require` that cannot become an `import`.
     fn require(&mut self, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         match (self.scopes.requires.get(&call.span), args) {
             (Some(Required::Object(path)), _) => js("require", [rhai::Expr::string(path)]),
@@ -267,7 +267,7 @@ impl<'a> Emitter<'a> {
             _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
             _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
-            // JavaScript ignores what an assertion or `Math` does not need; for all others, we may lack a parameter
+            // Assertions and `Math` ignore extra arguments. For other functions, they may be parameters that we lack.
             Some(Builtin::Function { arguments, .. })
                 if args.len() > *arguments.end()
                     && *arguments.end() < MAX_ARGUMENTS
@@ -293,7 +293,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Calls a function of JavaScript; directly if that of `js` takes this number of arguments.
+    /// Calls a built-in function, directly if its `js` counterpart accepts this number of arguments.
     pub(super) fn call_builtin(&self, path: &str, args: Items) -> rhai::Expr {
         match builtin(path) {
             Some(Builtin::Function { name, arguments }) if arguments.contains(&args.len()) => js(name, args),

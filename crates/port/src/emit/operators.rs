@@ -1,4 +1,4 @@
-//! Operators. Rhai's own are written for integers, where they mean the same.
+//! Operators. For integers, Rhai's own operators are used wherever they mean the same as JavaScript's.
 
 use super::Emitter;
 use super::conditions::truth;
@@ -7,7 +7,6 @@ use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind};
 use crate::types::Kinds;
 
-/// An operand and its translation.
 pub(super) struct Operand<'a> {
     pub(super) source: &'a Expr,
     pub(super) value: rhai::Expr,
@@ -89,11 +88,11 @@ impl<'a> Emitter<'a> {
         if left_type.is(Kinds::BOOL) && self.types.expr(right).is(Kinds::BOOL) {
             return self.condition(expr);
         }
-        // if `undefined` is the only falsy value that it can have, `||` is `??`
+        // If `undefined` is the only falsy value that the left side can have, `||` is the same as `??`.
         if operator == BinaryOp::Or && !left_type.may_be(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING | Kinds::NULL) {
             return self.value(left).binary("??", self.value(right));
         }
-        // a call evaluates both sides
+        // A function call evaluates both operands, so it can be used only if that is harmless.
         if right.is_inert() && self.scopes.global_name(right).is_none() && !self.order_matters(left, right) {
             let function = if operator == BinaryOp::Or { "or" } else { "and" };
             return self.operator_call(function, left, right);
@@ -123,7 +122,7 @@ impl<'a> Emitter<'a> {
     }
 }
 
-/// The function of `js` for an operator that calculates.
+/// Returns the `js` function for an arithmetic or bitwise operator.
 pub(super) fn operator_function(operator: BinaryOp) -> Option<&'static str> {
     Some(match operator {
         BinaryOp::Add => "add",

@@ -15,7 +15,7 @@ pub(super) enum Mode {
 }
 
 impl<'a> Emitter<'a> {
-    /// Gives the value of an expression to a pattern.
+    /// Binds a pattern to the value of an expression.
     pub(super) fn destructure_expr(&mut self, pattern: &'a Pattern, value: &'a Expr, mode: Mode) {
         if mode == Mode::Declare {
             self.import(value);
@@ -53,7 +53,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Declares the names of a pattern that are no aliases. False if the value has to be taken apart at run time.
+    /// Declares the names in a pattern that are not aliases. Returns false if it must be destructured at run time.
     fn destructure_path(&mut self, pattern: &'a Pattern, path: &Path, value: &'a Expr) -> bool {
         match pattern {
             Pattern::Name(name) => {
@@ -91,7 +91,7 @@ impl<'a> Emitter<'a> {
         true
     }
 
-    /// Gives a value to a pattern.
+    /// Binds a pattern to an already translated value.
     pub(super) fn destructure(&mut self, pattern: &'a Pattern, from: rhai::Expr, mode: Mode) {
         match pattern {
             Pattern::Name(name) if mode == Mode::Declare => self.declare(name, from),

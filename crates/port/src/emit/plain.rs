@@ -11,17 +11,17 @@ use crate::types::{Kinds, Type};
 /// A use that Rhai's arrays or maps support.
 enum PlainUse<'a> {
     Read,
-    /// Rhai loops over a copy.
+    /// A loop. Rhai iterates over a copy.
     Loop(Span),
     Push(&'a Expr),
-    /// Rhai writes floats and missing values differently.
+    /// `join`. Rhai formats floats and missing values differently.
     Join,
-    /// Rhai compares floats with a tolerance, and functions not at all.
+    /// A search for an element. Rhai compares floats with a tolerance, and cannot compare functions.
     Search,
 }
 
 impl<'a> Emitter<'a> {
-    /// Returns whether an array or object literal can be one of Rhai.
+    /// Returns whether an array or object literal can become a Rhai array or map.
     pub(super) fn is_plain(&self, literal: &'a Expr) -> bool {
         let Some(values) = flat_values(literal) else {
             return false;
@@ -56,7 +56,7 @@ impl<'a> Emitter<'a> {
         })
     }
 
-    /// Returns whether an expression is an array of Rhai, or a variable with one.
+    /// Returns whether an expression becomes a Rhai array, or is a variable that holds one.
     pub(super) fn is_plain_list(&self, expr: &'a Expr) -> bool {
         let literal = self
             .scopes
@@ -126,7 +126,7 @@ impl<'a> Emitter<'a> {
     }
 }
 
-/// The elements or members of a literal; `None` if one of them needs an object of `js` around it.
+/// Returns the elements or members of a literal, or `None` if one of them requires a `js` object as its container.
 fn flat_values(literal: &Expr) -> Option<Vec<&Expr>> {
     let values: Option<Vec<&Expr>> = match &literal.kind {
         ExprKind::Array(items) => items.iter().map(Option::as_ref).collect(),

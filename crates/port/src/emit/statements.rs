@@ -65,7 +65,7 @@ impl<'a> Emitter<'a> {
             .extract_if(.., |stmt| fn_name(stmt).is_some() || !stmt.is_code())
             .collect();
 
-        // some code is translated twice, such as the end of a round that has a `continue`
+        // Avoid duplicates: some code is translated twice, such as the update of a loop that has a `continue`.
         let first = functions.iter().find_map(fn_name);
         if !self.out.lifted.iter().any(|stmt| fn_name(stmt) == first) {
             let blank = self.block(|this| this.push(rhai::StmtKind::Blank));
@@ -97,7 +97,7 @@ impl<'a> Emitter<'a> {
         let mut code = self.block(|this| this.code(stmt, tail));
         self.at.temporaries.truncate(temporaries);
 
-        // comments inside of expressions, and the marks of the report, go before the statement
+        // Comments inside expressions, and the comments that mark findings, go before the statement.
         let mut comments = self.comment_lines(stmt.span.end);
         let marks = self.out.findings[self.out.marked_findings..].iter();
         comments.extend(marks.map(|finding| format!(" PORT: {}: {}", finding.construct, finding.advice)));
@@ -134,7 +134,7 @@ impl<'a> Emitter<'a> {
                 self.push(rhai::StmtKind::Throw(value));
             }
             StmtKind::If { test, then, otherwise } => {
-                // a value without `return` would be overlooked where the other case has none
+                // Without an `else`, keep the explicit `return`: a bare value would be easy to overlook.
                 let tail = if tail == Tail::Function && otherwise.is_none() {
                     Tail::Nothing
                 } else {
@@ -195,7 +195,7 @@ impl<'a> Emitter<'a> {
             }
             ExprKind::Sequence(items) => items.iter().for_each(|item| self.effect(item)),
             ExprKind::Unary(UnaryOp::Void | UnaryOp::Not, value) => self.effect(value),
-            // also "use strict"
+            // A literal has no effect. This also drops "use strict".
             _ if expr.is_literal() => {}
             _ if self.import(expr) || self.callback_loop(expr) => {}
             _ => {

@@ -6,13 +6,12 @@ use crate::rhai::{self, is_verbatim, js};
 use crate::syntax::{Expr, ExprKind, Part};
 use crate::types::Kinds;
 
-/// Maximum length in the source of a concatenation that becomes one template string, which cannot be broken.
+/// Maximum source length of a concatenation that becomes a template string, since that cannot be wrapped.
 const MAX_TEMPLATE_BYTES: usize = 70;
 
-/// A part of a string.
 struct Piece {
     value: rhai::Expr,
-    /// It is certain to be a string already, and not just something that Rhai writes as JavaScript does.
+    /// Whether the value is certainly a string, not merely something that Rhai formats as JavaScript does.
     is_string: bool,
     starts_line: bool,
 }
@@ -49,7 +48,7 @@ impl<'a> Emitter<'a> {
         let has_lines = self.source.breaks(expr.span.start, expr.span.end);
         let is_short = is_template || expr.span.end - expr.span.start <= MAX_TEMPLATE_BYTES && !has_lines;
 
-        // an escaped line break stays one
+        // A line break that the source writes as `\n` must stay escaped.
         let may_break = is_template && has_lines;
         let texts: Vec<&str> = pieces.iter().filter_map(|piece| literal_text(&piece.value)).collect();
         let texts_fit = texts
@@ -64,7 +63,7 @@ impl<'a> Emitter<'a> {
     fn add_pieces(&mut self, expr: &'a Expr, starts_line: bool, pieces: &mut Vec<Piece>) {
         match &expr.kind {
             ExprKind::Binary(BinaryOp::Add, left, right) if self.types.expr(expr).is(Kinds::STRING) => {
-                // a template on a line of its own stays one
+                // In a concatenation that spans several lines, a template string is kept as one piece.
                 let is_one_line = !self.source.breaks(expr.span.start, expr.span.end);
                 let breaks = self.source.breaks(left.span.end, right.span.start);
                 for (side, starts_line) in [(left, starts_line), (right, breaks)] {
@@ -118,7 +117,7 @@ fn literal_text(value: &rhai::Expr) -> Option<&str> {
     }
 }
 
-/// The values of pieces, with one literal for each run of literals.
+/// Returns the values of the pieces, with adjacent literals merged.
 fn merged(pieces: Vec<Piece>) -> Vec<rhai::Expr> {
     let mut values: Vec<rhai::Expr> = Vec::new();
     for piece in pieces {

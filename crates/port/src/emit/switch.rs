@@ -42,7 +42,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Declares the variables of one case that others use. Returns whether there are any.
+    /// Declares the variables that one case declares and another uses. Returns whether there are any.
     fn declare_shared_by_cases(&mut self, stmt: &Stmt, cases: &[Case]) -> bool {
         let count = self.out.block.len();
         for case in cases {
@@ -81,7 +81,7 @@ impl<'a> Emitter<'a> {
                 Tail::Before(exit)
             };
             next.body = self.block(|this| match case.body.as_slice() {
-                // a block keeps its variables from the next case
+                // Keep the braces if the case falls through, so that its variables do not leak into the next case.
                 [block] if !next.falls_through || at + 1 == cases.len() => this.body(block, tail),
                 body => this.statements(body, tail),
             });
@@ -159,7 +159,7 @@ fn has_literal_cases(branches: &[Branch<'_>]) -> bool {
         })
 }
 
-/// Returns whether a statement never gets to its end.
+/// Returns whether a statement always jumps away, so that its case cannot fall through.
 fn ends_case(stmt: &Stmt) -> bool {
     match &stmt.kind {
         StmtKind::Break(_) | StmtKind::Continue(_) | StmtKind::Return(_) | StmtKind::Throw(_) => true,

@@ -9,7 +9,7 @@ use crate::syntax::{Expr, ExprKind, Key, MemberKind, Part, Property, Span};
 /// Stands for an operator that a later version of the grammar may add.
 const UNKNOWN_OPERATOR: &str = "this operator";
 
-/// What becomes of the escape sequences in a template string.
+/// How the escape sequences in a template string are treated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Escapes {
     Decoded,
@@ -18,7 +18,7 @@ pub(super) enum Escapes {
 }
 
 impl Reader<'_> {
-    /// An expression that may be missing, which is `undefined` then.
+    /// Converts an optional expression. A missing one becomes `undefined`.
     pub(super) fn optional(&self, node: Option<Node<'_>>) -> Expr {
         node.map_or(
             Expr {

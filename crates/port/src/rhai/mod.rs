@@ -32,7 +32,7 @@ pub(crate) enum StmtKind {
         path: String,
         alias: String,
     },
-    /// `keywords`: `let`, `const` or `export const`.
+    /// A declaration. `keywords` is `let`, `const` or `export const`.
     Declare {
         keywords: &'static str,
         name: String,
@@ -55,12 +55,12 @@ pub(crate) enum StmtKind {
         operator: &'static str,
         value: Expr,
     },
-    /// At the end of a function, Rhai returns its value unless that `is_unit`.
+    /// An expression statement. At the end of a function, Rhai returns its value unless `is_unit` is set.
     Effect {
         expr: Expr,
         is_unit: bool,
     },
-    /// The value of its block.
+    /// The expression that gives the enclosing block its value.
     Value(Expr),
     Return(Option<Expr>),
     Throw(Expr),
@@ -138,7 +138,7 @@ pub(crate) enum Expr {
         then: Box<Expr>,
         otherwise: Box<Expr>,
     },
-    /// `is_inline`: it may stand on one line.
+    /// A block used as an expression. With `is_inline`, it may be printed on one line.
     Block {
         body: Block,
         is_inline: bool,
@@ -209,13 +209,13 @@ impl Items {
         self.items.len()
     }
 
-    /// These arguments, and `()` for each that is missing from `count`.
+    /// Pads the arguments with `()` until there are `count` of them.
     pub(crate) fn padded(mut self, count: usize) -> Self {
         self.items.resize(count.max(self.len()), Expr::Unit.into());
         self
     }
 
-    /// These items after some others.
+    /// Prepends `first` to the items.
     pub(crate) fn after<const N: usize>(mut self, first: [Expr; N]) -> Self {
         self.items.splice(0..0, first.map(Item::from));
         self
@@ -306,7 +306,6 @@ impl Expr {
         )
     }
 
-    /// The opposite of a condition.
     pub(crate) fn negated(self) -> Self {
         match self {
             Self::Bool(value) => Self::Bool(!value),
@@ -357,7 +356,7 @@ impl Stmt {
     }
 }
 
-/// Returns whether a function that ends with this block may return something else than `()` without `return`.
+/// Returns whether a function that ends with this block may implicitly return something other than `()`.
 pub(crate) fn leaks_value(block: &[Stmt]) -> bool {
     let Some(last) = block.iter().rfind(|stmt| stmt.is_code()) else {
         return false;

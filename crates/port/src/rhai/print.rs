@@ -19,7 +19,7 @@ const OPEN: u8 = 0;
 const PREFIX: u8 = 220;
 const ATOM: u8 = 255;
 
-/// Returns the text of a script, and for each of its lines that of the JavaScript.
+/// Returns the text of a script, and the JavaScript line number for each of its lines.
 pub(crate) fn print(script: &[Stmt], has_shebang: bool) -> (String, Vec<Line>) {
     let mut printer = Printer {
         line: 1,
@@ -30,7 +30,7 @@ pub(crate) fn print(script: &[Stmt], has_shebang: bool) -> (String, Vec<Line>) {
         printer.lines.push(1);
     }
 
-    // only probes stop
+    // Only a probe can return `Stop`, so there is no error to handle.
     let _ = printer.statements(script);
     (printer.text, printer.lines)
 }
@@ -38,7 +38,7 @@ pub(crate) fn print(script: &[Stmt], has_shebang: bool) -> (String, Vec<Line>) {
 #[derive(Default)]
 struct Printer {
     text: String,
-    /// The source line of each line that has been begun.
+    /// The JavaScript line number for each output line so far.
     lines: Vec<Line>,
     line: Line,
     column: usize,
@@ -62,7 +62,7 @@ type Printed = Result<(), Stop>;
 
 impl Printer {
     fn write(&mut self, text: &str) -> Printed {
-        // without indentation, an empty text would begin the same line twice
+        // Without indentation, writing an empty string would record the start of this line twice.
         if text.is_empty() && self.depth == 0 {
             return Ok(());
         }
@@ -96,7 +96,7 @@ impl Printer {
         Ok(())
     }
 
-    /// Returns whether the first line of something has room. A probe starts no probes of its own.
+    /// Returns whether the first line that `print` writes fits the width. Probes do not nest.
     fn fits(&self, print: impl FnOnce(&mut Self) -> Printed) -> bool {
         if self.is_probe || self.is_flat {
             return true;
@@ -116,7 +116,7 @@ impl Printer {
         }
     }
 
-    /// Prints so many `levels` deeper, and with so many columns `reserved` at the end of the last line.
+    /// Runs `print` indented by `levels` more, keeping `reserved` columns free at the end of its last line.
     fn nested(&mut self, levels: usize, reserved: usize, print: impl FnOnce(&mut Self) -> Printed) -> Printed {
         let (outer_depth, outer_reserved) = (self.depth, self.reserved);
         self.depth += levels;
@@ -238,7 +238,7 @@ impl Printer {
         self.write(";")
     }
 
-    /// An expression before a block, where a brace would begin that block.
+    /// Prints a keyword and the expression before a block, in parentheses if its own brace could start that block.
     fn head(&mut self, keyword: &str, value: &Expr) -> Printed {
         self.write(keyword)?;
         self.expr(value, OPEN + 1)
@@ -393,7 +393,7 @@ impl Printer {
 
     fn links(&mut self, expr: &Expr, depth: usize) -> Printed {
         let Expr::Link { object, link, optional } = expr else {
-            // Rhai takes the dot after a number for its fraction
+            // Rhai would read the dot after a number as a decimal point.
             return if matches!(expr, Expr::Number(_)) {
                 self.parenthesized(expr)
             } else {
@@ -557,7 +557,7 @@ impl Printer {
         self.write(close)
     }
 
-    /// Items on lines of their own: as in the original if that `has_layout`.
+    /// Prints items over several lines. With `has_layout`, the line breaks follow the original.
     fn broken(&mut self, items: &Items, has_layout: bool, close: &str) -> Printed {
         let is_data = items
             .items
@@ -638,7 +638,7 @@ fn precedence(expr: &Expr) -> u8 {
     }
 }
 
-/// Functions stand apart, and so do imports.
+/// Returns whether a blank line is needed. Functions and groups of imports are set off from other code.
 fn needs_blank(previous: &Stmt, next: &Stmt) -> bool {
     match (&previous.kind, &next.kind) {
         (StmtKind::Comment(_), _) | (StmtKind::Import { .. }, StmtKind::Import { .. } | StmtKind::Comment(_)) => false,
@@ -663,7 +663,7 @@ fn is_short(value: &Expr) -> bool {
     )
 }
 
-/// The innermost array or map with which some items end, if a break there leaves all others on one line.
+/// Returns the innermost array or map at the end of `items`, if breaking it leaves the other items on one line.
 fn last_bracket(items: &Items) -> Option<&Items> {
     if let Some((members, _)) = map_before_keys(items) {
         return Some(members);
@@ -680,7 +680,7 @@ fn last_bracket(items: &Items) -> Option<&Items> {
     }
 }
 
-/// The members of the arguments `#{ … }, ["key"]`, which are broken rather than the keys, and the width of the rest.
+/// For the arguments `#{ … }, ["key"]`, returns the members of the map, which break first, and the width of the rest.
 fn map_before_keys(args: &Items) -> Option<(&Items, usize)> {
     let [map, keys] = args.items.as_slice() else {
         return None;

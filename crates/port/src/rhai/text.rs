@@ -1,4 +1,4 @@
-//! Strings and comments as tokens of Rhai, whatever they contain.
+//! Escapes arbitrary text for use in Rhai's strings and comments.
 
 pub(super) fn quoted(text: &str) -> String {
     let mut token = String::from('"');
@@ -25,13 +25,13 @@ pub(super) fn raw(text: &str) -> String {
     quoted(text)
 }
 
-/// Returns whether a text means itself between back-quotes, also before `${`.
+/// Returns whether a text can be written between backticks without escaping, even if `${` follows it.
 pub(crate) fn is_verbatim(text: &str) -> bool {
     let has_special = text.contains(['`', '\\']) || text.contains(|letter: char| letter.is_control() && letter != '\n');
     !has_special && !text.contains("${") && !text.ends_with('$')
 }
 
-/// A line comment. Rhai takes `///` and `//!` for documentation, which may stand in a few places only.
+/// Formats a line comment, avoiding `///` and `//!`: Rhai treats those as doc comments and restricts their position.
 pub(super) fn comment(text: &str) -> String {
     let text = text.trim_end();
     match text.strip_prefix(['/', '!']) {

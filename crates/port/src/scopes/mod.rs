@@ -62,11 +62,10 @@ pub(crate) struct Binding<'a> {
     pub(crate) name: String,
     pub(crate) kind: BindingKind,
     pub(crate) function: FunctionId,
-    /// Offset of the declaration.
     pub(crate) at: usize,
     /// The block with the declaration, also for `var`.
     pub(crate) block: Span,
-    /// The first is the declaration's.
+    /// Where the values of the variable come from. The first entry belongs to the declaration.
     pub(crate) sources: Vec<Source<'a>>,
     pub(crate) references: Vec<Reference<'a>>,
     /// An assignment is certain to have run before each read, as in `var i; for (i = 0; i < n; i++) { … }`.
@@ -77,12 +76,12 @@ pub(crate) struct Binding<'a> {
 pub(crate) struct Reference<'a> {
     pub(crate) at: usize,
     pub(crate) function: FunctionId,
-    /// `None` where it is assigned to in a pattern.
+    /// The expression that uses the name, or `None` if the name is assigned to in a pattern.
     pub(crate) expr: Option<&'a Expr>,
 }
 
 impl Binding<'_> {
-    /// Returns whether it keeps its first value.
+    /// Returns whether the variable is never reassigned.
     pub(crate) fn is_constant(&self) -> bool {
         self.sources.len() == 1
     }
@@ -100,14 +99,13 @@ pub(crate) struct FunctionInfo<'a> {
     /// The function as an expression; declarations and methods have none.
     pub(crate) expr: Option<&'a Expr>,
     pub(crate) parent: FunctionId,
-    /// Names of functions around it that it uses, also in functions inside it.
+    /// The free variables: bindings of enclosing functions that this function, or one nested in it, uses.
     pub(crate) free: BTreeSet<BindingId>,
     pub(crate) uses_this: bool,
     pub(crate) uses_arguments: bool,
     pub(crate) returns: Vec<Option<&'a Expr>>,
 }
 
-/// Parent of an expression.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Parent<'a> {
     Expr(&'a Expr),
@@ -115,9 +113,9 @@ pub(crate) enum Parent<'a> {
     Declarator(&'a Declarator),
     /// The result of a function.
     Result(FunctionId),
-    /// A pattern in an assignment that assigns to it: `[a.b, c] = d`.
+    /// The expression is a target in a destructuring assignment, like `a.b` in `[a.b, c] = d`.
     Target,
-    /// The class that it is the parent of.
+    /// The expression is the superclass in `class … extends`.
     Class,
     /// The default of a pattern, a class member, …
     Other,
@@ -127,12 +125,12 @@ pub(crate) enum Parent<'a> {
 pub(crate) struct Scopes<'a> {
     pub(crate) bindings: Vec<Binding<'a>>,
     pub(crate) functions: Vec<FunctionInfo<'a>>,
-    /// By the offset of the name.
+    /// The binding of each name, keyed by the offset of the name.
     by_offset: HashMap<usize, BindingId>,
-    /// By the address of the expression.
+    /// The parent of each expression, keyed by the address of the expression.
     parents: HashMap<usize, Parent<'a>>,
     by_function: HashMap<usize, FunctionId>,
-    /// Names of parts of destructured values: the keys that lead to them.
+    /// For each variable in a destructuring pattern, the path of keys to its value.
     pub(crate) part_keys: HashMap<BindingId, Vec<String>>,
     /// Declarations of each function, in source order.
     by_owner: HashMap<FunctionId, Vec<BindingId>>,
@@ -195,7 +193,7 @@ impl<'a> Scopes<'a> {
                 .is_some_and(|session| session.has_variable(&self.bindings[id].name))
     }
 
-    /// Returns the name that an expression is, if it refers to a `fn` of the session.
+    /// Returns the name in an expression that refers to a `fn` of the session.
     pub(crate) fn session_function<'e>(&self, expr: &'e Expr) -> Option<&'e str> {
         let functions = &self.session?.functions;
         self.global_name(expr)
@@ -221,7 +219,7 @@ impl<'a> Scopes<'a> {
         self.is_top_level(id) && self.exported.contains(&self.bindings[id].name)
     }
 
-    /// The name that an expression is, if nothing declares it.
+    /// Returns the name in an expression that is an undeclared identifier.
     pub(crate) fn global_name<'e>(&self, expr: &'e Expr) -> Option<&'e str> {
         expr.name().filter(|_| self.binding_of(expr).is_none())
     }
@@ -235,7 +233,7 @@ impl<'a> Scopes<'a> {
         assigned.map(|(name, _)| name.clone())
     }
 
-    /// `expr.name`, if that is how an expression is used.
+    /// Returns the member access `expr.name` of which `expr` is the object, if there is one.
     pub(crate) fn member_of(&self, expr: &Expr) -> Option<&'a Expr> {
         let Parent::Expr(user) = self.parent(expr) else {
             return None;
@@ -245,12 +243,11 @@ impl<'a> Scopes<'a> {
             .then_some(user)
     }
 
-    /// All calls, in source order.
     pub(crate) fn all_calls(&self) -> impl Iterator<Item = &'a Expr> {
         self.call_sites.iter().copied()
     }
 
-    /// A function and those around it, up to `outer` and without it.
+    /// Iterates over a function and its enclosing functions, up to but not including `outer`.
     pub(crate) fn functions_between(
         &self,
         inner: FunctionId,
@@ -324,7 +321,6 @@ impl<'a> Scopes<'a> {
             .take_while(move |id| self.bindings[*id].at < range.end)
     }
 
-    /// Returns all declarations of a name.
     pub(crate) fn bindings_named(&self, name: &str) -> impl Iterator<Item = &Binding<'a>> {
         self.by_name
             .get(name)
@@ -377,7 +373,7 @@ impl<'a> Scopes<'a> {
         }
     }
 
-    /// The call of an expression, and its arguments.
+    /// Returns the call of which `expr` is the callee, and its arguments.
     pub(crate) fn call_of(&self, expr: &Expr) -> Option<(&'a Expr, &'a [Expr])> {
         let Parent::Expr(call) = self.parent(expr) else {
             return None;

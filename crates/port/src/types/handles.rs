@@ -19,7 +19,7 @@ enum Kind {
 }
 
 impl Types<'_> {
-    /// The kind of a handle, unless the file may have given it this member.
+    /// Returns the kind of a handle, unless the file itself may have assigned the member `name` to it.
     pub(crate) fn handle_without_own(&self, object: &Expr, name: &str) -> Option<Module> {
         let Kind::Handle(module) = self.kind_of(object, MAX_VARIABLES)? else {
             return None;

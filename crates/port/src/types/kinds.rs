@@ -23,7 +23,7 @@ bitflags::bitflags! {
     }
 }
 
-/// The kinds that a value can have; none while the inference has not reached it.
+/// The kinds that a value can have. The set is empty until inference has reached the value.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub(crate) struct Type {
     pub(crate) kinds: Kinds,
@@ -53,7 +53,7 @@ impl Type {
         Self::of(Kinds::all())
     }
 
-    /// Returns whether it has nothing but these kinds.
+    /// Returns whether the value is certain to have one of these kinds.
     pub(crate) fn is(self, kinds: Kinds) -> bool {
         !self.kinds.is_empty() && kinds.contains(self.kinds)
     }
@@ -62,7 +62,7 @@ impl Type {
         self.kinds.is_empty() || self.kinds.intersects(kinds)
     }
 
-    /// Returns whether nothing is known about it, except that it may have a value.
+    /// Returns whether inference has reached the value but learned nothing about its type.
     pub(crate) fn is_unknown(self) -> bool {
         (self.kinds | Kinds::NULLISH).is_all()
     }
@@ -86,7 +86,7 @@ impl Type {
         }
     }
 
-    /// The type of the values that a loop gets.
+    /// The type of the elements that a loop over the value yields.
     pub(crate) fn element(self) -> Self {
         match self.kinds {
             kinds if kinds.is_empty() => self,

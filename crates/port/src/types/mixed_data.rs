@@ -1,7 +1,7 @@
 //! Finds the members whose object has an unknown type, and may well be a string or a number.
 //!
 //! In JavaScript, `(7).name` is undefined; in Rhai it is an error. `js::property` is right for all values, but a script
-//! that had it for each member would be unreadable. So it is written where the code suggests values of mixed types.
+//! that used it for every member would be unreadable. So it is used only where the code suggests mixed types.
 
 use super::{Kinds, Types};
 use crate::operator::{BinaryOp, UnaryOp};
@@ -35,12 +35,12 @@ impl Types<'_> {
             return false;
         }
 
-        // `if (list.length)` asks for elements, not for the member
+        // `if (list.length)` tests whether there are elements, not whether the member exists.
         let is_asked_for = self.is_tested(member) && !matches!(member.member(), Some((_, "length")));
         self.is_mixed_data(object) || self.is_character(member) || is_asked_for && self.is_unchecked(object)
     }
 
-    /// Returns whether a value is any one of the members of an object, or any element of parsed JSON.
+    /// Returns whether a value is an arbitrary member of an object, or an arbitrary element of parsed JSON.
     pub(crate) fn is_mixed_data(&self, value: &Expr) -> bool {
         self.is_mixed(value, MAX_VARIABLES)
     }
@@ -81,7 +81,7 @@ impl Types<'_> {
             && matches!(self.sources_of(value), [Source::Value(value)] if self.has_mixed_parts(value, variables - 1))
     }
 
-    /// Returns whether a variable takes one key of an object after the other.
+    /// Returns whether a variable iterates over the keys of an object.
     fn is_each_key(&self, key: &Expr) -> bool {
         self.sources_of(key).iter().any(|source| match *source {
             Source::Key | Source::Element(_) => true,
@@ -90,7 +90,7 @@ impl Types<'_> {
         }) && self.expr(key).is(Kinds::STRING)
     }
 
-    /// `list` of `list.map(callback)` and `_.map(list, callback)`.
+    /// Returns `list` for the callback in `list.map(callback)` or `_.map(list, callback)`.
     fn iterated_by(&self, callback: FunctionId) -> Option<&Expr> {
         match self.scopes.call_with(callback)? {
             (callee, [list, _]) if self.scopes.builtin(callee).is_some() => Some(list),
@@ -145,7 +145,7 @@ impl Types<'_> {
         }
     }
 
-    /// Returns whether nothing says that a value is an object. The first use of a variable's members may say so.
+    /// Returns whether nothing shows that a value is an object. For a variable, the first use of a member decides.
     fn is_unchecked(&self, value: &Expr) -> bool {
         let Some(id) = self.scopes.binding_of(value) else {
             return value.link().is_some() && self.scopes.path(value).is_none();

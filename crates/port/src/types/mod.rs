@@ -21,7 +21,6 @@ use results::builtin_type;
 pub(crate) struct Types<'a> {
     scopes: &'a Scopes<'a>,
     bindings: Vec<Type>,
-    /// Result types by function.
     results: Vec<Type>,
 }
 
@@ -47,7 +46,7 @@ const READING_MEMBERS: &[&str] = &["concat", "includes", "indexOf", "join", "len
 
 impl<'a> Types<'a> {
     pub(crate) fn of(scopes: &'a Scopes<'a>) -> Self {
-        // types depend on each other, also in cycles: begin with none, and infer until nothing changes
+        // Types can depend on each other in cycles, so start with empty types and iterate until nothing changes.
         let mut types = Self::filled(scopes, Type::default());
         for _ in 0..MAX_ITERATIONS {
             let before = (types.bindings.clone(), types.results.clone());
@@ -113,7 +112,7 @@ impl<'a> Types<'a> {
         }
     }
 
-    /// The type of a variable for a part of an element. Only `key` in `[key, value]` of `Object.entries` is known.
+    /// The type of a variable destructured from a loop element. Only the key in a pair of `Object.entries` is known.
     fn part_of_element(&self, id: BindingId, list: Option<&Expr>) -> Type {
         let Some(ExprKind::Call { callee, .. }) = list.map(|list| &list.kind) else {
             return Type::any();
@@ -126,7 +125,7 @@ impl<'a> Types<'a> {
         }
     }
 
-    /// `list` of `list.map(callback)`.
+    /// Returns `list` for the callback in `list.map(callback)`.
     pub(crate) fn receiver_of(&self, callback: FunctionId) -> Option<&'a Expr> {
         let (callee, _) = self.scopes.call_with(callback)?;
         callee
@@ -268,7 +267,7 @@ impl<'a> Types<'a> {
                 value,
             } => arithmetic(*operator, self.expr(target), self.expr(value)),
             ExprKind::Member { object, name, .. } if name == "length" => {
-                // what is known to be something else has no length; of all else, the author expects one
+                // `length` is an integer for strings and arrays. Assume the same for a value of unknown type.
                 let object_type = self.expr(object);
                 let is_length = object_type.kinds.is_empty()
                     || object_type.is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH)
@@ -324,7 +323,7 @@ pub(crate) fn arithmetic(operator: BinaryOp, left: Type, right: Type) -> Type {
         BinaryOp::BitAnd | BinaryOp::BitOr | BinaryOp::BitXor => Type::of(Kinds::INT),
         BinaryOp::Shl | BinaryOp::Shr | BinaryOp::UnsignedShr => Type::of(Kinds::INT),
         BinaryOp::Add if left.is(Kinds::STRING) || right.is(Kinds::STRING) => Type::of(Kinds::STRING),
-        // a later iteration knows more
+        // An operand has no type yet. A later iteration will infer it.
         _ if left.kinds.is_empty() || right.kinds.is_empty() => Type::default(),
         BinaryOp::Add | BinaryOp::Sub | BinaryOp::Mul if left.or(right).is(Kinds::INT) => Type::of(Kinds::INT),
         BinaryOp::Add if !left.or(right).is(Kinds::NUMBER | Kinds::BOOL | Kinds::NULLISH) => {
@@ -334,7 +333,7 @@ pub(crate) fn arithmetic(operator: BinaryOp, left: Type, right: Type) -> Type {
     }
 }
 
-/// Returns whether a body never gets to its end.
+/// Returns whether control never reaches the end of a body.
 pub(crate) fn ends_with_return(body: &[Stmt]) -> bool {
     match body.last().map(|last| &last.kind) {
         Some(StmtKind::Return(_) | StmtKind::Throw(_)) => true,

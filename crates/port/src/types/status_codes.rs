@@ -26,7 +26,7 @@ impl Types<'_> {
         written.any(|(_, written)| written == name)
     }
 
-    /// Returns whether a value is a response, an error, or empty. `seen` has the names that need no second look.
+    /// Returns whether a value is a response, an error or empty. `seen` holds the variables already visited.
     fn has_codes(&self, expr: &Expr, seen: &mut HashSet<BindingId>) -> bool {
         match &expr.kind {
             ExprKind::Null | ExprKind::Undefined => true,
@@ -69,7 +69,7 @@ impl Types<'_> {
         })
     }
 
-    /// Returns whether the operand of a `throw` has no codes that the file has made up.
+    /// Returns whether a thrown value is free of status codes or error numbers that the file itself has set.
     fn is_ordinary_error(&self, value: &Expr, seen: &mut HashSet<BindingId>) -> bool {
         let is_new_error = matches!(&value.kind, ExprKind::Call { callee, .. } | ExprKind::New { callee, .. }
             if self.scopes.builtin(callee).as_deref() == Some("Error"));

@@ -31,7 +31,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
 
     walker.scopes.functions.push(FunctionInfo::default());
     let end = program.body.last().map_or(0, |last| last.span.end);
-    // the block of the file ends after all others, by which `Scopes::is_top_level` recognizes it
+    // The file's block ends after all others, which is how `Scopes::is_top_level` recognizes it.
     walker.open(Span { start: 0, end: end + 1 });
     walker.hoist_vars(&program.body);
     walker.hoist_block(&program.body);
@@ -76,9 +76,8 @@ struct Walker<'a> {
     scopes: Scopes<'a>,
     blocks: Vec<Block>,
     function: FunctionId,
-    /// The innermost block.
     block: Span,
-    /// The variables that have been assigned to on every way to the current code.
+    /// The variables that are assigned on every path to the current code.
     assigned: Vec<BindingId>,
 }
 
@@ -129,7 +128,7 @@ impl<'a> Walker<'a> {
         self.bind_part(pattern, source, Some(&[]), usage);
     }
 
-    /// `keys` lead to the value in the destructured one; `None` if they are unknown.
+    /// Binds part of a pattern. `keys` is its path within the destructured value, or `None` if that is unknown.
     fn bind_part(&mut self, pattern: &'a Pattern, source: Source<'a>, keys: Option<&[String]>, usage: PatternUse) {
         match pattern {
             Pattern::Name(name) => {
@@ -150,7 +149,7 @@ impl<'a> Walker<'a> {
             }
             Pattern::Default(inner, default) => {
                 self.expr(default, Parent::Other);
-                // the types know the default of a parameter, but no other
+                // Type inference handles default values only for whole parameters.
                 let keys = keys.filter(|keys| keys.is_empty() && matches!(source, Source::Argument(..)));
                 self.bind_part(inner, source, keys, usage);
             }
@@ -237,7 +236,7 @@ impl<'a> Walker<'a> {
                 }
             }
             StmtKind::Function(function) => {
-                // it is hoisted, and may be called before the assignments above it
+                // A function declaration is hoisted, so it may be called before the assignments above it have run.
                 let assigned = std::mem::take(&mut self.assigned);
                 self.function(function, None);
                 self.assigned = assigned;
@@ -345,7 +344,7 @@ impl<'a> Walker<'a> {
         }
     }
 
-    /// `variable`: the one that gets the function as its value.
+    /// Walks a function. `variable` is the variable that it is assigned to, if any.
     fn function(&mut self, function: &'a Function, variable: Option<BindingId>) {
         let id = self.scopes.functions.len();
         let parent = self.function;
