@@ -25,7 +25,7 @@ impl Linter<'_> {
         if let Some(ast) = &recovered.ast {
             let script = Script::new(&source, ast);
             diagnostics.extend(rules::unknown_names(&script, &names));
-            // a statement that was left out may be the one that makes a warning wrong
+            // Warn only if the whole script parsed: a skipped statement could cause false warnings.
             if recovered.is_complete {
                 diagnostics.extend(rules::warnings(&script, self));
             }
@@ -37,7 +37,7 @@ impl Linter<'_> {
 
     /// Returns the warnings to show before a script is run; none if it has a syntax error, which the run reports.
     ///
-    /// With `is_tried`, the script or one of its modules has a `try`, which may hide the error of an unknown function.
+    /// `is_tried` says that the script or one of its modules has a `try`, which may hide an unknown-function error.
     pub fn warnings(&self, name: &str, text: &str, is_tried: bool) -> Vec<ScriptError> {
         let Ok(ast) = self.parse(text) else { return Vec::new() };
         let source = Source::new(name, text);
@@ -123,7 +123,7 @@ impl Linter<'_> {
     }
 }
 
-/// Identifies a file, by whichever path it is imported.
+/// Identifies a file regardless of the path by which it is imported.
 fn file_id(name: &str) -> PathBuf {
     std::fs::canonicalize(name).unwrap_or_else(|_| name.into())
 }
@@ -135,7 +135,7 @@ fn top_level_imports(text: &str) -> Vec<String> {
     imports.map(|(path, _)| path.to_owned()).collect()
 }
 
-/// Warns of a call of an unknown function in a `try`, or in a function, which may be called from one.
+/// Warns about a call of an unknown function whose error a `try` may swallow, directly or in a calling function.
 fn hidden_error(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let mut diagnostic = rules::unknown_function::check(call, names)?;
     call.ancestors()

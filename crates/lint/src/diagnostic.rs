@@ -12,7 +12,7 @@ use rhai::Position;
 pub struct Diagnostic {
     /// Kind, message, hint and location. For a syntax error of an imported module, the location is in that module.
     pub error: ScriptError,
-    /// The bytes of the checked text that it is about.
+    /// The byte range in the checked text that the diagnostic refers to.
     pub range: Range<usize>,
     /// A change of the checked text that removes the mistake.
     pub fix: Option<Fix>,
@@ -21,9 +21,9 @@ pub struct Diagnostic {
 /// A change that an editor can apply.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fix {
-    /// Its name in a menu.
+    /// The title that the editor shows in its menu.
     pub title: String,
-    /// In the order of the text, without overlaps.
+    /// The edits in source order. They do not overlap.
     pub edits: Vec<Edit>,
 }
 
@@ -58,7 +58,7 @@ impl Fix {
     }
 }
 
-/// Advice for the author of a script, with the change if it is certain.
+/// Advice for the author of a script, with an automatic fix if there is an unambiguous one.
 pub(crate) struct Hint {
     pub(crate) text: String,
     pub(crate) fix: Option<Fix>,
@@ -94,7 +94,7 @@ impl Diagnostic {
     }
 }
 
-/// The text of a script, with its name in errors.
+/// The source of a script, with the name that errors use for it.
 pub(crate) struct Source {
     pub(crate) name: String,
     pub(crate) index: ScriptIndex,
@@ -122,7 +122,7 @@ impl Source {
         }
     }
 
-    /// Returns the bytes of the token at an offset; of a name, with its `module::`.
+    /// Returns the byte range of the token at an offset. For a name, the range includes its `module::` prefix.
     pub(crate) fn range_at(&self, offset: usize) -> Range<usize> {
         let index = &self.index;
         let mut last = index.token_at(offset);

@@ -39,7 +39,7 @@ impl Linter<'_> {
             name = source;
         }
 
-        // most errors need no look at the script, which takes long for a large one
+        // Most errors can be explained without analyzing the script, which is slow for large ones.
         let complete = replacement.or_else(|| match error {
             EvalAltResult::ErrorRuntime(value, _) if rethrown.is_none() => Some(hints::thrown::explain(value)),
             _ => None,
@@ -111,7 +111,7 @@ impl Linter<'_> {
         explained
     }
 
-    /// Returns the offset of the first call that passes a closure with its locked receiver, preferably in `function`.
+    /// Finds the first call whose closure captures the locked receiver, preferring `function`, and returns its offset.
     fn find_data_race(&self, source: &Source, function: Option<&str>) -> Option<usize> {
         let ast = self.parse(&source.index.text).ok()?;
         let script = Script::new(source, &ast);

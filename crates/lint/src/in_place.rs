@@ -2,7 +2,7 @@
 
 /// Methods that return `()`: name, numbers of arguments, and the method that returns a changed copy instead.
 ///
-/// `set` is missing, because agencies have a method of this name with as many arguments.
+/// `set` is omitted, because agency handles have a `set` method with the same number of arguments.
 const WITHOUT_RESULT: &[(&str, &[usize], Option<&str>)] = &[
     ("append", &[1], None),
     ("chop", &[1], None),

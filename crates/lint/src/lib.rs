@@ -46,7 +46,7 @@ impl<'a> Linter<'a> {
         }
     }
 
-    /// Returns the syntax tree of a text as it is written: one for a run has further statements and functions.
+    /// Parses a script as written, without the statements and functions that are added for a run.
     fn parse(&self, text: &str) -> Result<AST, ParseError> {
         self.interpreter.resolver.parser.parse(&Scope::new(), text)
     }

@@ -27,7 +27,7 @@ const KEYWORD_FUNCTIONS: &[&str] = &[
     "type_of",
 ];
 
-/// Numbers of parameters of the functions of Rhai and of the host, by the names with which they are called.
+/// The parameter counts of Rhai's and the host's functions, keyed by the name under which scripts call them.
 pub(crate) type HostFunctions = BTreeMap<String, BTreeSet<usize>>;
 
 fn host_functions(engine: &Engine) -> HostFunctions {
@@ -40,12 +40,12 @@ fn host_functions(engine: &Engine) -> HostFunctions {
     functions
 }
 
-/// Returns the global and the qualified name of a function, as far as it has them, and its number of parameters.
+/// Returns the global and the qualified name of a function, where it has them, and its parameter count.
 fn names_and_arity(info: FuncInfo<'_>) -> Option<([Option<String>; 2], usize)> {
     let metadata = info.metadata;
     let name = &metadata.name;
 
-    // objects of the library `js` have any method; trees reject changes with any number of arguments
+    // Skip catch-all functions: `js` objects accept any method, and trees have stubs that reject changes.
     let ignored_receivers = [
         TypeId::of::<DataHandle>(),
         TypeId::of::<MapTree>(),
@@ -150,7 +150,7 @@ impl<'a> Names<'a> {
         self.linter.host_functions()
     }
 
-    /// Returns the numbers of parameters of a built-in function, unless an import has the name of its namespace.
+    /// Returns the parameter counts of a built-in function, unless an import shadows its namespace.
     pub(crate) fn host_function(&self, name: &str) -> Option<&'a BTreeSet<usize>> {
         let namespace = name.split_once("::").map(|(namespace, _)| namespace);
         let mut imports = self
@@ -174,7 +174,7 @@ impl<'a> Names<'a> {
             .keys()
             .filter(|name| self.host_function(name).is_some());
         let names = self.scripted.keys().chain(of_host).map(String::as_str);
-        // getters and setters have a `$`
+        // Skip getters and setters, whose names contain a `$`.
         names
             .filter(|name| !name.contains('$'))
             .chain(KEYWORD_FUNCTIONS.iter().copied())
@@ -221,7 +221,7 @@ impl<'a> Names<'a> {
         Some(variables.map(str::to_owned).collect())
     }
 
-    /// Returns whether a module has a key or a function of this name, which may be a method of the script's values.
+    /// Returns whether an imported module has a map key or function of this name, which may be called as a method.
     pub(crate) fn is_in_module(&self, method: &str) -> bool {
         let mut names = self.modules.iter().flat_map(|(_, source)| &source.index.names);
         names.any(|name| matches!(&name.target, Target::Key(name) | Target::Function(name) if name == method))

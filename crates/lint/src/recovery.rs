@@ -16,12 +16,12 @@ const MAX_ATTEMPTS: usize = 50;
 pub(crate) struct RecoveredScript {
     /// The statements without errors, if any.
     pub(crate) ast: Option<AST>,
-    /// No statement had to be left out.
+    /// Whether the script compiled without skipping any statement.
     pub(crate) is_complete: bool,
     pub(crate) errors: Vec<Diagnostic>,
 }
 
-/// Compiles a script again after each error: an unknown variable counts as known, any other statement is left out.
+/// Compiles a script, retrying after each error. An unknown variable is declared; other bad statements are skipped.
 pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
     let (parser, index) = (&names.linter.interpreter.resolver.parser, &names.source.index);
     if let Ok(ast) = names.linter.parse(&index.text) {
@@ -35,7 +35,7 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
     let mut scope = Scope::new();
     let mut omitted: Vec<Range<usize>> = Vec::new();
     let mut errors = Vec::new();
-    // an unknown variable may be a word of another language, which makes the rest of its statement wrong
+    // An unknown variable may be a keyword of another language, so further errors in its statement are suspect.
     let mut doubtful = 0..0;
 
     for _ in 0..MAX_ATTEMPTS {
@@ -84,7 +84,7 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
     }
 }
 
-/// Replaces parts of a text with blanks; lines and columns stay.
+/// Replaces parts of a text with spaces, preserving line and column numbers.
 fn with_blanks(text: &str, parts: &[Range<usize>]) -> String {
     let mut blanked = String::with_capacity(text.len());
     for (offset, letter) in text.char_indices() {

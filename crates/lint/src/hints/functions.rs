@@ -17,7 +17,7 @@ const KIND: &str = "script.unknown_function";
 
 /// A call that a run or a check has rejected.
 pub(crate) struct FailedCall<'a> {
-    /// With `module::`, if any.
+    /// The function name, including any `module::` prefix.
     pub(crate) name: &'a str,
     pub(crate) offset: usize,
     pub(crate) is_method: bool,
@@ -71,13 +71,14 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         .or_else(|| similar_name(call, names))
 }
 
-/// For the library `js`, whose `null` has the type of its objects.
+/// Returns the hint for a call on a `js` object. `null` has the same Rhai type as those objects.
 fn object_hint(call: &FailedCall<'_>) -> Option<Hint> {
     let is_on_object = call.is_method && call.types.first() == Some(&"Object");
     is_on_object.then(|| Hint::new(format!("the value is null, or it has no method '{}'", call.name)))
 }
 
-/// Other test libraries have a function for each comparison, and take any value as a condition.
+/// Returns the hint for an assertion in the style of other test libraries, which have a function for each comparison
+/// and accept any value as a condition.
 fn assertion_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     let text = match call.name {
         _ if call.is_method => return None,
@@ -85,7 +86,7 @@ fn assertion_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         "assert" => "it is assert(condition: boolean, message?: string)",
         name if names.host_functions().contains_key(name) => return None,
         name => {
-            // the most similar name may say the opposite, as `equal` does for its negation
+            // The most similar name may mean the opposite: a guess for `not_equal` would be `equal`.
             let first_word = name.strip_prefix("assert::")?.split('_').next()?;
             if !["is", "not", "has", "less", "greater"].contains(&first_word) {
                 return None;
@@ -96,7 +97,7 @@ fn assertion_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     Some(Hint::new(text))
 }
 
-/// Returns the hint for `name(…)` if `name`, at these bytes, is a variable.
+/// Returns the hint for `name(…)` where `name` is a variable. `range` is the location of the name.
 pub(crate) fn call_of_variable(name: &str, range: Range<usize>) -> Hint {
     let call = format!("{name}.call");
     Hint::new(format!("a closure in a variable is called with {call}(…)")).with_fix(Fix::replace(range, call))
@@ -215,7 +216,7 @@ fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>
         return diagnostic;
     };
 
-    // the captured variables come first, and only the others are written between bars
+    // The captured variables come first in the parameter list, but are not written between the bars.
     let index = ScriptIndex::new(text.to_string());
     let captured = (0..parameters.len())
         .find(|first| has_parameter_list(&index, &parameters[*first..]))

@@ -1,4 +1,4 @@
-//! Hints for JavaScript in a Rhai file. Whole files are the business of the translator.
+//! Hints for JavaScript syntax in a Rhai file. Whole JavaScript files are handled by the translator.
 
 use agencysh_syntax::index::ScriptIndex;
 
@@ -6,7 +6,7 @@ use crate::diagnostic::Hint;
 
 pub(super) const PORT_ADVICE: &str = "`agencysh port FILE.js` translates JavaScript";
 
-/// Tokens around an error, and how Rhai has the construct.
+/// Token patterns around an error, each with advice on how to write the construct in Rhai.
 ///
 /// `^` precedes the token of the error, `_` is any token, and `/` separates alternatives.
 const CONSTRUCTS: &[(&[&str], &str)] = &[
@@ -110,7 +110,7 @@ fn matches(index: &ScriptIndex, error: usize, pattern: &str) -> bool {
     })
 }
 
-/// Returns the name that a method or property of JavaScript would have here.
+/// Returns the Rhai name that corresponds to a JavaScript method or property.
 pub(super) fn member_name(name: &str) -> String {
     let renamed = MEMBERS.iter().find(|(javascript, _)| *javascript == name);
     renamed.map_or_else(|| snake_case(name), |(_, rhai)| (*rhai).to_owned())

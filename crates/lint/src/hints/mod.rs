@@ -20,7 +20,7 @@ use crate::names::Names;
 pub(crate) const DATA_RACE_HINT: &str = "a variable is locked while a chain of methods runs on it\n\
     put the value before the dot into another variable, or use a `for` loop; a closure of a map has `this`";
 
-/// Explains an error at an offset of a script. It is the innermost one: no call or import.
+/// Explains an error at an offset of a script. `error` must be the innermost one, not a call or import wrapper.
 pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> Diagnostic {
     let source = names.source;
     let simple = |kind, message: &str, hint| source.diagnostic(kind, offset, message).with_hint(Hint::new(hint));

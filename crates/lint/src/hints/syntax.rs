@@ -16,7 +16,7 @@ pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) ->
         return diagnostic(offset).with_hint(hint);
     }
 
-    // the parser reports the beginning of the next statement
+    // The parser reports a missing semicolon at the start of the next statement.
     if matches!(error, ParseErrorType::MissingToken(token, _) if token == ";")
         && at > 0
         && index.line_before(offset).1.trim().is_empty()

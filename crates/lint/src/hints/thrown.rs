@@ -20,7 +20,7 @@ pub(crate) fn explain(value: &Dynamic) -> ScriptError {
     let kind = text("kind").unwrap_or_else(|| "script.thrown".to_owned());
     let message = text("message").unwrap_or_else(|| json.to_string());
 
-    // an error of ours has a `kind` and its own context; any other map is the context as a whole
+    // Our own errors have a `kind` and a `context` member. For any other map, the whole map is the context.
     let mut context = match json {
         Value::Object(mut fields) if fields.contains_key("kind") => match fields.remove("context") {
             Some(Value::Object(context)) => context,

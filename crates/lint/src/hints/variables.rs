@@ -47,7 +47,7 @@ fn scope_hint(name: &str, offset: usize, names: &Names<'_>) -> Option<Hint> {
         .declarations
         .iter()
         .filter(|declaration| declaration.name == name && !declaration.is_import());
-    // the nearest one before the error, or else the first after it
+    // Use the nearest declaration before the error, or else the first one after it.
     let declaration = declarations.min_by_key(|declaration| {
         (
             declaration.range.start > offset,

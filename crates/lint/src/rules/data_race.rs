@@ -1,4 +1,4 @@
-//! `map.keys().map(|key| map[key])` fails: a variable is locked during the whole chain that begins with it.
+//! `map.keys().map(|key| map[key])` fails, because Rhai locks `map` for the whole method chain.
 
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::hints::DATA_RACE_HINT;
@@ -15,7 +15,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("warning.data_race", message).with_hint(hint))
 }
 
-/// Returns the variable with which the chain of a method call begins, if a closure among its arguments captures it.
+/// Returns the variable at the start of a method chain, if a closure among the arguments of `call` captures it.
 pub(crate) fn locked_variable(call: Node<'_>) -> Option<Variable<'_>> {
     call.method()?;
     let variable = call.root().variable()?;

@@ -1,4 +1,4 @@
-//! `` `line\n` ``: back-quotes know no escape sequences.
+//! `` `line\n` ``: strings in backticks do not support escape sequences.
 
 use agencysh_syntax::tokens::{Token, TokenKind};
 
@@ -20,7 +20,7 @@ pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
     let index = &script.source.index;
     let mut diagnostics = Vec::new();
 
-    // the beginnings of the strings whose interpolations are open
+    // The start positions of the strings whose interpolations are still open.
     let mut open = Vec::new();
     for token in index.code.iter().filter(|token| token.kind == TokenKind::String) {
         let start = match token.text(&index.text).chars().next() {
@@ -56,7 +56,7 @@ pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
     diagnostics
 }
 
-/// Returns the replacements in a part of a string; none if other backslashes show that they are meant literally.
+/// Returns the fixes for one part of a string, or none if other backslashes suggest that all are meant literally.
 fn edits(token: &Token, text: &str) -> Vec<Edit> {
     let mut edits = Vec::new();
     for (offset, _) in token.text(text).match_indices('\\') {
@@ -94,7 +94,7 @@ fn is_interpreted(string: Node<'_>) -> bool {
         .any(is_interpreted_argument)
 }
 
-/// Returns whether a value is an argument of such a function, or an operand within one.
+/// Returns whether a value is an argument, or part of one, of a function that interprets escape sequences.
 fn is_interpreted_argument(value: Node<'_>) -> bool {
     let consumer = value.ancestors().find(|node| node.operator().is_none());
     let Some(Kind::Call { module, name }) = consumer.map(Node::kind) else {

@@ -10,7 +10,7 @@ pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    // the parser knows only the functions that it has read completely
+    // The parser only knows the functions whose definitions end before this point.
     let name = variable.name();
     let mut functions = place.script.functions_named(name);
     functions.find(|function| function.offset() < place.offset() && !function.contains(place))?;

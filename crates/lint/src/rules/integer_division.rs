@@ -89,7 +89,7 @@ fn is_average(sum: Node<'_>, count: Node<'_>) -> bool {
 fn is_deliberate(division: Node<'_>, dividend: Node<'_>, divisor: Node<'_>) -> bool {
     // `done * 100 / total`
     let is_scaled = dividend.operator() == Some("*");
-    // `n /= 10` takes a number apart
+    // `n /= 10` is the usual way to strip digits.
     let is_assignment = division.operator().is_none();
 
     is_scaled || is_assignment || needs_integer(division, true) || has_remainder_by(divisor)
@@ -101,7 +101,7 @@ fn has_remainder_by(divisor: Node<'_>) -> bool {
     operations.any(|(operator, _, modulus)| operator == "%" && modulus.kind() == divisor.kind())
 }
 
-/// Returns whether the code around a value needs a whole number, or does the same with one.
+/// Returns whether the surrounding code needs an integer, or works just as well with one.
 fn needs_integer(value: Node<'_>, follows_variables: bool) -> bool {
     let Some(parent) = value.parent() else { return false };
     let is_half = value

@@ -1,4 +1,4 @@
-//! `for name in names { checks.push(|| name); }`: all rounds have one variable, so all closures see its last value.
+//! `for name in names { checks.push(|| name); }`: all iterations share `name`, so every closure sees its last value.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::semantic::{Kind, Node};
@@ -28,7 +28,7 @@ pub(super) fn check(closure: Node<'_>) -> Option<Diagnostic> {
     Some(place.diagnostic("warning.loop_closure", message).with_hint(hint))
 }
 
-/// Returns whether a value is stored in a variable from outside a loop, which then goes on.
+/// Returns whether a value is stored in a variable declared outside the loop, and the loop then continues.
 fn outlives_round(value: Node<'_>, for_loop: Node<'_>) -> bool {
     let Some(parent) = value.parent() else { return false };
 

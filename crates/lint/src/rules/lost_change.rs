@@ -1,6 +1,6 @@
 //! `fn add(list) { list.push(1); }`: a parameter, a loop variable and a second variable hold copies.
 //!
-//! The rule asks only whether anything reads the copy after the change. If nothing does, the original was meant.
+//! If nothing reads the copy after the change, the author presumably meant to change the original.
 
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Change, Kind, Node, Type, Variable};
@@ -32,7 +32,7 @@ pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
     )
 }
 
-/// Describes the value of which a variable is a copy, and how to change that.
+/// Describes the value that a variable is a copy of, and how to change the original instead.
 fn original(variable: Variable<'_>, change: Change<'_>) -> Option<(String, String)> {
     let name = variable.name();
     let declaration = variable.declaration();
@@ -50,7 +50,7 @@ fn original(variable: Variable<'_>, change: Change<'_>) -> Option<(String, Strin
             "the argument".to_owned(),
             format!("return '{name}' and assign the result; or change `this` in a method"),
         ),
-        // another value for the whole variable is no attempt to change the original
+        // Assigning to the whole variable is not an attempt to change the original.
         Kind::Let if change.depth > 0 => {
             let value = declaration.child(0);
             let is_part = matches!(value.kind(), Kind::Variable(_) | Kind::Member(_) | Kind::Index);
@@ -69,7 +69,7 @@ fn is_counter(variable: Variable<'_>) -> bool {
     *declaration.kind() == Kind::For && (variable.place() > 0 || declaration.child(0).value_type() == Some(Type::Range))
 }
 
-/// `if args[i] == "--name" { i += 1; … }` is meant for the next round, too, whatever reads `i` in this one.
+/// Detects `if args[i] == "--name" { i += 1; … }`, which tries to skip the next iteration of a `for` loop.
 fn skips_round(variable: Variable<'_>, change: Change<'_>) -> bool {
     let is_step = matches!(change.node.binary(), Some(("+" | "-", _, step)) if *step.kind() == Kind::Integer(1));
     let mut inside_loop = change

@@ -27,7 +27,7 @@ use crate::diagnostic::Diagnostic;
 use crate::names::Names;
 use crate::semantic::{Node, Script};
 
-/// Rules about code that runs, but hardly does what its author meant.
+/// Rules for code that runs, but is unlikely to do what its author meant.
 const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
     comparison::check,
     data_race::check,

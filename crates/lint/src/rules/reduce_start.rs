@@ -11,7 +11,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    // with a third parameter, the index, it can tell the first call
+    // A closure with a third parameter, the index, can recognize the first call.
     let closure = call
         .child(1)
         .closure()

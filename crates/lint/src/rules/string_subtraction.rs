@@ -11,7 +11,7 @@ pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    // `name - ".rhai"` is meant
+    // Removing a substring, as in `name - ".rhai"`, is intentional.
     if matches!(right.kind(), Kind::String(part) if part.parse::<f64>().is_err()) {
         return None;
     }

@@ -5,7 +5,7 @@ use agencysh_syntax::index::Target;
 use crate::diagnostic::{Diagnostic, Fix, Hint, Source};
 use crate::hints::javascript::snake_case;
 
-/// Hooks of other test frameworks, in snake case, and ours.
+/// The hook names of other test frameworks, in snake case, each with our equivalent.
 const HOOKS: &[(&[&str], &str)] = &[
     (&["after", "after_all", "tear_down_all"], "tear_down_all"),
     (&["after_each", "tear_down", "teardown"], "tear_down"),

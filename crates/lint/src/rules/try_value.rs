@@ -33,7 +33,7 @@ fn is_fallback_call(call: Node<'_>, statement: Node<'_>) -> bool {
             .is_some_and(|function| function.results().into_iter().any(is_value))
 }
 
-/// Returns whether a node has no purpose but its value.
+/// Returns whether a node is evaluated only for its value, not for a side effect.
 fn is_value(node: Node<'_>) -> bool {
     match node.kind() {
         Kind::Literal(Type::Unit) => false,
@@ -52,7 +52,7 @@ fn return_before(value: Node<'_>) -> Option<Fix> {
         .map(|part| part.range().start)
         .min()?;
 
-    // not within parentheses, which have no node
+    // Do not insert `return` inside parentheses. They have no node in the tree, so check the preceding token.
     let index = &value.script.source.index;
     let before = index.token(index.token_at(start).checked_sub(1)?);
     matches!(before, "{" | ";" | "}").then(|| Fix::insert(start, "return "))

@@ -3,7 +3,7 @@
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::semantic::{Kind, Node};
 
-/// Names of JavaScript's `typeof`, and those of Rhai.
+/// The results of JavaScript's `typeof`, each with the corresponding Rhai type names.
 const TYPE_NAMES: &[(&str, &[&str])] = &[
     ("boolean", &["bool"]),
     ("function", &["Fn"]),

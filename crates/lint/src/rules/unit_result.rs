@@ -26,7 +26,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
     Some(call.diagnostic("warning.unit_result", message).with_hint(hint))
 }
 
-/// Returns whether a method may be one of the library `js`, whose objects can have any method.
+/// Returns whether a method may be called on a `js` object, which can have any method.
 fn may_be_of_js(method: &str, script: &Script<'_>) -> bool {
     JAVASCRIPT_METHODS.contains(&method)
         || script

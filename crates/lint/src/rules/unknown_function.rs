@@ -11,7 +11,7 @@ pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let is_method = call.method().is_some();
     let name = match call.kind() {
         Kind::Method(name) | Kind::Call { module: None, name } => name.to_string(),
-        // the others may come from an import with a computed path
+        // Functions of unknown modules may come from an import with a computed path.
         Kind::Call {
             module: Some(module),
             name,

@@ -1,4 +1,4 @@
-//! Keys in the option map of a built-in function that it does not declare.
+//! Finds keys in an option map that the built-in function does not declare.
 
 use agencysh_natives::reference::reference;
 use agencysh_runtime::nearest;

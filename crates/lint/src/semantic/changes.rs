@@ -6,21 +6,20 @@ use crate::in_place;
 /// An assignment, or a call of a method that changes its receiver.
 #[derive(Clone, Copy)]
 pub(crate) struct Change<'a> {
-    /// The assignment or the call.
     pub(crate) node: Node<'a>,
-    /// Keys and indexes between the variable and the stored value: none for `a = 1`, one for `a.b = 1` and `a.push(1)`.
+    /// How deep the change is inside the variable: 0 for `a = 1`, and 1 for `a.b = 1` and `a.push(1)`.
     pub(crate) depth: usize,
 }
 
 impl<'a> Change<'a> {
-    /// Returns the value that it may put into the variable.
+    /// Returns the value that the change may store in the variable.
     pub(super) fn stored_value(self) -> Option<Node<'a>> {
         self.node.children().skip(1).next_back()
     }
 }
 
 impl<'a> Node<'a> {
-    /// Returns the change that begins with this use of a variable.
+    /// Returns the assignment or mutating call whose target starts with this use of a variable.
     pub(crate) fn change(self) -> Option<Change<'a>> {
         let mut target = self;
         for depth in 0.. {

@@ -73,7 +73,7 @@ impl Lowering<'_, '_> {
         id
     }
 
-    /// Makes variables visible. Their node does not exist yet: [`Self::declare`] names it.
+    /// Brings variables into scope. Their declaring node does not exist yet, and is set later by [`Self::declare`].
     fn show<'n>(&mut self, names: impl IntoIterator<Item = &'n Name>) -> Vec<VariableId> {
         let first = self.script.variables.len();
         self.script
@@ -108,7 +108,7 @@ impl Lowering<'_, '_> {
         let outer = self.visible.len();
         let parameters = self.show(function.params.iter().skip(captured));
 
-        // the type of a body is not public, so a walk is the only way to its statements
+        // The type of a function body is not public, so its statements can only be reached by walking the tree.
         let mut module = Module::new();
         module.set_script_fn(Shared::clone(function));
         let mut statements = Vec::new();
@@ -287,7 +287,7 @@ impl Lowering<'_, '_> {
             .visible
             .iter()
             .rfind(|id| self.script.variables[**id].name == *name);
-        // otherwise it is the name of a function, or a variable of the host
+        // A name without a declaration refers to a function or to a variable of the host.
         let Some(&variable) = innermost else {
             return self.add(Kind::Other, position, Vec::new());
         };

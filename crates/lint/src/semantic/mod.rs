@@ -23,7 +23,7 @@ type Name = ImmutableString;
 type NodeId = usize;
 type VariableId = usize;
 
-/// A statement or an expression. The comments list the children.
+/// A statement or an expression. The comment on each variant lists the children of such a node.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Kind {
     Integer(INT),
@@ -95,7 +95,7 @@ struct NodeEntry {
     position: Position,
     parent: Option<NodeId>,
     children: Vec<NodeId>,
-    /// Nodes are numbered in the order in which they end, so its descendants are those from here up to itself.
+    /// Nodes are numbered in post-order, so the descendants of a node have the ids from this one up to its own.
     first_descendant: NodeId,
     /// The variables that it declares.
     variables: Vec<VariableId>,
@@ -105,16 +105,14 @@ struct VariableEntry {
     name: Name,
     declaration: NodeId,
     uses: Vec<NodeId>,
-    /// The type of all values that it gets.
+    /// The type that all values assigned to the variable share, if there is one.
     value_type: Option<Type>,
 }
 
-/// A compiled script.
 pub(crate) struct Script<'a> {
     pub(crate) source: &'a Source,
     nodes: Vec<NodeEntry>,
     variables: Vec<VariableEntry>,
-    /// Functions by name.
     functions: HashMap<Name, Vec<NodeId>>,
     /// Calls by the function or closure that they call.
     callers: HashMap<NodeId, Vec<NodeId>>,
@@ -123,7 +121,7 @@ pub(crate) struct Script<'a> {
 }
 
 impl<'a> Script<'a> {
-    /// Analyzes the tree of a source. It must not be optimized.
+    /// Analyzes a script. `ast` must have been compiled without optimization.
     pub(crate) fn new(source: &'a Source, ast: &AST) -> Self {
         let mut script = lowering::lower(source, ast);
 
@@ -158,7 +156,6 @@ impl<'a> Script<'a> {
     }
 }
 
-/// A node of a script.
 #[derive(Clone, Copy)]
 pub(crate) struct Node<'a> {
     pub(crate) script: &'a Script<'a>,
@@ -188,7 +185,7 @@ impl<'a> Node<'a> {
         self.entry().parent.map(|id| self.at(id))
     }
 
-    /// Returns the nodes around it, innermost first.
+    /// Returns the enclosing nodes, innermost first.
     pub(crate) fn ancestors(self) -> impl Iterator<Item = Self> {
         std::iter::successors(self.parent(), |node| node.parent())
     }
@@ -197,7 +194,7 @@ impl<'a> Node<'a> {
         self.entry().children.iter().map(move |id| self.at(*id))
     }
 
-    /// Returns a child that nodes of its [`Kind`] always have.
+    /// Returns the child with this number, which must be one that every node of this [`Kind`] has.
     pub(crate) fn child(self, number: usize) -> Self {
         self.at(self.entry().children[number])
     }
@@ -215,12 +212,12 @@ impl<'a> Node<'a> {
         (self.entry().first_descendant..=self.id).contains(&other.id)
     }
 
-    /// Returns whether it ends after another node of the same function.
+    /// Returns whether this node ends after `other`, which is in the same function.
     pub(crate) fn is_after(self, other: Self) -> bool {
         self.id > other.id
     }
 
-    /// Returns the innermost function or closure around it.
+    /// Returns the innermost enclosing function or closure.
     pub(crate) fn function(self) -> Option<Self> {
         self.ancestors()
             .find(|node| matches!(node.kind(), Kind::Function { .. }))
@@ -282,7 +279,7 @@ impl<'a> Node<'a> {
         self.children().skip(usize::from(self.method().is_some()))
     }
 
-    /// Returns the closure that this is, or that a variable always holds.
+    /// Returns this node if it is a closure, or the closure that this variable always holds.
     pub(crate) fn closure(self) -> Option<Self> {
         let value = self.variable().map_or(Some(self), Variable::only_value)?;
         matches!(value.kind(), Kind::Function { .. }).then_some(value)
@@ -310,12 +307,12 @@ impl<'a> Node<'a> {
             .map(move |id| self.at(*id))
     }
 
-    /// Returns the offset of its characteristic token: the name of a call, an operator, a keyword.
+    /// Returns the offset of the node's main token: the name of a call, an operator or a keyword.
     pub(crate) fn offset(self) -> usize {
         self.script.source.offset(self.entry().position)
     }
 
-    /// Returns the bytes of its characteristic token.
+    /// Returns the byte range of the node's main token.
     pub(crate) fn range(self) -> Range<usize> {
         self.script.source.range_at(self.offset())
     }
@@ -347,7 +344,7 @@ impl<'a> Variable<'a> {
         &self.entry().name
     }
 
-    /// Returns its `let`, loop, function or `try`.
+    /// Returns the `let`, loop, function or `try` that declares the variable.
     pub(crate) fn declaration(self) -> Node<'a> {
         Node {
             script: self.script,
@@ -355,7 +352,7 @@ impl<'a> Variable<'a> {
         }
     }
 
-    /// Returns its place among the parameters of its function, or the variables of its loop.
+    /// Returns the variable's index among the parameters of its function or the variables of its loop.
     pub(crate) fn place(self) -> usize {
         self.declaration()
             .declared()

@@ -5,7 +5,7 @@
 
 use super::{Change, Kind, Node, Type, Variable};
 
-/// Number of expressions through which a value is followed; also ends cycles.
+/// Maximum number of expressions through which a value is traced. The limit also breaks cycles.
 const MAX_STEPS: usize = 200;
 
 /// Methods whose callback gets the elements of the receiver.
@@ -15,8 +15,8 @@ const ITERATING_METHODS: &[&str] = &["all", "drain", "filter", "find", "find_map
 const DELEGATING_METHODS: &[&str] = &["call", "find_map", "map", "reduce", "reduce_rev", "update", "zip"];
 
 impl Node<'_> {
-    /// Returns whether a value certainly comes from literals and built-in functions other than those of `js`.
-    /// With a `depth`, this is asked of its parts so many keys or indexes further down.
+    /// Returns whether a value certainly comes from literals and built-in functions other than those of `js`. A `depth`
+    /// above 0 asks about its parts instead: with 1, about `value.key` and `value[index]`.
     pub(crate) fn is_plain(self, depth: usize) -> bool {
         Search { steps_left: MAX_STEPS }.is_plain(self, depth)
     }
@@ -31,7 +31,7 @@ impl Search {
     fn is_plain(&mut self, value: Node<'_>, depth: usize) -> bool {
         match value.value_type() {
             Some(Type::Array | Type::Map) if depth > 0 => {}
-            // it stands for a value that comes from elsewhere, as in an overload for an optional parameter
+            // `()` is a placeholder for a value from elsewhere, as in an overload for an optional parameter.
             Some(Type::Unit) => return false,
             Some(_) => return true,
             None => {}
@@ -89,7 +89,7 @@ impl Search {
     fn stores_plain(&mut self, change: Change<'_>, depth: usize) -> bool {
         match (change.stored_value(), depth.checked_sub(change.depth)) {
             (Some(stored), Some(below)) => self.is_plain(stored, below),
-            // it stores nothing, or only below the part in question
+            // The change stores nothing, or only at a deeper level than the one in question.
             _ => true,
         }
     }

@@ -1,4 +1,4 @@
-//! Types that are certain. Everything else, parameters above all, has none.
+//! Infers the types that are certain. Everything else, parameters in particular, has no type.
 
 use agencysh_natives::NAMESPACES;
 
@@ -28,7 +28,7 @@ impl Type {
         matches!(self, Self::Char | Self::String)
     }
 
-    /// Returns its name in a sentence.
+    /// Returns the name of the type for use in a message.
     pub(crate) fn noun(self) -> &'static str {
         match self {
             Self::Unit => "()",
@@ -46,13 +46,13 @@ impl Type {
 }
 
 impl Script<'_> {
-    /// Gives each variable the type of its first value, and takes it away if another value may have another type.
+    /// Gives each variable the type of its first value, unless it may later be assigned a value of another type.
     pub(super) fn infer_types(&mut self) {
         for id in 0..self.variables.len() {
             self.variables[id].value_type = Variable { script: self, id }.first_type();
         }
 
-        // a variable that loses its type may be the value of others
+        // Repeat until nothing changes: a variable that loses its type may have been assigned to others.
         let mut is_stable = false;
         while !is_stable {
             is_stable = true;
@@ -129,7 +129,7 @@ impl Node<'_> {
         }
     }
 
-    /// Returns the type of what a loop over this value, or an integer index, gets.
+    /// Returns the type of the elements that a loop over this value or an integer index yields.
     fn element_type(self) -> Option<Type> {
         match self.value_type() {
             Some(Type::Range) => return Some(Type::Integer),
@@ -139,7 +139,7 @@ impl Node<'_> {
 
         let list = self.variable().map_or(Some(self), Variable::only_value)?;
         if *list.kind() == Kind::Array {
-            // the types of other expressions may take a walk through the whole script
+            // Inferring the type of other expressions could require a walk over the whole script.
             let mut types = list.children().map(|element| {
                 if element.children().len() == 0 {
                     element.value_type()

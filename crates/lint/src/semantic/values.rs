@@ -2,10 +2,10 @@
 
 use super::{Kind, Node};
 
-/// Number of calls through which the result of a function is followed; also ends recursion.
+/// Maximum number of calls through which a function result is traced. The limit also stops recursion.
 const MAX_CALLS: usize = 2;
 
-/// Methods whose result consists of those of their callback.
+/// Methods whose result is built from the results of their callback.
 const COLLECTING_METHODS: &[&str] = &["map", "reduce", "reduce_rev", "zip"];
 
 impl Node<'_> {
