@@ -140,7 +140,7 @@ fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
     let mut rest = tokens;
     let mut keys = Vec::new();
 
-    // from the end: each round takes a key, until the start of the expression
+    // Walk backwards, taking one key per iteration, until the start of the expression.
     loop {
         rest = match rest {
             [.., agency, colons, current, open, close]

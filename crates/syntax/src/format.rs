@@ -86,7 +86,6 @@ fn is_doc_comment(text: &str) -> bool {
     text.starts_with("///") || text.starts_with("//!")
 }
 
-/// An open bracket.
 struct Bracket {
     token: Token,
     /// Indentation of its line.
@@ -98,7 +97,7 @@ struct Bracket {
 enum Space {
     None,
     One,
-    /// As in the source, since a change might have an effect.
+    /// Keep the spacing of the source, since changing it might change the meaning.
     Unchanged,
 }
 
@@ -106,16 +105,15 @@ struct Formatter<'a> {
     text: &'a str,
     output: String,
     brackets: Vec<Bracket>,
-    /// First token of the current statement or element: of the file, and in each open bracket.
+    /// The first token of the current statement or element, for the top level and for each open bracket.
     statements: Vec<Option<Token>>,
-    /// Indentation of the current line.
     line_indent: usize,
     previous: Option<Token>,
     /// The previous token that is not a comment.
     previous_code: Option<Token>,
     /// Space after a prefix operator, or after the `|` before parameters.
     after_prefix: Option<Space>,
-    /// Between the `|` of a closure.
+    /// Whether we are in the parameter list of a closure, between its two `|`.
     in_parameters: bool,
 }
 
@@ -159,7 +157,7 @@ impl Formatter<'_> {
         if self.previous.is_none() {
             self.line_indent = 0;
         } else if blank.contains('\n') || self.follows_line_comment() {
-            // blank lines shrink to one, and to none next to a bracket
+            // Collapse consecutive blank lines into one, and remove those next to a bracket.
             let is_first = self.previous.is_some_and(|previous| previous.kind == TokenKind::Open);
             let has_gap = blank.matches('\n').count() > 1 && !is_first && closed.is_none();
             self.output.push_str(if has_gap { "\n\n" } else { "\n" });
@@ -243,8 +241,8 @@ impl Formatter<'_> {
         })
     }
 
-    /// Writes a token.
-    /// In a string that continues on the next line, the engine ignores blanks there up to the column of the quote.
+    /// Writes a token. In a string that continues on the next line, the engine ignores the indentation up to the column
+    /// of the quote.
     fn write(&mut self, token: Token) {
         let mut text = token.text(self.text);
         if !text.starts_with('"') || !text.contains('\n') {
@@ -362,7 +360,7 @@ impl Formatter<'_> {
             .is_some_and(|previous| previous.kind == TokenKind::Comment && !previous.text(self.text).starts_with("/*"))
     }
 
-    /// Returns whether a token would become one with the previous token without the blank between them.
+    /// Returns whether a token would merge with the previous one if the space between them were removed.
     fn would_merge(&self, token: Token, blank: &str) -> bool {
         let Some(previous) = self.previous else { return false };
         if blank.is_empty() || previous.kind == TokenKind::String {

@@ -1,4 +1,4 @@
-//! Declarations and names of a script, found in its tokens, so that unfinished scripts have them, too.
+//! The declarations and names of a script. They are found from its tokens, so this also works for unfinished code.
 
 mod scanner;
 mod statements;
@@ -14,7 +14,7 @@ pub enum DeclarationKind {
     Function {
         /// Names of its parameters.
         parameters: Vec<String>,
-        /// Scripts that import its module do not see it.
+        /// Whether the function is hidden from scripts that import its module.
         is_private: bool,
     },
     /// A parameter, loop variable or caught error.
@@ -25,7 +25,7 @@ pub enum DeclarationKind {
     Constant,
     /// The alias of an imported module.
     Import {
-        /// The path as the script has it.
+        /// The path as written in the script.
         path: String,
     },
 }
@@ -39,15 +39,15 @@ pub struct Declaration {
     pub kind: DeclarationKind,
     /// Bytes of the name.
     pub range: Range<usize>,
-    /// Bytes of the whole declaration; of a function with its body.
+    /// The byte range of the whole declaration, including the body of a function.
     pub full_range: Range<usize>,
     /// Bytes where the name is visible.
     pub scope: Range<usize>,
-    /// It belongs to the file, not to a function or block.
+    /// Whether it is declared at the top level, rather than in a function or block.
     pub is_global: bool,
-    /// Index of the function with this declaration.
+    /// The index of the function that contains this declaration.
     function: Option<usize>,
-    /// Indices in `code` of the first and after the last token of the initial value.
+    /// The tokens of the initial value, as a range of indices into `code`.
     pub value: Range<usize>,
     /// Doc comment of a function.
     pub comment: String,
@@ -115,7 +115,7 @@ pub struct ScriptIndex {
     commas: Vec<(usize, usize)>,
     /// Functions first, then all others in the order of the text.
     pub declarations: Vec<Declaration>,
-    /// Names in the order of the text, with those in declarations.
+    /// All names in source order, including the declared names themselves.
     pub names: Vec<NameUse>,
 }
 
@@ -266,7 +266,7 @@ impl ScriptIndex {
         !variable.value.is_empty() && matches!(self.token(variable.value.start), "|" | "||")
     }
 
-    /// Offset at which a first statement can be inserted: after the file's comments, before that of a function.
+    /// The offset at which to insert a first statement: after the file's header comments, but before a doc comment.
     pub fn top_of_code(&self) -> usize {
         let first = self.token_range(0).start;
         let mut before = self.comments.iter().take_while(|comment| comment.start < first);
@@ -291,7 +291,7 @@ impl ScriptIndex {
         path.filter(|path| *path != "assert" || alias != "assert")
     }
 
-    /// Number of arguments of the call with a function's name; `None` if it is not called.
+    /// Returns the number of arguments in the call whose function name is at `name`, or `None` if it is not a call.
     pub fn argument_count(&self, name: &Range<usize>) -> Option<usize> {
         let open = self.code.partition_point(|token| token.end <= name.end);
         let (_, close) = self.brackets.iter().find(|(start, _)| *start == open)?;
@@ -307,7 +307,7 @@ impl ScriptIndex {
             .count()
     }
 
-    /// The innermost call that is unfinished at an offset: its function, and the number of arguments before.
+    /// Returns the function of the innermost unfinished call at an offset, and the number of arguments before it.
     pub fn unfinished_call(&self, offset: usize) -> Option<(&NameUse, usize)> {
         let end = self.code.partition_point(|token| token.end <= offset);
         let mut depth = 0_usize;

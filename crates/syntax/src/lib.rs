@@ -1,4 +1,4 @@
-//! Reads Rhai source text, also if it is unfinished. Besides Rhai's parser, nothing else does.
+//! Reads Rhai source text, even if it is unfinished. Apart from Rhai's parser, only this crate reads script text.
 //!
 //! | Module | Contents |
 //! |---|---|

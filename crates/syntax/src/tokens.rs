@@ -168,7 +168,7 @@ fn prefix_length(rest: &str, is_part: fn(char) -> bool) -> usize {
 
 /// Returns the length of the operator at the beginning of a text, if it has several characters.
 fn operator_length(rest: &str) -> Option<usize> {
-    // comparing the first bytes needs no call of memcmp
+    // Compare the first byte before the whole string, which avoids most calls of `memcmp`.
     let mut similar = OPERATORS
         .iter()
         .filter(|operator| operator.bytes().next() == rest.bytes().next());

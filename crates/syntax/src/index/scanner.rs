@@ -18,12 +18,11 @@ pub(super) fn with_names(index: ScriptIndex) -> ScriptIndex {
     scanner.index
 }
 
-/// End of a scope.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum ScopeEnd {
     /// The bracket that closes this depth.
     Bracket,
-    /// The end of an expression: of a closure without braces.
+    /// The end of the expression that is the body of a closure without braces.
     Expression,
 }
 
@@ -33,7 +32,7 @@ struct Scope {
     /// Number of open brackets around it.
     depth: usize,
     declarations: Vec<usize>,
-    /// The function around it, to which its end returns.
+    /// The enclosing function, which becomes current again when the scope ends.
     outer_function: Option<usize>,
 }
 
@@ -57,7 +56,7 @@ struct Scanner {
     /// Open brackets: indices in `code`.
     open: Vec<usize>,
     scopes: Vec<Scope>,
-    /// Variables that exist after their statement, with the depth of its brackets.
+    /// Variables that become visible when their statement ends, each with the bracket depth of that statement.
     pending: Vec<(usize, usize)>,
     pending_blocks: Vec<PendingBlock>,
     function: Option<usize>,
@@ -89,7 +88,7 @@ impl Scanner {
         }
     }
 
-    /// Functions can be called before their declaration.
+    /// Declares all functions up front, since they can be called before their declaration.
     fn collect_functions(&mut self) {
         for at in 0..self.index.code.len() {
             let name = self.function_name(at);
@@ -156,7 +155,7 @@ impl Scanner {
             name,
             kind,
             full_range: range.clone(),
-            // empty until `show`
+            // The scope stays empty until `show` is called.
             scope: usize::MAX..usize::MAX,
             range,
             is_global,
@@ -245,7 +244,7 @@ impl Scanner {
             declared.full_range.end = self.index.text.trim_end().len();
         }
 
-        // the cursor at the end of unfinished code is in its scopes
+        // Extend open scopes past the end of the text, so that they include a cursor at the very end.
         let end = self.index.text.len() + 1;
         while !self.scopes.is_empty() {
             self.close_scope(end);
@@ -504,7 +503,7 @@ impl Scanner {
         at + 1
     }
 
-    /// The innermost visible variable; functions see only their own, and imports.
+    /// Finds the innermost visible variable. A function sees only its own variables and the imports.
     fn local(&self, name: &str) -> Option<usize> {
         let visible = self.visible.get(name)?;
         visible.iter().rev().copied().find(|candidate| {

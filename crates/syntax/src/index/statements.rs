@@ -6,7 +6,7 @@ use super::ScriptIndex;
 use crate::tokens::{Token, TokenKind};
 
 impl ScriptIndex {
-    /// Returns the bytes of the statement around an offset: the innermost one, or with `is_outermost` that of the file.
+    /// Returns the byte range of the innermost statement at an offset, or with `is_outermost` of the top-level one.
     pub fn statement_at(&self, offset: usize, is_outermost: bool) -> Range<usize> {
         let at = self.token_at(offset);
 
