@@ -133,7 +133,7 @@ fn declared(declaration: &Declaration, module: &str) -> Candidate {
 
 /// Methods and keys of the value before the dot.
 fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Candidate> {
-    // the tokens before the dot
+    // The index just after the tokens that precede the dot.
     let end = index.code.partition_point(|token| token.end <= start).saturating_sub(1);
     let receiver_type = type_before(index, end);
     let variable = match receiver {
@@ -148,7 +148,7 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Ca
         let own = variable
             .map(|variable| declared_keys(index, variable))
             .unwrap_or_default();
-        // other maps may have the keys that the script uses
+        // For other maps, offer every key that the script uses anywhere.
         let used = index.names.iter().filter_map(|name| match &name.target {
             Target::Key(key) if name.range.end != start && !name.range.contains(&start) => Some(key.as_str()),
             _ => None,

@@ -12,7 +12,6 @@ use crate::ScriptHost;
 use crate::protocol::{Positions, workspace_edit};
 use crate::workspace::{Document, uri_of};
 
-/// Checks a script.
 pub(crate) fn diagnostics(host: &dyn ScriptHost, path: &Path, index: &ScriptIndex) -> Vec<lsp_types::Diagnostic> {
     check(host, path, index)
         .iter()
@@ -48,12 +47,12 @@ pub(crate) fn quick_fixes(host: &dyn ScriptHost, document: &Document, wanted: ls
     actions
 }
 
-/// Checks the text that the engine would get, and returns ranges in that of the editor.
+/// Checks the text as the engine would see it, and maps the ranges back to the text in the editor.
 fn check(host: &dyn ScriptHost, path: &Path, index: &ScriptIndex) -> Vec<Diagnostic> {
     let text = strip_bom_and_shebang(index.text.clone());
     let mut diagnostics = host.check(path, &text);
 
-    // the two texts differ only at their beginning
+    // The two texts differ only at the start, so distances from the end are the same in both.
     let in_editor = |offset: usize| (offset + index.text.len()).saturating_sub(text.len());
     let shift = |range: &mut Range<usize>| *range = in_editor(range.start)..in_editor(range.end);
     for diagnostic in &mut diagnostics {

@@ -26,7 +26,7 @@ impl Workspace {
         })
     }
 
-    /// Describes a name that is no function.
+    /// Describes a name other than a function.
     fn describe(&self, document: &Document, target: &Target) -> Option<String> {
         let index = &document.index;
         match target {

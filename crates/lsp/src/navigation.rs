@@ -191,7 +191,7 @@ fn is_valid_name(name: &str) -> bool {
     begins_with_letter && is_word && !KEYWORDS.contains(&name)
 }
 
-/// The functions that take this number of arguments, or all if none does.
+/// Returns the overloads that take this number of arguments, or all of them if none does.
 fn called(overloads: Vec<&Declaration>, arguments: Option<usize>) -> Vec<&Declaration> {
     let mut matching = overloads.clone();
     matching.retain(|overload| match &overload.kind {
@@ -201,7 +201,7 @@ fn called(overloads: Vec<&Declaration>, arguments: Option<usize>) -> Vec<&Declar
     if matching.is_empty() { overloads } else { matching }
 }
 
-/// Renames the names in these ranges, and returns a line where one would refer to something else.
+/// Tries out a rename of these ranges, and returns a line on which it would change the meaning of a name.
 fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Option<usize> {
     let mut text = String::with_capacity(index.text.len());
     let mut starts = BTreeSet::new();
@@ -223,7 +223,7 @@ fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Opt
         }
     }
 
-    // any use of these targets that was not renamed is a name that existed before
+    // A reference to these targets that we did not rename is an existing name that now collides.
     let mut uses = targets.into_iter().flat_map(|target| renamed.references(target));
     let collision = uses.find(|range| !starts.contains(&range.start))?;
     Some(renamed.position(collision.start).line as usize + 1)
@@ -310,7 +310,7 @@ fn comments_on_own_lines(index: &ScriptIndex) -> Vec<Range<usize>> {
     comments.map(|comment| comment.start..comment.end).collect()
 }
 
-/// A fold for each run of ranges without a line between them.
+/// Returns one fold for each group of ranges on consecutive lines.
 fn joined_folds(index: &ScriptIndex, ranges: &[Range<usize>], kind: &FoldingRangeKind) -> Vec<FoldingRange> {
     let mut folds: Vec<FoldingRange> = Vec::new();
     for range in ranges {

@@ -9,7 +9,7 @@ use lsp_types::{MarkupContent, MarkupKind, Position, TextEdit, WorkspaceEdit};
 pub(crate) trait Positions {
     fn position(&self, offset: usize) -> Position;
 
-    /// Returns the end of the line or text for a position behind it.
+    /// Converts a position to an offset. A position past the end of its line or of the text is clamped.
     fn offset(&self, position: Position) -> usize;
 
     fn lsp_range(&self, range: &Range<usize>) -> lsp_types::Range {

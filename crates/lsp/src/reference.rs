@@ -22,7 +22,7 @@ pub(crate) struct Reference {
     library: Vec<NativeDoc>,
     /// Rhai's own functions.
     language: &'static [NativeDoc],
-    /// Names of those that are methods of a type.
+    /// The names of Rhai's own functions that are methods, grouped by type.
     methods: BTreeMap<String, BTreeSet<String>>,
 }
 
@@ -70,7 +70,7 @@ impl Reference {
             .iter()
             .filter(|doc| doc.is_method && value_type.is_none_or(|value_type| has_receiver(doc, value_type)));
 
-        // of several methods with one name, the one for this very type sorts first and is kept
+        // Among methods with the same name, the one for exactly this type sorts first and is kept.
         let mut methods: Vec<&NativeDoc> = of_language.chain(of_natives).collect();
         methods.sort_by_key(|doc| (&doc.name, doc.signature.receiver() != value_type));
         methods.dedup_by(|later, kept| later.name == kept.name);
@@ -100,7 +100,7 @@ fn has_receiver(doc: &NativeDoc, value_type: &str) -> bool {
     receiver.is_some_and(|receiver| receiver.eq_ignore_ascii_case(value_type))
 }
 
-/// The type of the result in a signature: the first one of several, `None` if it can be any.
+/// Returns the result type of a signature: the first if it lists several, and `None` if it can be anything.
 pub(crate) fn result_type(signature: &Signature) -> Option<&str> {
     let first = signature.result.as_ref()?.split(" | ").next()?;
     (!["any", "()", "never"].contains(&first)).then_some(first)

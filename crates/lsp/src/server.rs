@@ -46,7 +46,7 @@ pub fn serve(
     let checker_output = output.clone();
     std::thread::spawn(move || check_documents(&*checker_host, &jobs, &checker_output));
 
-    // reading the reference takes longer than the first request may
+    // Load the reference in the background, since it would delay the first request too much.
     std::thread::spawn(|| LazyLock::force(&REFERENCE));
 
     let mut server = Server {
@@ -117,7 +117,7 @@ fn next(messages: &Receiver<Message>, queue: &mut VecDeque<Message>, output: &Ou
         }
     }
 
-    // all may have been cancelled
+    // The queue is empty if all its requests were cancelled.
     match queue.pop_front() {
         Some(message) => Some(message),
         None => messages.recv().ok(),
@@ -131,7 +131,7 @@ struct Output(Arc<Mutex<Box<dyn Write + Send>>>);
 impl Output {
     fn send(&self, message: impl Into<Message>) {
         let mut output = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        // an editor that does not read any more closes the input, too
+        // Ignore write errors: an editor that has stopped reading also closes our input.
         let _ = message.into().write(&mut *output);
     }
 
@@ -140,7 +140,7 @@ impl Output {
     }
 }
 
-/// A document to check; without one, its diagnostics are removed.
+/// A request to check a document. If `document` is `None`, its diagnostics are cleared.
 struct CheckJob {
     uri: String,
     document: Option<Document>,
@@ -185,7 +185,7 @@ struct Server {
     output: Output,
     checks: Sender<CheckJob>,
     phase: Phase,
-    /// The editor can put the cursor into inserted text.
+    /// Whether the editor supports snippets, which place the cursor inside inserted text.
     has_snippets: bool,
 }
 
@@ -328,7 +328,7 @@ impl Server {
     }
 
     fn check(&self, job: CheckJob) {
-        // the thread ends with the server
+        // Sending fails only if the checking thread has ended, which happens when the server does.
         let _ = self.checks.send(job);
     }
 

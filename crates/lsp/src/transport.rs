@@ -4,16 +4,14 @@ use std::io::{BufRead, Read};
 
 use lsp_server::Message;
 
-/// Maximum length of a message.
 const MAX_MESSAGE_BYTES: usize = 256 << 20;
 
-/// Maximum length of a header line.
 const MAX_HEADER_BYTES: u64 = 64 << 10;
 
-/// In lower case.
+/// The name of the length header, in lower case.
 const LENGTH_HEADER: &str = "content-length: ";
 
-/// Input that is no message.
+/// Input that is not a valid message.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum InvalidMessage {
     #[error("the header has no valid Content-Length")]
@@ -34,7 +32,7 @@ pub(crate) fn next_message(input: &mut impl BufRead) -> Option<Result<Message, I
             .ok()?;
         let line = String::from_utf8_lossy(&line).to_ascii_lowercase();
 
-        // after a message with a wrong length, its rest precedes the next header
+        // If the previous message had a wrong length, its remainder precedes the header on this line.
         if let Some(header) = line.rfind(LENGTH_HEADER) {
             length = line[header + LENGTH_HEADER.len()..].trim().parse().ok();
         }

@@ -8,7 +8,7 @@ use crate::reference::{REFERENCE, function_doc, result_type};
 /// Maximum number of variables that a type is followed through.
 const MAX_STEPS: usize = 8;
 
-/// Returns the type of the operand that ends before the token `end` of `code`, as signatures call it.
+/// Returns the type of the operand that ends before token `end` of `code`, named as in signatures.
 pub(crate) fn type_before(index: &ScriptIndex, end: usize) -> Option<String> {
     operand_type(index, end.checked_sub(1)?, MAX_STEPS)
 }

@@ -120,7 +120,7 @@ impl Workspace {
         self.module(&document.path, document.index.import_path(alias)?)
     }
 
-    /// The file of a module. Those of the standard library are written to the user's cache, for editors to open.
+    /// Returns the URI of a module. Standard library modules are written to the user's cache, so editors can open them.
     pub(crate) fn module_uri(&self, module: &Module) -> Option<String> {
         let Some(name) = module.name.strip_prefix(stdlib::SOURCE_PREFIX) else {
             return uri_of(Path::new(&module.name));
@@ -190,7 +190,7 @@ impl Workspace {
     }
 }
 
-/// Reads a script that is not open; it is indexed only if it contains a text.
+/// Reads and indexes a script that is not open, but only if it contains `text`.
 fn read_if_contains(path: PathBuf, text: &str) -> Option<Document> {
     let content = String::from_utf8(read_script_bytes(&path).ok()?).ok()?;
     let uri = uri_of(&path).filter(|_| content.contains(text))?;
@@ -202,8 +202,8 @@ fn read_if_contains(path: PathBuf, text: &str) -> Option<Document> {
     })
 }
 
-/// Adds the scripts below a folder, without hidden folders and build results. Devices and pipes, which never end, are
-/// no scripts.
+/// Collects the scripts below a directory, skipping hidden directories and build output. Devices and pipes are skipped
+/// too, since reading them might never end.
 fn collect_scripts(folder: &Path, files: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
         let name = entry.file_name();
@@ -214,7 +214,7 @@ fn collect_scripts(folder: &Path, files: &mut Vec<PathBuf>) {
         }
 
         let path = entry.path();
-        // links to folders may form a cycle
+        // links to directories may form a cycle
         if entry.file_type().is_ok_and(|file_type| file_type.is_dir()) {
             collect_scripts(&path, files);
         } else if path.extension().is_some_and(|extension| extension == "rhai") && path.is_file() {
@@ -227,7 +227,7 @@ fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.to_owned())
 }
 
-/// The file of a document; for an unsaved one its name.
+/// Returns the path of a document, or its name if it has not been saved yet.
 pub(crate) fn path_of(uri: &str) -> PathBuf {
     let url = Url::parse(uri);
     let file = url.as_ref().ok().and_then(|url| url.to_file_path().ok());
