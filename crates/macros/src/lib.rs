@@ -170,7 +170,7 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
         is_method,
     } = ExportedParameters::of(function, options);
 
-    // the generated code has variables with the names of some functions
+    // Add a prefix, because some functions have the same name as a variable in the generated code.
     let exported_name = format_ident!("exported_{name}");
     let script_name = name.to_string();
     let mut flags = vec![quote!(name = #script_name)];
@@ -193,7 +193,7 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
         context = Some(quote!(call_context: ::rhai::NativeCallContext,));
     }
 
-    // errors of the engine only get a position; they are those of `Result` in `js`
+    // Engine errors only get a position added. In the `js` crate, `Result` is an alias for an engine result.
     if returned_type == "NativeResult" || returned_type == "Result" && namespace != "js" {
         let value = returned.map(|returned| &returned.arguments);
         let full_name = format!("{namespace}::{name}");
