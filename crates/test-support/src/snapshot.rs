@@ -8,11 +8,13 @@ use snapbox::{Assert, Data};
 
 /// Compares a string with a file, byte for byte. Returns the message of a mismatch.
 pub fn mismatch(actual: &str, file: &Path) -> Option<String> {
-    // In text format, snapbox would normalize line endings even after `raw`.
-    let expected = Data::read_from(file, Some(DataFormat::Binary)).raw();
     let assert = Assert::new().action_env(DEFAULT_ACTION_ENV);
-    let result = assert.try_eq(None, Data::binary(actual), expected);
-    result.err().map(|error| error.to_string())
+    let compare = |actual, format| assert.try_eq(None, actual, Data::read_from(file, Some(format)).raw());
+
+    // A comparison of texts shows a diff, but ignores line endings, so the bytes decide.
+    let error = compare(Data::binary(actual), DataFormat::Binary).err()?;
+    let diff = compare(Data::text(actual), DataFormat::Text).err();
+    Some(diff.unwrap_or(error).to_string())
 }
 
 /// Panics if there is a [`mismatch`].
