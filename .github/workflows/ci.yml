@@ -39,7 +39,8 @@ jobs:
       - uses: ./.github/actions/rust
       - uses: Swatinem/rust-cache@v2
       - run: cargo test --locked --no-fail-fast
-      - run: cargo test --locked --test programs
+      - run: cargo test --locked --test cli --test script -- --ignored howto_pages tutorials runbooks m84
+      - run: cargo test --locked --test programs --test tools
 
   crates:
     runs-on: ubuntu-24.04
