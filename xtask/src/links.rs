@@ -1,7 +1,8 @@
 //! `cargo xtask links`: checks the relative links of all Markdown files, and that the book has every page of `docs/`.
 //!
 //! Pages are read in two places, on a forge and in the book. The book has only the files of `docs/`, so a link from
-//! there to a source file would work in just one of them. Links with a scheme are not checked: that needs a network.
+//! there to a source file would work in just one of them. The exception is the generated pages of `js` and
+//! `arangosh/*`, which exist only in the book. Links with a scheme are not checked, because that needs a network.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
