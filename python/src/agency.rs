@@ -73,16 +73,16 @@ impl Agency {
     ) -> PyResult<T> {
         let lease = self.lease(py)?;
         let client = &lease.client;
-        let deadline = client.control().clone();
+        let control = client.control().clone();
         if self.deadline.is_some() {
-            deadline.set_run_timeout(remaining(self.clients.environment(), self.deadline));
+            control.set_run_timeout(remaining(self.clients.environment(), self.deadline));
         }
 
-        let handle = deadline.clone();
+        let handle = control.clone();
         let result = run_interruptible(py, move || handle.interrupt(), || work(client));
         // the client returns to the pool, and its next operation may have no deadline
         if self.deadline.is_some() {
-            deadline.set_run_timeout(None);
+            control.set_run_timeout(None);
         }
 
         result?.map_err(|error| match error.into() {

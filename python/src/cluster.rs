@@ -86,17 +86,17 @@ impl Cluster {
         work: impl FnOnce(&Servers) -> Result<T, ClusterError> + Send + 'static,
     ) -> PyResult<T> {
         let servers = self.handle(py)?;
-        let deadline = servers.control().independent();
-        deadline.set_wait_hook(Arc::new(check_signals));
-        deadline.set_run_timeout(remaining(deadline.environment(), self.deadline));
+        let control = servers.control().independent();
+        control.set_wait_hook(Arc::new(check_signals));
+        control.set_run_timeout(remaining(control.environment(), self.deadline));
 
-        let handle = deadline.clone();
+        let handle = control.clone();
         let result = run_interruptible(
             py,
             move || handle.interrupt(),
             || {
-                let servers = servers.with_control(deadline.clone());
-                deadline.run_detached(move || work(&servers))
+                let servers = servers.with_control(control.clone());
+                control.run_detached(move || work(&servers))
             },
         )?;
 
@@ -178,10 +178,10 @@ impl Cluster {
 
         if self.clients.get().is_none() {
             let client = self.run(py, Servers::agency)?;
-            // the deadlines of all operations are copies of this one, which checks for signals
-            let deadline = client.control().independent();
-            deadline.set_wait_hook(Arc::new(check_signals));
-            let client = client.with_control(deadline);
+            // the controls of all operations are copies of this one, which checks for signals
+            let control = client.control().independent();
+            control.set_wait_hook(Arc::new(check_signals));
+            let client = client.with_control(control);
 
             // objects of `within` are not closed with their shell, which has to stop the servers
             let servers = match self.owner {

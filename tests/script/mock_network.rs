@@ -81,7 +81,7 @@ impl MockNetwork {
         *self.elapsed.lock().unwrap()
     }
 
-    /// A deadline whose waits and requests take place in this network.
+    /// A `RunControl` whose waits and requests take place in this network.
     pub(crate) fn control(&self) -> RunControl {
         RunControl::in_environment(agencysh_client::simulation::environment(Arc::new(self.clone())))
     }

@@ -49,7 +49,7 @@ pub(crate) fn launch(options: LaunchOptions, settings: EmulatorSettings) -> Clus
     cluster
 }
 
-/// A deadline without an end, in the environment of this test.
+/// A `RunControl` without a deadline, in the environment of this test.
 pub(crate) fn control() -> RunControl {
     let environment = current().map(|simulation| agencysh_client::simulation::environment(simulation));
     RunControl::in_environment(environment.unwrap_or_default())

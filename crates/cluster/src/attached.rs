@@ -234,7 +234,7 @@ impl Backend for Attached {
     }
 
     /// The agents may have outlived their `cluster up`.
-    fn agent_urls(&self, _deadline: &RunControl) -> Result<Vec<String>> {
+    fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
         Ok(agent_urls(&self.servers))
     }
 

@@ -138,7 +138,7 @@ pub trait Backend: Send + Sync {
     }
 
     /// Starts the DB-servers and coordinators if the option `defer_members` has held them back.
-    fn start_deferred_members(&self, _deadline: &RunControl) -> Result<()> {
+    fn start_deferred_members(&self, _control: &RunControl) -> Result<()> {
         Ok(())
     }
 
@@ -151,7 +151,7 @@ pub trait Backend: Send + Sync {
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()>;
 
     /// Injects a fault into the network.
-    fn inject(&self, _fault: &Fault, _deadline: &RunControl) -> Result<()> {
+    fn inject(&self, _fault: &Fault, _control: &RunControl) -> Result<()> {
         Err(no_faults())
     }
 
@@ -161,7 +161,7 @@ pub trait Backend: Send + Sync {
     }
 
     /// Adds a DB-server and returns its name.
-    fn add_dbserver(&self, _deadline: &RunControl) -> Result<String> {
+    fn add_dbserver(&self, _control: &RunControl) -> Result<String> {
         Err(ClusterError::NotOurs(
             "cannot add servers to a cluster that another process has started".to_owned(),
         ))
@@ -171,7 +171,7 @@ pub trait Backend: Send + Sync {
     fn add_host_log(&self, _log: Weak<ServerLog>) {}
 
     /// Servers that have crashed so far.
-    fn crashes(&self, _deadline: &RunControl) -> Result<Vec<Crash>> {
+    fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {
         Ok(Vec::new())
     }
 

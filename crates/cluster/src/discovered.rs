@@ -155,7 +155,7 @@ impl Backend for Discovered {
         })
     }
 
-    fn servers(&self, _deadline: &RunControl) -> Result<Vec<Server>> {
+    fn servers(&self, _control: &RunControl) -> Result<Vec<Server>> {
         if let Some(servers) = &self.listed {
             return Ok(servers.clone());
         }
@@ -190,11 +190,11 @@ impl Backend for Discovered {
         lock(&self.seen).values().find(|server| server.name == name).cloned()
     }
 
-    fn agent_urls(&self, _deadline: &RunControl) -> Result<Vec<String>> {
+    fn agent_urls(&self, _control: &RunControl) -> Result<Vec<String>> {
         Ok(self.agency.endpoints())
     }
 
-    fn act(&self, _server: &str, _action: &Action, _deadline: &RunControl) -> Result<()> {
+    fn act(&self, _server: &str, _action: &Action, _control: &RunControl) -> Result<()> {
         Err(no_control())
     }
 
@@ -202,7 +202,7 @@ impl Backend for Discovered {
         Err(no_control())
     }
 
-    fn shutdown(&self, _timeout: Duration, _deadline: &RunControl) -> Result<()> {
+    fn shutdown(&self, _timeout: Duration, _control: &RunControl) -> Result<()> {
         Err(no_control())
     }
 }

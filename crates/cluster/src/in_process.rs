@@ -653,7 +653,7 @@ impl Backend for InProcess {
         self.host_logs.add(log);
     }
 
-    fn crashes(&self, _deadline: &RunControl) -> Result<Vec<Crash>> {
+    fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {
         self.record_crashes();
         Ok(lock(&self.crashes).clone())
     }

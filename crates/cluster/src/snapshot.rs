@@ -165,7 +165,7 @@ impl Backend for SnapshotCluster {
         Ok(self.access.clone())
     }
 
-    fn servers(&self, _deadline: &RunControl) -> Result<Vec<Server>> {
+    fn servers(&self, _control: &RunControl) -> Result<Vec<Server>> {
         Ok(self.snapshot.arangods.iter().map(InstanceSnapshot::status).collect())
     }
 
@@ -204,7 +204,7 @@ impl Backend for SnapshotCluster {
         Err(not_ours("only the process that started the cluster can shut it down"))
     }
 
-    fn shutdown(&self, _timeout: Duration, _deadline: &RunControl) -> Result<()> {
+    fn shutdown(&self, _timeout: Duration, _control: &RunControl) -> Result<()> {
         self.check_shutdown_allowed()
     }
 }

@@ -29,7 +29,7 @@ pub struct Invocation {
 
 /// State shared by the built-in functions of a run; see [`NativeContext::of`].
 pub struct NativeContext {
-    /// Deadline of the run and of the script.
+    /// The deadlines, the interrupt and the environment of the run.
     pub control: RunControl,
     /// Allows escape sequences in the output.
     pub color: bool,
@@ -146,7 +146,7 @@ impl NativeContext {
 /// Builder of a [`NativeContext`].
 #[derive(Clone, Default)]
 pub struct NativeContextBuilder {
-    /// Deadline of the run.
+    /// See [`NativeContext::control`].
     pub control: RunControl,
     /// Script and arguments; see also [`NativeContext::set_invocation`].
     pub invocation: Invocation,
@@ -169,7 +169,7 @@ pub struct NativeContextBuilder {
 }
 
 impl NativeContextBuilder {
-    /// Sets the deadline.
+    /// Sets the deadlines, the interrupt and the environment of the run.
     pub fn control(mut self, control: RunControl) -> Self {
         self.control = control;
         self

@@ -104,10 +104,10 @@ pub fn try_send(method: &str, url: &str, headers: &[(&str, &str)], body: &[u8]) 
         request = request.header(*name, *value);
     }
 
-    let deadline = simulated::control();
-    if let Some(simulation) = agencysh_client::simulation::network(&deadline) {
+    let control = simulated::control();
+    if let Some(simulation) = agencysh_client::simulation::network(&control) {
         let (head, body) = simulation
-            .send(request.body(body.to_vec())?, REQUEST_TIMEOUT, &deadline)?
+            .send(request.body(body.to_vec())?, REQUEST_TIMEOUT, &control)?
             .into_parts();
         return Ok(Response {
             status: head.status.as_u16(),

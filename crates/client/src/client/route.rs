@@ -24,7 +24,8 @@ const ROLE_PATH: &str = "/_admin/server/role";
 const COORDINATOR_STATE_PATH: &str = "/_api/cluster/agency-dump";
 const COORDINATOR_HEALTH_PATH: &str = "/_admin/cluster/health";
 
-/// Timeout for probing an agent that has just responded at its pool address, where packets may be silently dropped.
+/// Timeout for probing the pool address of an agent that has just responded at another address. A firewall may
+/// silently drop the packets to the pool address.
 const POOL_PROBE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Timeout for a coordinator's report on the agents. The report never arrives while they have no leader.

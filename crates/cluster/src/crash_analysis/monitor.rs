@@ -304,7 +304,7 @@ fn processes(cluster: &Cluster) -> Vec<Server> {
     if !has_run || backend.kind().is_in_process() || !backend.capabilities().control {
         return Vec::new();
     }
-    with_own_deadline(cluster).servers().unwrap_or_default()
+    with_own_control(cluster).servers().unwrap_or_default()
 }
 
 /// Like [`processes`], but waits for those that are about to end: their crash belongs to the test that has just run.
@@ -321,12 +321,12 @@ fn settled_processes(cluster: &Cluster, limit: TimeLimit<'_>) -> Vec<Server> {
 }
 
 /// The cluster with a new `RunControl`, because the deadline of the test may have passed.
-fn with_own_deadline(cluster: &Cluster) -> Cluster {
+fn with_own_control(cluster: &Cluster) -> Cluster {
     cluster.with_control(cluster.control().independent_after(PROBE_TIMEOUT * 2))
 }
 
 fn responds(cluster: &Cluster, server: &Server) -> bool {
-    with_own_deadline(cluster)
+    with_own_control(cluster)
         .request(&server.name, "GET", "/_api/version", None, PROBE_TIMEOUT)
         .is_ok()
 }

@@ -231,7 +231,7 @@ impl Backend for Processes {
         Ok(added?)
     }
 
-    fn crashes(&self, _deadline: &RunControl) -> Result<Vec<Crash>> {
+    fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {
         Ok(self.recorded_crashes())
     }
 

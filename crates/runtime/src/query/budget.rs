@@ -80,7 +80,7 @@ pub(super) fn check() -> NativeResult<()> {
 }
 
 /// Returns the deadline of the query.
-pub(super) fn current_deadline() -> RunControl {
+pub(super) fn current_control() -> RunControl {
     BUDGET.with_borrow(|budget| budget.control.clone())
 }
 

@@ -125,7 +125,7 @@ fn from_json(value: JqValue) -> Value {
         return Err(Error::typ(value, "string"));
     };
 
-    let control = budget::current_deadline();
+    let control = budget::current_control();
     parse_lenient(text.as_bytes(), &cancel_check(&control))
         .map(|value| JqValue::new(value, 0))
         .map_err(|error| Error::str(format!("cannot parse {value} as JSON: {error}")))
