@@ -299,7 +299,7 @@ impl Host {
     /// ```
     ///
     /// # Errors
-    /// As [`Self::call`]; the arguments have no JSON form, or the result has another type.
+    /// As [`Self::call`]. Also fails if the arguments cannot be converted to JSON, or the result has another type.
     pub fn call_as<T: DeserializeOwned>(&self, function: &str, arguments: impl Serialize) -> Result<T, HostError> {
         let arguments = serde_json::to_value(arguments)
             .map_err(|error| NativeError::wrong_type(format!("the arguments: {error}")))?;

@@ -194,7 +194,7 @@ impl Session {
     /// Runs an input and keeps its definitions. A value other than `()` is also available as `_last` or `_`.
     ///
     /// # Errors
-    /// The input fails; its earlier definitions are kept.
+    /// Fails if the input does. Definitions that it made before the error are kept.
     pub fn eval(&mut self, text: &str) -> RunResult {
         let name = self.next_input_name();
         self.input_count += 1;
@@ -218,7 +218,7 @@ impl Session {
     /// Runs a script file like an input.
     ///
     /// # Errors
-    /// The file cannot be read, or it fails; its earlier definitions are kept.
+    /// Fails if the file cannot be read or its code fails. Definitions that it made before the error are kept.
     pub fn run_file(&mut self, path: &Path) -> RunResult {
         let text = self.host.script_text(path)?;
         let result = self.run(&path.to_string_lossy(), &text, Some(path));

@@ -144,7 +144,7 @@ impl Cluster {
         self.number
     }
 
-    /// The backend that runs the servers, for its properties.
+    /// Returns the backend that runs the servers, so that callers can query its kind and capabilities.
     pub fn backend(&self) -> &dyn Backend {
         &*self.backend
     }
@@ -168,7 +168,7 @@ impl Cluster {
     /// Client of its agency; always the same one.
     ///
     /// # Errors
-    /// As [`Self::agent_urls`]; a URL is invalid; the credentials or TLS settings cannot be used.
+    /// As [`Self::agent_urls`]. Also fails if a URL is invalid, or the credentials or TLS settings cannot be used.
     pub fn agency(&self) -> Result<AgencyClient> {
         self.check_owner()?;
         if self.backend.is_single() {
@@ -238,7 +238,7 @@ impl Cluster {
     /// The server that clients talk to: the first coordinator or the single server, or else the first agent.
     ///
     /// # Errors
-    /// As [`Self::servers`]; there are no servers.
+    /// As [`Self::servers`]. Also fails if there are no servers.
     pub fn frontend(&self) -> Result<Server> {
         let first = self
             .servers()?
@@ -262,7 +262,8 @@ impl Cluster {
 
     /// The [labels](Server::label) of servers; only their names while the agency does not respond.
     pub fn labels(&self, servers: &[Server]) -> Vec<String> {
-        // Servers in this process register in order, and displaying one must not advance the time of a simulation.
+        // Skip the agency lookup for in-process servers. They register in start order, so their short names have the
+        // same numbers as their names. The lookup would also advance simulated time.
         let has_members = servers.iter().any(|server| server.role != Role::Agent);
         let may_differ = has_members && !self.backend.kind().is_in_process();
         let tree = may_differ.then(|| self.look_up(&[paths::SHORT_IDS])).flatten();
@@ -283,8 +284,9 @@ impl Cluster {
     /// host or pod on which no other server runs. The case of names does not matter.
     ///
     /// # Errors
-    /// [`ClusterError::UnknownServer`]; the servers do not start; the agency, which has the short names, does not
-    /// respond.
+    /// [`ClusterError::UnknownServer`] if no server matches, and [`ClusterError::AmbiguousServer`] if several run on
+    /// that host or pod. Also fails if the servers do not start, or the agency does not respond to the lookup of a
+    /// short name.
     pub fn find(&self, name: &str) -> Result<Server> {
         self.check_owner()?;
         if let Some(server) = self.backend.cached_server(name) {
@@ -346,7 +348,7 @@ impl Cluster {
             return Err(no_faults());
         }
 
-        // otherwise the state is not known, and the backend says what is missing
+        // A backend that cannot control servers does not know their state. Its `act` returns an error that says why.
         if self.backend.capabilities().control {
             action.check(&server.name, server.state)?;
         }
@@ -420,7 +422,8 @@ impl Cluster {
     /// ```
     ///
     /// # Errors
-    /// The servers are not in this process; a server is unknown or named twice; a probability is not between 0 and 1.
+    /// Fails if the servers are not in this process, if a server is unknown or named twice, or if a probability is not
+    /// between 0 and 1.
     pub fn inject(&self, mut fault: Fault) -> Result<()> {
         self.check_owner()?;
         if !self.backend.capabilities().faults {
@@ -466,7 +469,7 @@ impl Cluster {
     /// Ends all faults of the network. Does nothing if the backend cannot have any.
     ///
     /// # Errors
-    /// The servers are in this process, and do not start or have been shut down.
+    /// Can fail only for in-process servers: if they fail to start or have been shut down.
     pub fn heal(&self) -> Result<()> {
         self.inject(Fault::Heal)
     }
@@ -546,7 +549,7 @@ impl Cluster {
     /// Servers that have crashed so far.
     ///
     /// # Errors
-    /// [`ClusterError::Forked`]; the servers belong to a `cluster up` that does not respond.
+    /// [`ClusterError::Forked`] in a forked child. Also fails if the owning `cluster up` process does not respond.
     pub fn crashes(&self) -> Result<Vec<Crash>> {
         self.check_owner()?;
         self.backend.crashes(&self.control)
@@ -555,7 +558,7 @@ impl Cluster {
     /// The unsupported features, such as `POST /_api/view`, that clients have requested from the servers since `start`.
     /// Also lists the options and failure points that are still set but have no effect.
     ///
-    /// Sends no request. It is empty for real servers, and for those of which only the endpoints are known.
+    /// Sends no request. The result is empty for real ArangoDB servers, and for servers known only by their endpoints.
     pub fn unsupported_since(&self, start: SystemTime) -> BTreeSet<String> {
         let mut entries = BTreeSet::new();
         if !self.owner.is_current() {
@@ -575,8 +578,8 @@ impl Cluster {
     /// killed. Does nothing after the first call.
     ///
     /// # Errors
-    /// [`ClusterError::Forked`]; only the process that started the cluster may stop it; its `cluster up` is gone, or
-    /// does not respond before the deadline.
+    /// [`ClusterError::Forked`] in a forked child. Also fails if this process is not allowed to stop the cluster, or if
+    /// the `cluster up` process that owns it has exited or does not respond before the deadline.
     pub fn shutdown_within(&self, timeout: Duration) -> Result<()> {
         self.check_owner()?;
         self.backend.check_shutdown_allowed()?;

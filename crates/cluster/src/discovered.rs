@@ -31,7 +31,7 @@ impl Cluster {
     /// Its servers can be observed and sent requests, but not controlled.
     ///
     /// # Errors
-    /// [`ClusterError::NotOurs`] if the server has another role; it does not respond.
+    /// [`ClusterError::NotOurs`] if the server has another role. Also fails if the server does not respond.
     pub fn discover(client: AgencyClient) -> Result<Self> {
         let control = client.control().clone();
         let backend = match client.config(None) {

@@ -388,7 +388,7 @@ impl LaunchOptions {
     /// Options for a cluster of processes with all files below `root`.
     ///
     /// # Errors
-    /// The path of this binary cannot be determined; the secret cannot be written.
+    /// Fails if the path of this binary cannot be determined, or the secret cannot be written.
     pub fn cluster_options(&self, root: &Path) -> Result<ClusterOptions, ProcessClusterError> {
         let program = self.server_program().map_err(file_error("agencysh".as_ref()))?;
 

@@ -413,7 +413,7 @@ impl RunControl {
     /// When the script's own deadline ends the sleep, the result is `Ok`: the next check reports it.
     ///
     /// # Errors
-    /// Every [`Stop`] that ends the run; [`Stop::ScriptDeadline`] only when it had passed before.
+    /// Returns any [`Stop`] that ends the run, or [`Stop::ScriptDeadline`] if that deadline passed before the call.
     pub fn sleep(&self, duration: Duration) -> Result<(), Stop> {
         self.check()?;
         let wake = self.now().checked_add(duration);

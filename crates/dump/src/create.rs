@@ -46,8 +46,9 @@ pub struct DumpProgress<'a> {
 
 /// Takes a dump of these agents with the connections and credentials of a client.
 ///
-/// `check` is called every few milliseconds and cancels the dump with an error. After [`DumpOptions::total_timeout`]
-/// the data received so far is kept. `more_secrets` are masked like the client's credentials.
+/// `check` is called every few milliseconds; if it returns an error, the dump is cancelled. After
+/// [`DumpOptions::total_timeout`] the data received so far is kept. `more_secrets` are masked like the client's
+/// credentials.
 ///
 /// # Errors
 /// [`DumpError::Unwritable`], [`DumpError::Exists`], [`DumpError::Stopped`]. Errors of agents are in the manifest.
@@ -266,7 +267,7 @@ pub fn cluster_dump_stem(number: u64) -> String {
     format!("agencydump_{number}")
 }
 
-/// Timeout of a dump after a failure in a test with this timeout.
+/// Returns the timeout for the dump taken after a test fails: a tenth of the test's timeout, and at most 90 seconds.
 pub fn failure_dump_timeout(test: Duration) -> Duration {
     (test / 10).min(MAX_FAILURE_DUMP_TIMEOUT)
 }

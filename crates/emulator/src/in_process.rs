@@ -127,7 +127,7 @@ impl InProcessServer {
     /// requests a shutdown. An agent's supervision is started by [`Self::supervise`].
     ///
     /// # Errors
-    /// [`StartError`]; nothing of the server runs then, nor after this future is dropped.
+    /// Fails with a [`StartError`]. After an error, or if this future is dropped, no part of the server keeps running.
     pub async fn start(environment: &Environment, address: &Address, config: ServerConfig) -> Result<Self, StartError> {
         let listener = environment.listen(address).map_err(StartError::Port)?;
         let node = Node::new(environment.clone(), address.port());

@@ -42,7 +42,7 @@ pub mod natives {
     ///
     /// `js::is_nil(value: any) -> boolean`
     ///
-    /// `undefined` is `()`. `null` is the constant `js::NULL`, which functions of other namespaces take for `()`.
+    /// `undefined` is `()`. `null` is the constant `js::NULL`. Functions outside the `js` namespace treat it as `()`.
     /// arangosh equivalent: `value == null`, `_.isNil(value)`.
     ///
     /// ```rhai

@@ -1,7 +1,7 @@
 //! Absolute paths in the agency's tree: a constant for a fixed path, a function for one with keys.
 //!
-//! Paths that are also shown to users, such as those in the findings of `doctor`, are written in place in their
-//! [`short`] form.
+//! Code that also shows a path to users, such as the findings of `doctor`, does not use these constants. It writes the
+//! path as a literal, in its [`short`] form.
 
 use std::fmt::Display;
 
@@ -20,7 +20,7 @@ pub const LATEST_ID: &str = "/arango/Sync/LatestID";
 /// The coordinator that runs the jobs of services; empty if there is none.
 pub const FOXXMASTER: &str = "/arango/Current/Foxxmaster";
 
-/// End of the cluster's maintenance as a timestamp, or a shorter string such as `on`.
+/// When the cluster's maintenance ends. A string too short for a timestamp, such as `on`, means that it has no end.
 pub const MAINTENANCE: &str = "/arango/Supervision/Maintenance";
 
 /// End of the lock of a hot backup that is being created, as a timestamp.

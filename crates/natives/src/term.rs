@@ -40,7 +40,7 @@ fn is_ready(input: &Stdin, timeout: Duration) -> Result<bool> {
 /// Reads a line from the standard input until the deadline of the run; `None` at the end of the input.
 ///
 /// # Errors
-/// `term.unreadable`; the deadline has passed.
+/// `term.unreadable` if the input cannot be read. Also fails if the deadline passes.
 pub fn next_line(run: &Run) -> Result<Option<String>> {
     let input = io::stdin();
     let mut bytes = Vec::new();

@@ -39,7 +39,7 @@ pub fn spawn_detached_with(thread: Builder, work: impl FnOnce() + Send + 'static
 /// Runs a blocking call on its own thread. When `remaining` fails the thread is detached and its result dropped.
 ///
 /// # Errors
-/// The error of `remaining`; that of `failed` after a panic.
+/// Returns any error from `remaining`. If `work` panics, returns the error that `failed` creates.
 pub fn run_detached<T: Send + 'static, E>(
     name: &str,
     work: impl FnOnce() -> T + Send + 'static,

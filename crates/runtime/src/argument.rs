@@ -11,7 +11,7 @@ const MAX_DURATION: Duration = Duration::from_secs(1 << 36);
 /// Converts an integer or a float to a float.
 ///
 /// # Errors
-/// `argument.type` for any other type; `subject` names the argument.
+/// `argument.type` for any other type. The message refers to the argument as `subject`.
 pub fn number(value: &Dynamic, subject: &str) -> Result<FLOAT> {
     as_float(value).ok_or_else(|| wrong_type(subject, "a number", value))
 }

@@ -156,7 +156,7 @@ impl LogLevels {
     /// Applies `level`, `topic=level` or `all=level`. Topics without a level of their own follow `general`.
     ///
     /// # Errors
-    /// `log.unknown_level`, `log.unknown_topic` (number 10); then nothing changes.
+    /// Fails with `log.unknown_level` or `log.unknown_topic` (number 10), in which case no level changes.
     pub fn set(&self, spec: &str) -> Result<()> {
         let (topic, level) = spec.split_once('=').unwrap_or((GENERAL_TOPIC, spec));
         let is_general = topic.trim().eq_ignore_ascii_case(GENERAL_TOPIC);

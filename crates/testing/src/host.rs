@@ -20,7 +20,7 @@ pub trait HostFactory: Sync {
     /// A host for a file. Without `servers` it has no agency.
     ///
     /// # Errors
-    /// The settings are invalid; the kind `test.skipped` if the file cannot have the servers that it requires.
+    /// Fails if the settings are invalid, and with `test.skipped` if the servers that the file needs are unavailable.
     fn create(&self, file: &Path, servers: Option<ServerRequest<'_>>) -> HostResult<Box<dyn ScriptHost>>;
 
     /// Options of `cluster::launch` for a file without `fn cluster()`, if any were configured.

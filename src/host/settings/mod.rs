@@ -340,7 +340,7 @@ fn endpoint(setting: &'static str, text: &str) -> Result<Endpoint, SettingsError
 /// Converts a time limit that a program in another language has given in seconds.
 ///
 /// # Errors
-/// It is not above 0, or not finite; the message begins with `setting`.
+/// Fails unless the value is finite and above 0. The message starts with `setting`.
 pub fn positive_seconds(setting: &str, value: f64) -> Result<Duration, SettingsError> {
     match Duration::try_from_secs_f64(value) {
         Ok(duration) if !duration.is_zero() => Ok(duration),

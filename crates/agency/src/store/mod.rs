@@ -87,7 +87,7 @@ impl Store {
     /// Applies the operations of a transaction in the order of their paths.
     ///
     /// # Errors
-    /// An operation failed; none has been applied.
+    /// Fails if any operation fails. In that case, none of them is applied.
     pub fn apply(&mut self, operations: &Object) -> Result<(), OperationError> {
         self.apply_as(operations, ProtocolVersion::Current)
     }

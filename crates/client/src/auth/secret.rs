@@ -109,7 +109,7 @@ impl JwtSecret {
     /// files, `*.tmp` and symbolic links, and empty secrets with a warning.
     ///
     /// # Errors
-    /// [`JwtSecretError`]; [`JwtSecretError::EmptyFolder`] without secrets.
+    /// Fails if a key file is unreadable or invalid, and with [`JwtSecretError::EmptyFolder`] if there is no secret.
     pub fn from_folder(path: &Path) -> Result<Vec<Self>, JwtSecretError> {
         let files = key_files(path).map_err(|source| JwtSecretError::Unreadable {
             path: path.to_owned(),

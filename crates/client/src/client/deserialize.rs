@@ -12,7 +12,7 @@ impl AgencyClient {
     /// `seed` must limit the nesting depth: the parser does not.
     ///
     /// # Errors
-    /// Those of [`AgencyClient::read`]; a result that `seed` rejects counts as an invalid response.
+    /// As [`AgencyClient::read`]. If `seed` rejects the result, that counts as an invalid response.
     pub fn read_into<T>(
         &self,
         paths: &[&str],
@@ -33,7 +33,7 @@ impl AgencyClient {
     /// `seed` must limit the nesting depth: the parser does not.
     ///
     /// # Errors
-    /// Those of [`AgencyClient::state`]; a body that `seed` rejects counts as an invalid response.
+    /// As [`AgencyClient::state`]. If `seed` rejects the body, that counts as an invalid response.
     pub fn state_into<T>(&self, agent: Option<&str>, seed: impl for<'de> DeserializeSeed<'de, Value = T>) -> Result<T> {
         let response = self.send_state_request(agent)?;
         self.deserialize(&response, &response.body, seed)

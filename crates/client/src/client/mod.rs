@@ -118,7 +118,7 @@ impl AgencyClient {
     /// Creates a client whose calls also end when `control` stops; connects on first use.
     ///
     /// # Errors
-    /// [`ClientError::NoEndpoints`]; [`ClientError::Http`] when TLS cannot be set up.
+    /// [`ClientError::NoEndpoints`] if no endpoint is given, and [`ClientError::Http`] if TLS cannot be set up.
     pub fn new(options: ClientOptions, control: RunControl) -> Result<Self> {
         if options.endpoints.is_empty() {
             return Err(ClientError::NoEndpoints);

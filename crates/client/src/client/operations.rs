@@ -156,7 +156,7 @@ impl AgencyClient {
     /// Returns the value afterwards.
     ///
     /// # Errors
-    /// Errors of `change`; [`ClientError::CasExhausted`].
+    /// Returns any error from `change`, or [`ClientError::CasExhausted`] if other writers keep changing the value.
     pub fn update<E: From<ClientError>>(
         &self,
         path: &str,
@@ -255,7 +255,8 @@ impl AgencyClient {
     /// Retries after concurrent changes until the timeout, and inquires after a lost response.
     ///
     /// # Errors
-    /// [`ClientError::NotAnInteger`], and nothing is written; [`ClientError::CasExhausted`].
+    /// [`ClientError::NotAnInteger`] if the value is not an integer, in which case nothing is written.
+    /// [`ClientError::CasExhausted`] if other writers keep changing it.
     pub fn cas_add(&self, path: &str, delta: i64) -> Result<i64> {
         self.update_counter(path, |current| {
             let old = current.map_or(Some(0), Value::as_i64)?;
@@ -266,8 +267,8 @@ impl AgencyClient {
     /// Reserves `count` consecutive ids that are unique in the deployment; returns the first, never 0.
     ///
     /// # Errors
-    /// [`ClientError::NotAnInteger`] if the agency's counter is invalid; [`ClientError::CasExhausted`];
-    /// [`ClientError::BadArgument`] if `count` is 0.
+    /// [`ClientError::BadArgument`] if `count` is 0, [`ClientError::NotAnInteger`] if the agency's counter is invalid,
+    /// and [`ClientError::CasExhausted`] if other writers keep changing the counter.
     pub fn unique_id(&self, count: u32) -> Result<u64> {
         if count == 0 {
             let reason = "the number of ids must be at least 1".to_owned();

@@ -216,7 +216,7 @@ impl AgencyClient {
     /// Waits until `predicate` is true for the value at `path`; returns that value.
     ///
     /// # Errors
-    /// Errors of `predicate`; [`ClientError::WaitTimeout`].
+    /// Returns any error from `predicate`, or [`ClientError::WaitTimeout`] if the condition is not met in time.
     pub fn wait_until<E: From<ClientError>>(
         &self,
         path: &str,

@@ -24,8 +24,8 @@ impl AgencyClient {
     /// A client id given by the caller may have been used before, but not by a request that is still under way.
     ///
     /// # Errors
-    /// [`UnknownOutcome`](ClientError::UnknownOutcome) if a transaction may have been applied, or may still be;
-    /// [`Stopped`](ClientError::Stopped) says nothing about that. After any other error nothing was applied.
+    /// After [`UnknownOutcome`](ClientError::UnknownOutcome) or [`Stopped`](ClientError::Stopped), a transaction may
+    /// have been applied, or may still be applied later. After any other error, nothing was applied.
     pub fn write(&self, transactions: &[Transaction]) -> Result<WriteOutcome> {
         finish(self.send_write(transactions))
     }

@@ -153,7 +153,7 @@ impl Connection {
     /// Requests version and role of the server in this database.
     ///
     /// # Errors
-    /// [`ConnectionError`]; [`ConnectionError::Rejected`] for an error status.
+    /// Fails if the request does. A response with an error status is [`ConnectionError::Rejected`].
     pub fn details(
         &self,
         database: &str,

@@ -72,7 +72,7 @@ impl Connections {
     /// Checks a connection and makes it current; reuses an earlier one with the same handle.
     ///
     /// # Errors
-    /// [`ConnectionError`](super::ConnectionError); the current connection does not change.
+    /// Fails with a [`ConnectionError`](super::ConnectionError), in which case the current connection stays the same.
     pub fn reconnect(&self, options: ConnectionOptions, control: &RunControl) -> Result<()> {
         let database = options.database.clone();
         let fresh = Arc::new(Connection::new(options)?);

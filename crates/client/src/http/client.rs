@@ -250,8 +250,8 @@ impl HttpClient {
 /// Checks whether a redirect may be followed.
 ///
 /// # Errors
-/// [`HttpError::PlaintextAuth`] for confidential requests from TLS to plain HTTP;
-/// [`HttpError::BadRedirect`] to another Unix socket, which no server may choose.
+/// [`HttpError::PlaintextAuth`] if a confidential request is redirected from TLS to plain HTTP.
+/// [`HttpError::BadRedirect`] if the target is another Unix socket, because a server must not choose one.
 fn check_redirect(from: &Endpoint, to: &Endpoint, is_confidential: bool) -> Result<()> {
     if is_confidential && from.is_tls() && !to.is_tls() {
         return Err(HttpError::PlaintextAuth {

@@ -80,7 +80,7 @@ pub(super) fn endpoint_name() -> String {
 /// Time left for this phase of the request.
 ///
 /// # Errors
-/// [`HttpError::Timeout`]; [`HttpError::Stopped`] if the run was stopped.
+/// [`HttpError::Timeout`] if no time is left, and [`HttpError::Stopped`] if the run was stopped.
 pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     // cloned, because the wait hook of the `RunControl` may send a request on this thread
     let request = current(|request| {

@@ -215,8 +215,8 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
 /// Sends a request to the `cluster up` of a topology file. Returns the state of all servers.
 ///
 /// # Errors
-/// The topology file is missing or invalid, its `cluster up` is not running, rejects the request or does not respond;
-/// the deadline has passed. The request may take effect even if the wait for its response was given up.
+/// Fails if the topology file is missing or invalid, or if the deadline passes. Also fails if `cluster up` is not
+/// running, rejects the request or does not respond. A request may still take effect after the wait for it has ended.
 pub fn send_request(
     topology: &Path,
     request: &ControlRequest,
@@ -302,7 +302,7 @@ impl WatchedCluster {
     /// called soon after a server has ended unexpectedly.
     ///
     /// # Errors
-    /// [`ProcessClusterError`]; all servers have been stopped then.
+    /// Fails with a [`ProcessClusterError`], after stopping all servers.
     pub fn start(
         options: ClusterOptions,
         interrupted: &dyn Fn() -> bool,

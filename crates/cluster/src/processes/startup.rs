@@ -41,7 +41,7 @@ impl ProcessCluster {
     /// sent to `requests`. Ends early when `interrupted` returns true.
     ///
     /// # Errors
-    /// [`ProcessClusterError`]; all servers have been stopped then.
+    /// Fails with a [`ProcessClusterError`], after stopping all servers.
     pub(super) fn start(
         options: ClusterOptions,
         requests: Sender<PendingRequest>,

@@ -52,7 +52,7 @@ impl Dump {
     /// Like [`Dump::open`], but now and later reads only the files and directories that `may_read` accepts.
     ///
     /// # Errors
-    /// Those of [`Dump::open`]; [`DumpError::Forbidden`].
+    /// As [`Dump::open`], and [`DumpError::Forbidden`] if `may_read` rejects a path.
     pub fn open_restricted(path: &Path, may_read: PathCheck, cancel: CancelCheck<'_>) -> Result<Self> {
         let source = DumpSource::open(path, may_read, cancel)?;
         let mut dump = Self {

@@ -24,7 +24,7 @@ const METHODS: [(&str, &str, &str); 8] = [
 ];
 
 const TOTAL_TIME: &str = "arangodb_client_connection_statistics_total_time";
-/// Upper limits of the buckets of response times, in seconds; there is one bucket more.
+/// Upper limits of the response-time buckets, in seconds. An extra, final bucket counts all slower responses.
 const RESPONSE_TIME_BUCKETS: [f64; 9] = [0.01, 0.05, 0.1, 0.2, 0.5, 1.0, 5.0, 15.0, 30.0];
 
 struct FigureGroup {

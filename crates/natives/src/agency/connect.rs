@@ -40,7 +40,7 @@ pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<
 /// Returns the client of the agency that a run was started with, with the permissions of the run.
 ///
 /// # Errors
-/// `agency.no_target`, or the agency fails to start.
+/// `agency.no_target` if the run has no agency. Also fails if the agency does not start.
 pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
     let client = run.extension::<AgencyTarget>().client(&run.control)?.ok_or_else(|| {
         let message = "this run has no agency: start it with --endpoint or --embedded, \

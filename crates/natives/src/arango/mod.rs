@@ -97,7 +97,7 @@ impl ArangoTarget {
     /// The current connection.
     ///
     /// # Errors
-    /// `arango.no_connection`, or the connector fails.
+    /// `arango.no_connection` if there is no server to connect to. Also fails if the connector does.
     #[doc(hidden)]
     pub fn current(&self, control: &RunControl) -> Result<Arc<Connection>> {
         if let Some(current) = self.connections.current() {

@@ -49,7 +49,7 @@ fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHa
 /// Sends a request to a server and returns the JSON body of the response.
 ///
 /// # Errors
-/// `cluster.refused` for any status but 200; `json.malformed`.
+/// `cluster.refused` for any status but 200, and `json.malformed` if the body cannot be parsed.
 pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option<&Value>, run: &Run) -> Result<Value> {
     run.check_send_to_arangodb(method, path)?;
     let response = server

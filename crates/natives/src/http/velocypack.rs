@@ -18,7 +18,7 @@ fn is_velocypack(response: &Response) -> bool {
 /// Returns the body, converted to JSON if it is VelocyPack.
 ///
 /// # Errors
-/// [`HttpError::Protocol`] for invalid VelocyPack; the run's deadline passes.
+/// [`HttpError::Protocol`] for invalid VelocyPack. Also fails if the run's deadline passes.
 pub(super) fn to_json(response: &Response, body: Vec<u8>, control: &RunControl) -> Result<Vec<u8>, HttpError> {
     if body.is_empty() || !is_velocypack(response) {
         return Ok(body);

@@ -60,7 +60,7 @@ fn is_fatal(signal: Signal) -> bool {
 /// Sends a signal; returns false when there is no such process.
 ///
 /// # Errors
-/// `process.forbidden`; `argument.invalid` if the system rejects the signal.
+/// `process.forbidden` if permission is denied, and `argument.invalid` if the system rejects the signal.
 pub(super) fn send_signal(pid: Pid, signal: Option<Signal>) -> Result<bool> {
     match nix::sys::signal::kill(pid, signal) {
         Ok(()) => Ok(true),

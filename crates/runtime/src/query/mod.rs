@@ -1,7 +1,7 @@
 //! jq programs on script values, interpreted by jaq.
 //!
-//! Programs work on the values of the agency, so that a tree needs no conversion. Wherever a program can run long, it
-//! checks the deadline.
+//! jq programs operate directly on the value type of agency data, so a `Tree` can be queried without converting it.
+//! Wherever a program can run long, it checks the deadline.
 //!
 //! jaq's own value type, in the crate `jaq-json`, does not fit. It is a closed enum that owns its children, so each
 //! query would first copy the whole tree. And its operators and filters cannot be interrupted or limited: one step
@@ -36,7 +36,7 @@ fn failed(reason: impl Into<String>) -> NativeError {
 /// Returns all results of a jq program on a value. Its steps count as operations of the run.
 ///
 /// # Errors
-/// `query.syntax`, `query.failed`, `limit.size`; the run or its script has to end.
+/// Fails with `query.syntax`, `query.failed` or `limit.size`. Also fails if the run is stopped or a deadline passes.
 pub fn query(run: &NativeContext, value: &Dynamic, program: &str) -> NativeResult<Array> {
     // Run the query on its own thread, because only there do we know how much stack is left.
     std::thread::scope(|scope| {

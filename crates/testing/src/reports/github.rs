@@ -3,8 +3,8 @@
 use super::unsupported_line;
 use crate::{Failure, TestRun, Verdict};
 
-/// An error for each failure, and a warning for each failed attempt of a flaky test. An unsupported test is an
-/// error, or a warning if it is allowed; its failures are warnings.
+/// Reports an error for each failure, and a warning for each failed attempt of a flaky test. An unsupported test is an
+/// error, or a warning if its file allows unsupported tests. Failures within such a test are always warnings.
 pub fn report(run: &TestRun) -> String {
     let mut text = String::new();
     for file in &run.files {

@@ -11,7 +11,7 @@ use crate::{EngineResult, NativeContext, NativeError, lock};
 /// Returns the module that the calling file requires as `path`, loading it unless it is already loaded or loading.
 ///
 /// # Errors
-/// It is not found, cannot be read or fails; the engine is not that of a host.
+/// Fails if the module is not found, cannot be read or throws, or if the engine does not belong to a host.
 pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Arc<File>> {
     let position = call.call_position();
     let at_call = |error: NativeError| error.into_engine_error(position);
