@@ -88,7 +88,7 @@ private fn collections(handles) {
     table(handles, ["name"], columns, identify, |collection| collection_state(collection))
 }
 
-/// Builds a row from what `identify` knows by itself and what `read` learns from the cluster in time.
+/// Builds a row for each handle. `identify` fills in what needs no request, and `read` asks the cluster if time allows.
 private fn table(handles, names, columns, identify, read) {
     let end = time::monotonic() + global::TOTAL_SECONDS;
     let rows = [];

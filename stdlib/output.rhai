@@ -7,8 +7,8 @@
 ///
 /// `output::show(value: any, text: string | array) -> ()`
 ///
-/// `text` is an array of lines, or a string such as a table; an empty one prints nothing. Control characters are
-/// escaped, in an array also line breaks: pass lines that contain data as an array.
+/// `text` is an array of lines, or a string such as a table. Empty text prints nothing. Control characters are escaped.
+/// Line breaks are escaped only in an array, so pass lines that contain data as an array.
 /// Errors: `argument.invalid` (number 10) when the value cannot be converted to JSON.
 ///
 /// ```rhai

@@ -12,7 +12,7 @@ const MAX_SHOWN_LOSSES = 5;
 ///
 /// `transactions::change_lines(changes: array) -> array`
 ///
-/// Long new values are shortened; old ones never are, as they would be gone.
+/// Long new values are shortened. Old values are shown in full, because the change would destroy them.
 ///
 /// ```rhai
 /// import "transactions" as transactions;
@@ -144,7 +144,7 @@ private fn undo_file_exists(file) {
     errors::of_kind("usage.undo", `'${file}' exists already`, #{ path: file })
 }
 
-/// Never replaces a file: another run may have created it meanwhile, as the only way back from its change.
+/// Never replaces a file: another run may have created it meanwhile, and may need it to undo its own change.
 private fn create_undo_file(file, undo) {
     try {
         fs::write(file, json::stringify([undo], 2) + "\n", #{ overwrite: false, "sync": true });

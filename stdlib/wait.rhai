@@ -20,7 +20,7 @@ const TEMPORARY_ERRORS = [
 /// Until then, `check` returns what it sees instead, such as a value or a sentence; a timeout reports the last of
 /// these. A temporary error, such as a missing leader or an unreachable server, also means "not yet".
 /// Options: `timeout` (120 s); `label`, which completes "waiting for …" in errors; `watch`, an array of paths at which
-/// a change triggers the next try at once; `agency`, which has these paths (the current one).
+/// a change triggers the next try at once; `agency`, the agency in which to watch them (the current one).
 /// Errors: `wait.timeout` and `deadline.reached`, with `label`, `elapsed` and `reason` (what was seen last); those of
 /// `check` that are not temporary.
 /// arangosh equivalent: `agencyMgr.waitFor(check, maxTries, onError)`.
@@ -108,7 +108,7 @@ private fn expect_function(value) {
     }
 }
 
-/// Returns what `check` returns, or the text of an error that is no reason to give up.
+/// Returns the result of `check`, or the text of its error if that error should not end the wait.
 private fn observe(check) {
     try {
         return check.call();

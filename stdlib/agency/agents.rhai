@@ -19,7 +19,7 @@ const PROBE_TIMEOUT_SECONDS = 2;
 /// `agents::wait_until_ready(options?: map) -> Server`
 ///
 /// Options: `timeout` (120 s); `cluster` (the current one).
-/// Errors: `wait.timeout`; at once `agency.agent_died`, with `exit_status`, if an agent has stopped or crashed.
+/// Errors: `wait.timeout`; `agency.agent_died`, with `exit_status`, as soon as an agent has stopped or crashed.
 /// arangosh equivalent: `agencyMgr.detectAgencyAlive(auth)`.
 ///
 /// ```rhai
@@ -39,7 +39,7 @@ fn wait_until_ready(options) {
 ///
 /// `agents::elect_new_leader(options?: map) -> Server`
 ///
-/// The leader is suspended until the others have replaced it. It is resumed even if they do not.
+/// The leader is suspended until the others have replaced it. It is resumed afterwards, even if the election fails.
 /// Options: `timeout` (120 s for each step); `cluster` (the current one).
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.
 ///
@@ -99,7 +99,7 @@ fn credentials_in(arguments) {
     #{ username: "root", password: "" }
 }
 
-/// Waits until exactly one of these agents leads and all of them name it, and returns it.
+/// Waits until exactly one of these agents leads and all of them agree on that, and returns the leader.
 private fn wait_for_common_leader(agents, timeout) {
     let leader = ();
 

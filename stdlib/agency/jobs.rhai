@@ -72,7 +72,7 @@ fn clean_out(server) {
 ///
 /// `jobs::resign_leadership(server: Server | string, options?: map) -> job`
 ///
-/// With the option `undo_moves`, the server gets them back after its next restart.
+/// With the option `undo_moves`, the server becomes their leader again after its next restart.
 /// Errors: as for `move_shard`.
 /// arangosh equivalent: `instanceManager.resignLeaderShip`.
 fn resign_leadership(server) { resign_leadership(server, #{}) }
@@ -120,7 +120,7 @@ fn state() { this.read().state }
 ///
 /// `job.read() -> map`
 ///
-/// Errors: `jobs.not_found`, since the supervision deletes old jobs.
+/// Errors: `jobs.not_found` if the job does not exist, for example because the supervision has deleted it as old.
 fn read() {
     // One request reads all four places, so that a job cannot be missed while it moves.
     let target = this.cluster.agency().read(paths(this)).arango?.Target;
@@ -181,7 +181,7 @@ private fn failure(job, record) {
     errors::of_kind("jobs.failed", message, #{ id: job.id, job: record, reason: record.reason })
 }
 
-/// Returns what a finished job has yet to bring about, or `()`.
+/// Returns which effect of a finished job is still missing, or `()` if none is.
 ///
 /// With replication version 2, arangod can finish a job before a new participant has taken over, and it updates the
 /// shards' lists of servers seconds later.

@@ -74,7 +74,7 @@ fn read() { store::read_parts(this) }
 /// `log.term() -> integer`
 fn term() { store::read_part(this, "Plan").currentTerm?.term ?? 0 }
 
-/// Returns the planned leader. A server that has just failed is the leader until the failover.
+/// Returns the planned leader. A leader that has just failed is still returned until the failover.
 ///
 /// `log.leader() -> Server`
 ///
@@ -182,8 +182,8 @@ fn remove_participant(server, options) {
 ///
 /// `log.set_flags(server: Server | string, changes: map, options?: map) -> ()`
 ///
-/// With `allowedAsLeader` it may be elected, with `allowedInQuorum` it counts towards the write concern, and with
-/// `forced` nothing is committed without it.
+/// `allowedAsLeader` lets the participant be elected, and `allowedInQuorum` makes it count towards the write concern.
+/// With `forced`, nothing is committed without this participant.
 /// Errors: `log.not_a_participant`; `argument.invalid` for an unknown flag; `wait.timeout`.
 fn set_flags(server, changes) { this.set_flags(server, changes, #{}) }
 fn set_flags(server, changes, options) {
@@ -230,7 +230,7 @@ fn set_leader(server, options) {
 ///
 /// `log.bump_term(options?: map) -> ()`
 ///
-/// The election takes a term of its own. A log without a Target keeps its leader, since nobody would elect one.
+/// The election uses up one term. A log without a Target keeps its leader, as the supervision would not elect another.
 /// Errors: `wait.timeout`.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
 fn bump_term() { this.bump_term(#{}) }
@@ -326,8 +326,8 @@ fn wait_until_ready(options) { settle(this, options::checked(options, global::WA
 ///
 /// `log.wait_for_failover(options?: map) -> Server`
 ///
-/// The former leader is the last one that `leader` or this function returned or `set_leader` appointed, or else the one
-/// that is planned now. Option: `timeout`.
+/// "Another" means other than the server last returned by `leader` or this function, or appointed by `set_leader`. If
+/// there is none, it means other than the currently planned leader. Option: `timeout`.
 /// Errors: `wait.timeout`.
 fn wait_for_failover() { this.wait_for_failover(#{}) }
 fn wait_for_failover(options) {
@@ -349,7 +349,7 @@ fn wait_for_failover(options) {
 ///
 /// `log.wait_until(check: function, options?: map) -> ()`
 ///
-/// `check` gets the result of `read`, and returns true, or else what it saw. Option: `timeout`.
+/// `check` gets the result of `read`. It returns true to end the wait, or else what it saw. Option: `timeout`.
 /// Errors: `wait.timeout`.
 fn wait_until(check) { this.wait_until(check, #{}) }
 fn wait_until(check, options) {

@@ -1,6 +1,6 @@
 //! Procedures for servers: reboot ids, removal, maintenance mode, restarts and failure points.
 //!
-//! What takes a single step is a method of the server itself, such as `health`, `suspend` and `wait_until_failed`:
+//! Operations that take a single step, such as `health`, `suspend` and `wait_until_failed`, are methods of the server:
 //!
 //!     import "agency/servers" as servers;
 //!     let server = cluster::current().find("dbserver3");
@@ -23,7 +23,7 @@ const FAIL_POINTS_PATH = "/_admin/debug/failat";
 // A coordinator responds only when the supervision has changed its mode, which takes a while after an election.
 const MAINTENANCE_TIMEOUT_SECONDS = 120;
 
-/// Returns the reboot id of a server, which each start increments; `()` if it is not registered, like an agent.
+/// Returns the reboot id of a server, which each start increments; `()` for an unregistered server, such as an agent.
 ///
 /// `servers::reboot_id(server: Server | string) -> integer | ()`
 ///

@@ -1,7 +1,7 @@
 //! `instanceManager.agencyMgr` of arangosh's test runner, on top of the modules of `agency/`.
 //!
 //! Keys are relative to `/arango/`, except in the bodies of `call`, `write` and `transact`. Requests go to the leader.
-//! Any status but 200 throws, also that of a failed precondition. The id of a log is a number or a string of digits.
+//! Any status but 200 throws, even for a failed precondition. The id of a log is a number or a string of digits.
 //!
 //! ```rhai
 //! import "arangosh/agency_mgr" as agencyMgr;
@@ -76,7 +76,7 @@ fn shouldBeCompleted() { count_running(get_agencyInstances()) == get_agencySize(
 /// `agency_mgr::moreIsAlreadyRunning() -> boolean`
 fn moreIsAlreadyRunning() { count_running(servers::with_role()) > get_agencySize() }
 
-/// Waits for the election in a new agency. It checks nothing unless all agents, and only they, are running.
+/// Waits for the election in a new agency. Does nothing unless all agents are running and no other server is.
 ///
 /// `agency_mgr::detectAgencyAlive(auth?: Object) -> ()`
 ///
@@ -164,7 +164,7 @@ fn nextUniqueLogId() { servers::agency().unique_id() }
 ///
 /// `agency_mgr::getAgency(path: string, method: string, body?: string) -> Object`
 ///
-/// Both bodies are text; that of POST reads the whole tree by default.
+/// The request and response bodies are strings. A POST without a body reads the whole tree.
 fn getAgency(path, method) { getAgency(path, method, ()) }
 fn getAgency(path, method, body) { send_text(method, path, body, #{}) }
 
@@ -200,7 +200,7 @@ fn dumpAgent(agent, path, method, name, directory) {
 /// Errors: those of `dump::agency`.
 fn dumpAgency() { dump::agency(cluster::current()).archive }
 
-/// Takes one dump before a forced shutdown, unless a timeout has caused it. A failure is only logged.
+/// Takes one dump before a forced shutdown, unless a timeout caused the shutdown. A failed dump is only logged.
 ///
 /// `agency_mgr::dumpAgencyIfNotYet(forceTerminate: boolean, timeoutReached?: boolean) -> ()`
 fn dumpAgencyIfNotYet(forceTerminate) { dumpAgencyIfNotYet(forceTerminate, ()) }
@@ -254,7 +254,7 @@ fn serverHealthy(id) { checkServerHealth(id, "GOOD") }
 /// `agency_mgr::serverFailed(id: string) -> boolean`
 fn serverFailed(id) { checkServerHealth(id, "FAILED") }
 
-/// Removes a failed server from the cluster; one that is gone is no error.
+/// Removes a failed server from the cluster. It is not an error if the server is already gone.
 ///
 /// `agency_mgr::removeServerFromAgency(id: string) -> ()`
 ///
@@ -278,12 +278,12 @@ fn registerAgencyTestBegin(name) { set(`Testing/${name}/Begin`, time::iso8601())
 /// `agency_mgr::registerAgencyTestEnd(name: string) -> ()`
 fn registerAgencyTestEnd(name) { set(`Testing/${name}/End`, time::iso8601()); }
 
-/// Calls a function with this manager until it returns true or undefined; an Error that it returns means "not yet".
+/// Calls `check` with this manager until it returns true or undefined. Returning an Error means "not yet".
 ///
 /// `agency_mgr::waitFor(check: function, tries?: integer, onError?: function) -> any`
 ///
-/// Errors: the last Error after 240 tries, unless `onError` takes it; what `check` throws; an Error for any other
-/// result.
+/// Errors: the last Error from `check` after 240 tries, unless `onError` is given to handle it; anything that `check`
+/// throws; an Error if `check` returns any other value.
 fn waitFor(check) { waitFor(check, (), ()) }
 fn waitFor(check, tries) { waitFor(check, tries, ()) }
 fn waitFor(check, tries, onError) {
@@ -352,7 +352,7 @@ fn readReplicatedLogAgency(database, logId) {
 ///
 /// `agency_mgr::getReplicatedLogLeaderPlan(database: string, logId: any, nothrow?: boolean) -> Object`
 ///
-/// Errors: an Error if it has no leader; with `nothrow` that is returned.
+/// Errors: an Error if the log has no leader. With `nothrow`, the Error is returned instead of thrown.
 fn getReplicatedLogLeaderPlan(database, logId) { getReplicatedLogLeaderPlan(database, logId, ()) }
 fn getReplicatedLogLeaderPlan(database, logId, nothrow) {
     let term = store::read_parts(logs::at(database, logId)).plan?.currentTerm;
@@ -390,7 +390,7 @@ fn replicatedLogLeaderEstablished(database, logId, term, participants) {
     check_of(logs::at(database, logId), |log| logs::not_established(log, term, ids))
 }
 
-/// Creates a log on so many DB-servers, 3 by default, and waits for its leader.
+/// Creates a log on the given number of DB-servers, 3 by default, and waits for its leader.
 ///
 /// `agency_mgr::createReplicatedLog(database: string, config: Object, count?: integer) -> Object`
 ///
@@ -580,7 +580,7 @@ private fn warn_on_error(warning, action) {
     }
 }
 
-/// Returns a check for `waitFor`, given a function that returns what a log lacks.
+/// Returns a check for `waitFor`, given a function that reports why a log is not ready.
 private fn check_of(log, problem_of) {
     || {
         let problem = problem_of.call(log);

@@ -11,8 +11,8 @@
 ///
 /// `aql::aql(strings: List, rest: List) -> Object`
 ///
-/// A collection or a view becomes `@@valueN`, a result of `aql` or `literal` its text, and undefined nothing. Any
-/// other value becomes `@valueN`; identical values share one parameter.
+/// A collection or a view becomes `@@valueN`. A result of `aql` or `literal` is inserted as text, and undefined is left
+/// out. Any other value becomes `@valueN`; identical values share one parameter.
 fn aql(strings, rest) {
     let template = js::object(#{ strings: strings, values: rest });
     let built = js::object(#{ query: "", bindVars: #{} });

@@ -70,7 +70,7 @@ fn getMinReplicationFactor() { get(["get_min_replication_factor"]).minReplicatio
 
 private fn get(segments) { send("GET", segments, ()) }
 
-/// Returns the body as it is: `error` in that of a shard is a fact about the shard.
+/// Returns the body unchanged, because `error` in the response about a shard describes the shard, not the request.
 private fn send(method, segments, body) {
     let path = "/_api/cluster/cluster-info/" + segments.map(|segment| values::encoded(segment)).join("/");
     requests::checked(servers::privileged_request(method, path, body)).parsedBody

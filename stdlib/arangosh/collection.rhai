@@ -169,7 +169,7 @@ fn drop(options) {
     this._status = global::STATUS_DELETED;
 }
 
-/// Inserts a document and returns `_id`, `_key` and `_rev`; for a list, that or an error for each element.
+/// Inserts a document and returns `_id`, `_key` and `_rev`. For a list, returns these or an error for each element.
 ///
 /// `collection.insert(data: any, options?: Object) -> any`
 ///
@@ -220,7 +220,7 @@ fn exists(selector, options) {
     if document == () { false } else { js::pick(document, ["_id", "_key", "_rev"]) }
 }
 
-/// Replaces a document, or those of a list; the option `overwrite` turns off the check of revisions.
+/// Replaces a document or a list of documents; the option `overwrite` turns off the revision check.
 ///
 /// `collection.replace(selector: any, data: any, options?: Object) -> any`
 ///
@@ -230,7 +230,7 @@ fn replace(selector, data, options, waitForSync) {
     documents::change(this, "PUT", selector, data, options)
 }
 
-/// Changes attributes of a document, or of those of a list; the option `overwrite` turns off the check of revisions.
+/// Changes attributes of a document or a list of documents; the option `overwrite` turns off the revision check.
 ///
 /// `collection.update(selector: any, patch: any, options?: Object) -> any`
 ///
@@ -240,7 +240,7 @@ fn update(selector, patch, options, keepNull, waitForSync) {
     documents::change(this, "PATCH", selector, patch, options)
 }
 
-/// Removes a document, or those of a list; the option `overwrite` turns off the check of revisions.
+/// Removes a document or a list of documents; the option `overwrite` turns off the revision check.
 ///
 /// `collection.remove(selector: any, options?: Object) -> any`
 ///
@@ -292,7 +292,7 @@ fn replaceByExample(example, data, options, limit) {
     write_matching(this, example, "REPLACE doc WITH @data", #{ data: data }, options)
 }
 
-/// Updates the documents that match an example, and returns their number; also has `keepNull` and `mergeObjects`.
+/// Updates the documents that match an example, and returns their number; extra options: `keepNull`, `mergeObjects`.
 ///
 /// `collection.updateByExample(example: Object, patch: Object, options?: Object) -> integer`
 ///
@@ -410,7 +410,7 @@ private fn send(collection, method, path, parts) {
     api::send(collection, method + " /_api/collection/{_name}" + path, parts)
 }
 
-/// The parts of a request whose query has the arguments that are truthy.
+/// Returns request parts with a query string made of those arguments that are truthy.
 private fn flags(arguments) { #{ query: values::members(js::map_values(js::pick_by(arguments), || true)) } }
 
 /// Many methods take either an object of options, or some of these as single arguments.

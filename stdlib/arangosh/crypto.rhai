@@ -44,7 +44,7 @@ fn sha512(text) { crypto::sha512(text) }
 fn hmac(key, message) { hmac(key, message, ()) }
 fn hmac(key, message, algorithm) { crypto::hmac(key, message, values::given_or(algorithm, "sha256")) }
 
-/// Derives a key of so many bytes from a password, with SHA-1.
+/// Derives a key of the given length in bytes from a password, with SHA-1.
 ///
 /// `crypto::pbkdf2(salt: string, password: string, iterations: integer, length: integer) -> string`
 fn pbkdf2(salt, password, iterations, length) { crypto::pbkdf2(salt, password, iterations, length) }

@@ -8,7 +8,7 @@
 
 import "arangosh/support/api" as api;
 
-// A placeholder: each handle has its own value. `data` is the response with the latest batch.
+// Placeholders only: each cursor has its own values for these fields. `data` is the response with the latest batch.
 export const data = ();
 export const planCacheKey = ();
 export const _cached = ();
@@ -81,7 +81,7 @@ fn retriable() { this._retriable }
 /// `cursor.get__hasMore() -> boolean`
 fn get__hasMore() { this.data.hasMore == true }
 
-/// Deletes the cursor in the server, if that has further batches or keeps the last one for a retry.
+/// Deletes the cursor on the server if the server still has batches to send, or is keeping the last one for a retry.
 ///
 /// `cursor.dispose() -> ()`
 fn dispose() {

@@ -116,7 +116,7 @@ fn _getLicense() { api::send(#{}, "GET /_admin/license") }
 fn _compact() { _compact(()) }
 fn _compact(options) { api::send(#{}, "PUT /_admin/compact", #{ body: values::given_or(options, #{}) }) }
 
-/// Makes sure that later calls see the server's current state; they always do, since nothing is cached.
+/// Does nothing: no state is cached here, so later calls always see the server's current state.
 ///
 /// `db::_flushCache() -> ()`
 fn _flushCache() { () }
@@ -235,8 +235,8 @@ fn _dropIndex(index) { collection_of_index(index).dropIndex(index) }
 ///
 /// `db::_query(query: any, bindVars?: Object, cursorOptions?: Object, options?: Object) -> cursor`
 ///
-/// `cursorOptions` are `count`, `batchSize` and `ttl`; a single object of options serves as both kinds. An object with
-/// `query` and `bindVars`, such as a result of `aql`, takes the place of the first two arguments.
+/// `cursorOptions` are `count`, `batchSize` and `ttl`. Without `options`, that object may hold query options too. An
+/// object with `query` and `bindVars`, such as a result of `aql`, takes the place of the first two arguments.
 fn _query(query) { _query(query, (), (), ()) }
 fn _query(query, bindVars) { _query(query, bindVars, (), ()) }
 fn _query(query, bindVars, cursorOptions) { _query(query, bindVars, cursorOptions, ()) }
@@ -272,7 +272,7 @@ fn _createStatement(query) {
     statement
 }
 
-/// Has the server plan a query, and throws its error. The text that arangosh prints for a plan is not provided.
+/// Has the server plan a query, and throws any error it reports. Unlike arangosh, this cannot print the plan.
 ///
 /// `db::_explain(query: any, bindVars?: Object, options?: Object) -> ()`
 ///
@@ -284,7 +284,7 @@ fn _explain(query, bindVars, options) {
     js::unsupported("the text of db._explain is not provided; db._createStatement(query).explain() returns the plan");
 }
 
-/// Runs a query with profiling, and throws its error. The text that arangosh prints for a profile is not provided.
+/// Runs a query with profiling, and throws any error it causes. Unlike arangosh, this cannot print the profile.
 ///
 /// `db::_profileQuery(query: any, bindVars?: Object, options?: Object) -> ()`
 ///
@@ -319,7 +319,7 @@ fn _transactions() { api::send(#{}, "GET /_api/transaction").transactions }
 ///
 /// `db::_executeTransaction(spec: Object) -> any`
 ///
-/// `port` keeps the text of a function that is written there.
+/// If `action` is written as a function in the call, `agencysh port` keeps its source text.
 /// Errors: 10 without `collections` or `action`.
 fn _executeTransaction(spec) {
     let body = transactions::body_of(spec);

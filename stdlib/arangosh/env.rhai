@@ -9,7 +9,7 @@
 
 import "arangosh/support/servers" as servers;
 
-/// Returns the default of a variable: `INSTANCEINFO` describes the cluster of the run, which is started for that.
+/// Returns the default of a variable. Reading `INSTANCEINFO` starts the cluster of the run in order to describe it.
 ///
 /// `env::member(name: string) -> string | ()`
 fn member(name) {

@@ -96,7 +96,7 @@ fn get_any() { expectations::changed(this, #{ needs_any: true }) }
 /// `expectation.get_all() -> expectation`
 fn get_all() { expectations::changed(this, #{ needs_any: false }) }
 
-/// Makes comparisons apply to the length; called, it is `lengthOf`.
+/// Makes comparisons apply to the length. When called as a method, it is the same as `lengthOf`.
 ///
 /// `expectation.get_length() -> expectation`
 fn get_length() {
@@ -113,7 +113,7 @@ fn get_a() { callable(link(this), |type, message| has_type(noted(this, message),
 /// `expectation.get_an() -> expectation`
 fn get_an() { this.a }
 
-/// Makes `keys` allow other keys; called, it asserts an element, a substring, or members of an object.
+/// Makes `keys` allow other keys. When called as a method, it asserts an element, a substring, or object members.
 ///
 /// `expectation.get_include() -> expectation`
 fn get_include() {
@@ -249,7 +249,7 @@ fn most(limit, message) { compared(noted(this, message), js::at_most(measure(thi
 /// `expectation.lte(limit: any, message?: any) -> expectation`
 fn lte(limit, message) { this.most(limit, message) }
 
-/// Asserts that the value, or its length, is in a range with both ends.
+/// Asserts that the value, or its length, is in a range, including both ends.
 ///
 /// `expectation.within(low: any, high: any, message?: any) -> expectation`
 fn within(low, high, message) {
@@ -377,7 +377,7 @@ fn keys(rest) {
     expectations::verify(this, holds, "have the keys", [names])
 }
 
-/// Asserts a function that throws: anything, a class, an error, or a message with a substring or pattern.
+/// Asserts that a function throws. An argument may require a class, an error, or a substring or pattern of the message.
 ///
 /// `expectation.throw_(expected?: any, text?: any, message?: any) -> expectation`
 fn throw_(expected, text, message) {
@@ -418,7 +418,7 @@ private fn noted(expectation, message) {
     if js::truthy(message) { expectations::changed(expectation, #{ message: message }) } else { expectation }
 }
 
-/// The expectation for what an assertion needs with or without `not`.
+/// The expectation without `not`, for conditions that must hold whether or not the assertion is negated.
 private fn precondition(expectation) { expectations::changed(expectation, #{ is_negated: false }) }
 
 private fn is_same(state, a, b) { if state.is_deep == true { js::is_equal(a, b) } else { js::identical(a, b) } }

@@ -17,7 +17,7 @@ export const pathSeparator = fs::SEPARATOR;
 /// `fs::join(rest: List) -> string`
 fn join(rest) { fs::join(js::plain(rest)) }
 
-/// Joins a path to a directory that it cannot leave.
+/// Joins a path to a directory, such that the result cannot be outside that directory.
 ///
 /// `fs::safeJoin(base: string, relative: string) -> string`
 fn safeJoin(base, relative) { fs::safe_join(base, relative) }
@@ -108,7 +108,7 @@ fn read(path) { fs::read(path) }
 ///
 /// `fs::readFileSync(path: string, encoding?: any) -> string | Buffer`
 ///
-/// `encoding` is one of `js::buffer`, or an object with one. Without it, the result is a buffer.
+/// `encoding` is an encoding that `js::buffer` accepts, or an object with one. Without it, the result is a buffer.
 fn readFileSync(path) { readBuffer(path) }
 fn readFileSync(path, encoding) {
     let name = encoding_name(encoding);

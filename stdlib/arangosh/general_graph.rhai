@@ -28,7 +28,7 @@ fn _exists(name) {
     api::send(#{ name: name }, "GET /_api/gharial/{name}", #{ unless: [errors::GRAPH_NOT_FOUND] }) != ()
 }
 
-/// Drops a graph, and if asked to those of its collections that no other graph has.
+/// Drops a graph. Optionally also drops those of its collections that no other graph uses.
 ///
 /// `general_graph::_drop(name: string, dropCollections?: boolean) -> ()`
 fn _drop(name) { _drop(name, ()) }

@@ -12,7 +12,7 @@ import "arangosh/support/values" as values;
 ///
 /// `globals::get_SYS_IS_V8_BUILD() -> boolean`
 ///
-/// arangosh knows this from the build that it shares with the server; here each use sends a request.
+/// In arangosh this is a constant, because it is built together with the server. Here, each use sends a request.
 fn get_SYS_IS_V8_BUILD() {
     let details = api::send(#{}, "GET /_api/version?details=true").details;
     (details["v8-version"] ?? "none") != "none"

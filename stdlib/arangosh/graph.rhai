@@ -75,7 +75,7 @@ fn _editEdgeDefinitions(definition, options) {
     change(this, "PUT", "edge/" + values::encoded(definition.collection), #{ fields: fields });
 }
 
-/// Removes the definition of an edge collection, and drops that if asked to.
+/// Removes the definition of an edge collection, and optionally drops the collection.
 ///
 /// `graph._deleteEdgeDefinition(name: string, dropCollection?: boolean) -> ()`
 fn _deleteEdgeDefinition(name, dropCollection) {

@@ -112,7 +112,7 @@ fn stopServerWaitFailed(server) {
     server.wait_until_failed();
 }
 
-/// Resumes a server, or all suspended ones, and waits until the health status is GOOD; a running one is no error.
+/// Resumes a server, or all suspended ones, and waits until the health status is GOOD. The server may be running.
 ///
 /// `instance_manager::continueServerWaitOk(server?: any) -> ()`
 ///
@@ -195,7 +195,7 @@ fn debugSetFailAt(point) { debugSetFailAt(point, (), ()) }
 fn debugSetFailAt(point, role) { debugSetFailAt(point, role, ()) }
 fn debugSetFailAt(point, role, server) { fail_points::set_on(point, role, server); }
 
-/// Removes a failure point from all servers, or those that match; from a suspended one when it is resumed.
+/// Removes a failure point from all servers, or those that match. On a suspended server, this happens when it resumes.
 ///
 /// `instance_manager::debugRemoveFailAt(point: string, role?: string, server?: any) -> ()`
 fn debugRemoveFailAt(point) { debugRemoveFailAt(point, (), ()) }

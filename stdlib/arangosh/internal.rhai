@@ -66,8 +66,8 @@ fn sleep(seconds) { time::sleep(js::number(seconds)); }
 fn wait(seconds) { wait(seconds, ()) }
 fn wait(seconds, collect) { time::sleep(js::number(seconds)); }
 
-/// Makes waits and requests throw after so many seconds, or never for 0; returns whether the previous deadline had
-/// passed.
+/// Makes waits and requests throw after the given number of seconds, or never for 0; returns whether the previous
+/// deadline had passed.
 ///
 /// `internal::SetGlobalExecutionDeadlineTo(seconds: number) -> boolean`
 fn SetGlobalExecutionDeadlineTo(seconds) { time::set_deadline(seconds) }

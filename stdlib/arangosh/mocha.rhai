@@ -1,7 +1,7 @@
 //! The globals of mocha, which files named `NAME-spec.js` have. Their translation ends with a call of `run`.
 //!
-//! A hook applies to the `describe` around it and to those inside. A test is named `test: ` and the titles of its
-//! groups and its own.
+//! A hook applies to the `describe` around it and to all nested ones. The name of a test is `test: `, followed by the
+//! titles of its groups and its own title.
 //!
 //! ```rhai
 //! import "arangosh/mocha" as mocha;
@@ -201,7 +201,7 @@ private fn enter_group(group) {
     }
 }
 
-/// Runs `after` of the innermost entered groups, for as long as they are done.
+/// Leaves the entered groups from the inside out, running their `after` hooks, until it reaches one that is not done.
 private fn leave_groups(is_done) {
     let entered = global::ENTERED_GROUPS;
     if !js::is_empty(entered) && is_done.call(js::last(entered)) {

@@ -39,7 +39,7 @@ fn isAbsolute(path) { path.starts_with("/") }
 /// `path::dirname(path: string) -> string`
 fn dirname(path) { fs::dir_name(path) }
 
-/// Returns the last segment of a path, without a suffix if it has that.
+/// Returns the last segment of a path, with the given suffix removed if it is present.
 ///
 /// `path::basename(path: string, suffix?: string) -> string`
 fn basename(path) { basename(path, ()) }

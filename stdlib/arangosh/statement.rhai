@@ -24,7 +24,7 @@ export const _ttl = ();
 ///
 /// `statement.bind(name: any, value?: any) -> ()`
 ///
-/// Errors: a string, as in arangosh, unless the name is a string, an integer, or an object without a value.
+/// Errors: throws a string, as arangosh does, unless `name` is a string or an integer, or an object passed alone.
 fn bind(name, value) {
     if js::is_object(name) && js::is_undefined(value) {
         this._bindVars = name;

@@ -7,7 +7,7 @@
 
 import "arangosh/support/api" as api;
 
-/// Registers a task, whose `command` is the text of JavaScript; `port` keeps the text of a function there.
+/// Registers a task whose `command` is JavaScript source. If it is written as a function, `port` keeps its text.
 ///
 /// `tasks::register(spec: Object) -> Object`
 fn register(spec) {

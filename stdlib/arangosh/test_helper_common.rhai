@@ -177,7 +177,7 @@ fn findCollectionServers(database, name, version) {
     js::sort_by(plan.participantsConfig.participants.keys(), |server| if server == leader { 0 } else { 1 })
 }
 
-/// Waits until each shard of a collection has all its planned followers, and at least so many.
+/// Waits until each shard of a collection has all its planned followers, and at least the given number of them.
 ///
 /// `test_helper_common::waitForShardsInSync(name: string, seconds?: number, followers?: integer) -> ()`
 ///
@@ -424,7 +424,7 @@ fn compareStringIds(a, b) {
 /// `test_helper_common::endpointToURL(endpoint: string) -> string`
 fn endpointToURL(endpoint) { http::endpoint_to_url(endpoint) }
 
-/// Inserts in batches what `maker(0)`, `maker(1)` … return, documents or lists, up to `limit` or a falsy result.
+/// Inserts in batches the documents or lists from `maker(0)`, `maker(1)` …, until `limit` or a falsy result is reached.
 ///
 /// `test_helper_common::insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, abort?) -> ()`
 fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize) {
@@ -455,7 +455,7 @@ fn insertManyDocumentsIntoCollection(database, name, maker, limit, batchSize, ab
     }
 }
 
-/// Runs a transaction; returns 0 if it fails with this error, after crashing all servers if asked to, and else 1.
+/// Runs a transaction. Returns 0 if it fails with this error, or else 1. With `crash`, that error crashes all servers.
 ///
 /// `test_helper_common::transactionFailure(spec: Object, errorNum: integer, message?, crash?) -> integer`
 fn transactionFailure(spec, errorNum) { transactionFailure(spec, errorNum, (), ()) }

@@ -23,7 +23,7 @@ const REMOVE_OPTIONS = ["refill_index_caches", "return_old", "silent", "wait_for
 const STORE_OPTIONS = REMOVE_OPTIONS + ["return_new", "skip_document_validation", "version_attribute"];
 const MERGE_OPTIONS = STORE_OPTIONS + ["keep_null", "merge_objects"];
 
-/// Returns the collection for one of `arangosh/db`.
+/// Wraps a collection handle of `arangosh/db` as a collection of this module.
 ///
 /// `collection::of(handle: Object) -> map`
 fn of(handle) {
@@ -138,12 +138,12 @@ fn truncate() { adapter::value(this._handle, "truncate", []) }
 fn properties() { this.properties(()) }
 fn properties(changes) { adapter::value(this._handle, "properties", [changes]) }
 
-/// Lists the shards in `cluster::current()`, each with its leader, followers and waits.
+/// Lists the shards in `cluster::current()`, each with its leader, followers and wait methods.
 ///
 /// `collection.shards() -> array`
 fn shards() { cluster::shards(cluster::current(), this.name, this.database) }
 
-/// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and waits.
+/// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and wait methods.
 ///
 /// `collection.shard(document: map | string) -> Shard`
 ///

@@ -63,7 +63,7 @@ fn count() { adapter::value(this._handle, "count", []) }
 /// `cursor.extra() -> map`
 fn extra() { adapter::value(this._handle, "getExtra", []) }
 
-/// Deletes the cursor in the server, if that has further batches.
+/// Deletes the cursor on the server if the server still has batches to send.
 ///
 /// `cursor.close() -> ()`
 fn close() { adapter::value(this._handle, "dispose", []) }

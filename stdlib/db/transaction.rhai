@@ -16,7 +16,7 @@ import "db/adapter" as adapter;
 import "db/collection" as collections;
 import "db/cursor" as cursors;
 
-/// Returns the transaction for one of `arangosh/db`.
+/// Wraps a transaction handle of `arangosh/db` as a transaction of this module.
 ///
 /// `transaction::of(handle: Object) -> map`
 fn of(handle) {

@@ -64,7 +64,7 @@ fn late_participant(log, state, servers, term, local_states) {
     }
 }
 
-/// Checks that the selected shards of a database, or of all for `()`, list the servers of their logs.
+/// Checks that the selected shards list the servers of their logs. A database of `()` means all databases.
 ///
 /// Coordinators go by these lists, which the supervision copies from the logs some rounds later.
 fn stale_shard(cluster, database, is_selected) {
@@ -90,7 +90,7 @@ fn random_servers(cluster, count) {
     random::shuffle(healthy).extract(0, count)
 }
 
-/// Lists the DB-servers that run and are GOOD. One that was just stopped or suspended is still GOOD in the agency.
+/// Lists the DB-servers that are both running and GOOD. The agency still shows a server as GOOD just after it stops.
 fn healthy_servers(cluster) {
     let health = cluster.agency().tree("Supervision/Health");
     let running = cluster.servers("dbserver").filter(|server| server.state == "running" && server.id != ());
@@ -106,8 +106,8 @@ private fn missing_leader(log, state, healthy) {
     }
 }
 
-/// Checks that the Plan has what the Target requests. The Target's version does not tell: the supervision confirms it
-/// even while a participant cannot be removed (cluster-model.md §4.7).
+/// Checks that the Plan has what the Target requests. Comparing versions is not enough: the supervision confirms the
+/// Target's version even while a participant cannot be removed (cluster-model.md §4.7).
 private fn unplanned_request(log, state, healthy) {
     if state.target == () {
         return;

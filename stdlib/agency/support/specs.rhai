@@ -95,7 +95,7 @@ fn check_id(log, part, spec) {
     }
 }
 
-/// Throws unless the attributes have the types, which are given by paths such as "currentTerm.term".
+/// Throws unless the attributes have the expected types. `types` maps paths such as "currentTerm.term" to type names.
 fn check_types(log, part, spec, types) {
     for path in types.keys() {
         let value = path.split(".").reduce(|parent, name| if type_of(parent) == "map" { parent[name] }, spec);

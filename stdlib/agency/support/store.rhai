@@ -37,7 +37,7 @@ fn read_part(log, part) {
 /// Creates or replaces a part.
 fn set_part(log, part, value) { state::update(assignment(log, part, value), bumping(log, [part])); () }
 
-/// Replaces a part by what `change` makes of it, and returns that. No concurrent write is lost.
+/// Replaces a part with the result of calling `change` on it, and returns the new value. No concurrent write is lost.
 fn update_part(log, part, change) {
     let value = ();
     let compare_and_swap = || {

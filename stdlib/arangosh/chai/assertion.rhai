@@ -9,7 +9,7 @@
 
 import "arangosh/support/expectations" as expectations;
 
-/// Adds a word. Its `getter` has the expectation as `this`; the chain goes on with its result, if it has one.
+/// Adds a word. `getter` is called with the expectation as `this`. If it returns a value, the chain continues with it.
 ///
 /// `assertion::addProperty(name: string, getter: function) -> ()`
 fn addProperty(name, getter) {

@@ -90,7 +90,7 @@ fn example_of(arguments) {
     if arguments.len == 1 { arguments[0] } else { js::from_entries(js::chunk(arguments, 2)) }
 }
 
-/// Returns `query` and `bindVars` for the documents that match an example; `ending` follows, and calls them `doc`.
+/// Returns `query` and `bindVars` to find documents by example. `ending` is appended, and refers to each one as `doc`.
 ///
 /// `documents::example_query(collection: Object, example: Object, ending: string, bind_vars: map) -> Object`
 ///

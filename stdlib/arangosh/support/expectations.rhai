@@ -18,7 +18,7 @@ fn about(subject, message) { handle_of(js::object(#{ subject: subject, message: 
 /// It is never the same object: Rhai writes the links of a chain back, which would make the object contain itself.
 fn changed(expectation, changes) { handle_of(js::assign(js::object(), expectation._state, changes)) }
 
-/// Throws unless a claim about the subject is true, or false after `not`; returns an expectation to go on with.
+/// Throws unless a claim about the subject holds (or, after `not`, does not hold). Returns the next link of the chain.
 ///
 /// `expectations::verify(expectation: expectation, holds: boolean, claim: string, operands: array) -> expectation`
 ///

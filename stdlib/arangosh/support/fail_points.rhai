@@ -27,11 +27,11 @@ fn set_on(point, role, server) {
     }
 }
 
-/// Removes a failure point, or all, from the servers that match; from a suspended one when a script resumes it.
+/// Removes a failure point, or all, from matching servers. On a suspended one, this happens when a script resumes it.
 ///
 /// `fail_points::clear_on(point: any, role: any, server: any) -> ()`
 ///
-/// It is no error if there are none, or if they have no failure points: tests clear whether or not they have set one.
+/// It is not an error if no server matches or supports failure points: tests clear them even if they have set none.
 fn clear_on(point, role, server) {
     let point = if js::truthy(point) { point } else { () };
     for instance in servers::matching(role, server) {

@@ -1,5 +1,5 @@
-//! What arangosh's helpers for replicated logs do differently from `agency/log`: they take any string as the id of a
-//! server, wait for less, and give a shard without a log the log of its own number.
+//! How arangosh's helpers for replicated logs differ from `agency/log`. They accept any string as a server id and wait
+//! for fewer conditions. For a shard without a log, they use the number of the shard as the log id.
 //!
 //! ```rhai
 //! import "arangosh/support/logs" as logs;
@@ -25,7 +25,7 @@ fn at(database, id) {
     store::address(cluster::current(), database, number)
 }
 
-/// Returns the ids of so many random DB-servers, 3 for `()`.
+/// Returns the ids of the given number of random DB-servers, 3 if the number is `()`.
 fn pick(count) { readiness::random_servers(cluster::current(), count ?? 3) }
 
 /// Creates a log in Target, and waits for its leader and for a report of each server in `awaited`.
@@ -44,7 +44,7 @@ fn create_in_plan(database, config, participants) {
     summary + #{ remaining: readiness::healthy_servers(log.cluster).filter(|id| id !in participants) }
 }
 
-/// Returns why the participants do not work in a term under `leader`, which may be `()`; `()` if they do.
+/// Returns why the participants do not work in a term under `leader`, or `()` if they do. `leader` may be `()`.
 fn not_ready(log, term, participants, leader) {
     let state = store::read_parts(log);
     let is_election = specs::leader_of(state.plan) == ();
@@ -61,7 +61,7 @@ fn not_ready(log, term, participants, leader) {
     readiness::unestablished_leader(state, term)
 }
 
-/// Returns why no leader is established in a term, or in the planned one for `()`; `()` if one is.
+/// Returns why no leader is established in a term, or `()` if one is. A term of `()` means the planned term.
 fn not_established(log, term, participants) {
     let state = store::read_parts(log);
     readiness::missing_part(state)
@@ -76,7 +76,7 @@ fn set_part(log, part, spec) {
     store::set_part(log, part, spec);
 }
 
-/// Replaces attributes of the Plan; `counter` is the path of the integer that they must have.
+/// Replaces attributes of the Plan. The new attributes must have an integer at the path `counter`.
 fn set_in_plan(log, attributes, counter) {
     let types = #{};
     types[counter] = "i64";
@@ -85,7 +85,7 @@ fn set_in_plan(log, attributes, counter) {
     ()
 }
 
-/// Returns participants with changes, which are flags by server; `()` removes a server.
+/// Returns the participants after changes, which map a server to its flags, or to `()` to remove it.
 fn merged(participants, changes) {
     let merged = ((participants ?? #{}) + changes).filter(|id, flags| flags != ());
     for flags in changes.values() {

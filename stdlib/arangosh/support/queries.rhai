@@ -15,7 +15,7 @@ const BODY_MEMBERS = ["query", "bindVars", "batchSize", "cache", "count", "optio
 ///
 /// `queries::body_of(query: any, bind_vars: any, cursor_options: any, options: any) -> Object`
 ///
-/// If `query` is an object with `query`, the other arguments move up by one.
+/// If `query` is an object with a member `query`, `bind_vars` is omitted and the later arguments move up by one.
 fn body_of(query, bind_vars, cursor_options, options) {
     if js::is_object(query) && !js::is_function(query.toAQL) {
         return with_options(js::pick(query, global::BODY_MEMBERS), bind_vars, cursor_options);

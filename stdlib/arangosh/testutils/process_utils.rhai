@@ -12,7 +12,7 @@ import "arangosh/support/values" as values;
 ///
 /// `process_utils::makeAuthorizationHeaders(options: Object, args?: Object, secret?: string) -> Object`
 ///
-/// The token is signed with `secret`, or with the secret that the command-line options of a server, `args`, name.
+/// The token is signed with `secret`, or with the secret that is named in `args`, the command-line options of a server.
 fn makeAuthorizationHeaders(options) { makeAuthorizationHeaders(options, (), ()) }
 fn makeAuthorizationHeaders(options, args) { makeAuthorizationHeaders(options, args, ()) }
 fn makeAuthorizationHeaders(options, args, secret) {

@@ -55,7 +55,7 @@ fn launchSnippetInBG(_options, code, key, collection, once) {
     js::object(#{ client: shell, done: false, file: shell.file, key: key })
 }
 
-/// Sets `done` and `failed` of the clients whose shells have ended, and returns the number of the others.
+/// Sets `done` and `failed` of the clients whose shells have ended, and returns how many are still running.
 ///
 /// `shells::joinFinishedBGShells(options: any, clients: List) -> integer`
 ///
@@ -76,7 +76,7 @@ fn joinFinishedBGShells(_options, clients) {
     running(clients).len()
 }
 
-/// Waits until the shells of all clients have ended. As in arangosh, the limit counts half seconds.
+/// Waits until the shells of all clients have ended. As in arangosh, `limit` is in units of half a second.
 ///
 /// `shells::joinBGShells(options: any, clients: List, limit: number, collection?: string) -> ()`
 ///
