@@ -17,7 +17,7 @@ import "options" as options;
 /// `changes` maps paths to values, or to operations such as `#{ op: "delete" }`.
 /// Options: `bump`, an array of the paths of versions to increment; `preconditions`, which maps paths to expected
 /// values, or to conditions such as `#{ oldEmpty: true }`; `cluster` (the current one).
-/// Errors: `agency.precondition_failed` with `failed`, and those of `try_update`.
+/// Errors: `agency.precondition_failed`, whose context lists the failed paths in `failed`, and those of `try_update`.
 /// arangosh equivalent: `agencyMgr.set(…)` followed by `agencyMgr.increaseVersion(…)`.
 ///
 /// ```rhai

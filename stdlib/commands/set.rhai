@@ -6,7 +6,7 @@ import "transactions" as transactions;
 fn command() {
     #{
         about: "Replace the value at a path in the agency",
-        details: "--force is needed if keys or elements would be lost, or a value at a parent path.",
+        details: "You need --force to remove keys or elements, or to turn a value at a parent path into an object.",
         arguments: [
             #{
                 name: "path",

@@ -1,4 +1,4 @@
-//! Calls the modules of `arangosh`, which declare the requests, with Rhai's values, options and errors.
+//! Lets `db` reuse the requests of the `arangosh` modules by converting values, options and errors to and from Rhai's.
 //!
 //! ```rhai
 //! import "db/adapter" as adapter;

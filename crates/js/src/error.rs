@@ -62,7 +62,8 @@ pub(crate) fn throw(ctx: &Call, error: JsObject) -> Box<EvalAltResult> {
     Box::new(EvalAltResult::ErrorRuntime(error.into(), ctx.call_position()))
 }
 
-/// Aborts the run at a JavaScript feature that we lack. The script's `catch` blocks were not written for this error.
+/// Aborts the run at a JavaScript feature that we lack. The error cannot be caught, because the script's `catch` blocks
+/// do not expect it.
 pub(crate) fn unsupported(ctx: &Call, message: &str) -> Box<EvalAltResult> {
     abort(ctx, "port.unsupported", message)
 }
@@ -182,8 +183,8 @@ pub mod natives {
     ///
     /// Values thrown by scripts are returned unchanged. Errors of Rhai and of built-in functions get `message`, `name`,
     /// `stack` and, if available, `errorNum`, `errorMessage`, `code`, `kind`, `context`.
-    /// Errors: `port.unsupported`, which ends the run, for an error of Rhai where JavaScript has none: a missing member
-    /// of a string or number, an overflow, a data race.
+    /// Errors: `port.unsupported` if Rhai raised an error that JavaScript would not raise, such as a missing member of
+    /// a string or number, an overflow or a data race. This ends the run.
     /// arangosh equivalent: `catch (error)`.
     ///
     /// ```rhai

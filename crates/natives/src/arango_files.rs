@@ -12,7 +12,7 @@ pub(super) mod natives {
     /// `arango::send_file(path: string, file: string, headers?: map) -> any`
     ///
     /// `path` and `headers` are those of `arango::get`. No content type is sent unless `headers` has one.
-    /// Errors: as for `fs::read_blob` and `arango::get`; `permission.files` (11).
+    /// Errors: those of `fs::read_blob` and `arango::get`, including `permission.files` (error number 11).
     /// arangosh equivalent: `arango.SEND_FILE`.
     ///
     /// ```rhai

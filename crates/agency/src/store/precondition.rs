@@ -69,7 +69,8 @@ fn is_old(node: Option<&Value>, argument: &Value) -> bool {
     }
 }
 
-/// Returns whether a node is a lock without a holder. Hidden keys count here, unlike in comparisons.
+/// Returns whether a node is a lock without a holder. A node with only hidden keys (starting with `.`) is not unlocked,
+/// although `equal_node` ignores such keys.
 pub(super) fn is_unlocked(node: &Value) -> bool {
     node.as_object().is_some_and(Object::is_empty)
 }

@@ -67,7 +67,8 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// `left operator right` with Rhai's operator of the same symbol, and the line break that the source has there.
+    /// Emits `left operator right`, using the Rhai operator with the same symbol. Keeps a line break if the source has
+    /// one between the operands.
     pub(super) fn infix(&self, left: Operand<'_>, operator: BinaryOp, right: Operand<'_>) -> rhai::Expr {
         let starts_line = self.source.breaks(left.source.span.end, right.source.span.start);
         rhai::Expr::Binary {

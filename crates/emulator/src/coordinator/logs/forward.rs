@@ -39,7 +39,7 @@ impl Coordinator {
 
         let body = request.value().await?;
 
-        // inserts arrive here without a catch-up, so the Plan may be stale
+        // inserts skip `catch_up`, which waits for the agency's latest commits, so the local Plan may be stale
         let stale = planned_log(&self.view().tree(), log).ok().cloned();
         if stale.is_some()
             && let Some(response) = self.send_to_leader(request, log, call, body.as_ref()).await?
@@ -102,8 +102,8 @@ impl Coordinator {
         }
     }
 
-    /// Waits until a term has ended, and then for as long as the old leader should need to report that. A suspended
-    /// leader never reports it.
+    /// Waits until the Plan no longer shows `term`. Then waits another `probe_timeout`, to give the old leader time to
+    /// respond. A suspended leader never responds.
     async fn term_ended(&self, log: &LogName, term: Option<u64>) {
         let ended = self.wait_for(Duration::MAX, |tree| {
             let plan = planned_log(tree, log).ok().and_then(|plan| from_value(plan).ok());
