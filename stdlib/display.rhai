@@ -99,7 +99,8 @@ private fn table(handles, names, columns, identify, read) {
         try {
             row += if seconds > 0 { time::with_deadline(seconds, read.curry(handle)) } else { #{ note: "not asked" } };
         } catch (error) {
-            row.note = if time::monotonic() - start >= seconds { "no response" } else { error.message };
+            // Timeouts are rounded, so a request may give up a moment before the deadline.
+            row.note = if time::monotonic() - start >= seconds - 0.01 { "no response" } else { error.message };
         }
         rows.push(row);
     }
