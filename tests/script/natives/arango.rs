@@ -114,8 +114,8 @@ fn a2_an_error_body_sets_number_and_message_without_an_exception() {
         int(response["parsed_body"].as_map_ref().as_deref().unwrap(), "errorNum"),
         1200
     );
-    engine
-        .assert_true("let r = arango::head_raw(`/bare`); r.error && r.error_num == 503 && r.error_message == `Reason`");
+    engine.assert_true("let r = arango::head_raw(`/bare`); r.error && r.error_num == 503");
+    engine.assert_true("arango::head_raw(`/bare`).error_message == `Service Unavailable`");
 }
 
 #[test]
