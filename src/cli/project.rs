@@ -22,7 +22,7 @@ use crate::host::{Host, HostBuilder, read_script, shortest_path};
 const FILE_NAME: &str = "agencysh.toml";
 
 /// The hint for an error in the structure of the file.
-const FORMAT: &str = "the file has module-path = [\"FOLDER\", …], working-dir = \"FOLDER\", \
+const FORMAT: &str = "the file has module-path = [\"DIR\", …], working-dir = \"DIR\", \
                       allow-unsupported = true and a table [cluster]";
 
 /// Options of a cluster whose values are paths.

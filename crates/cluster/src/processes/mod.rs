@@ -77,13 +77,13 @@ pub enum ProcessClusterError {
     #[error("no topology file '{}': `cluster up --topology FILE` writes it and removes it at its end", .path.display())]
     NoTopology { path: PathBuf },
     /// The directory of the topology file does not exist.
-    #[error("the folder of the topology file '{}' does not exist", .path.display())]
+    #[error("the directory of the topology file '{}' does not exist", .path.display())]
     NoFolder { path: PathBuf },
     /// The topology file belongs to a running cluster.
     #[error("'{}' belongs to a running cluster: stop it with `cluster down`, or use another file", .path.display())]
     TopologyInUse { path: PathBuf },
     /// The data directory belongs to a running cluster.
-    #[error("'{}' is used by a running cluster: stop it, or use another folder", .data.display())]
+    #[error("'{}' is used by a running cluster: stop it, or use another directory", .data.display())]
     InUse { data: PathBuf },
     /// The persisted agents have other ports, or their number differs.
     #[error(
