@@ -11,7 +11,7 @@ use crate::words::{count, duration, listed, names, plain, server_with_state, wor
 #[derive(Debug)]
 pub(crate) struct Wait {
     pub(crate) reason: String,
-    /// What the operator has to do if the job cannot continue by itself.
+    /// The action that the operator must take if the job is blocked.
     pub(crate) next_step: Option<String>,
 }
 

@@ -58,7 +58,7 @@ pub enum Read {
 /// The read set of a [recording](Tree::recording) tree.
 #[derive(Clone, Debug, Default)]
 pub struct Reads {
-    /// What was read at each absolute path.
+    /// The result of reading each absolute path.
     pub paths: BTreeMap<String, Read>,
     /// True if a read touched a part that is not included in the tree, which makes its result meaningless.
     pub is_uncertain: bool,

@@ -161,7 +161,7 @@ pub struct TestResult {
     pub output: String,
     /// Additional information, such as the path of a dump.
     pub notes: Vec<String>,
-    /// What has happened from `set_up` until the failure; empty if the test has never failed.
+    /// The events from `set_up` until the failure; empty if the test has never failed.
     pub timeline: Timeline,
 }
 

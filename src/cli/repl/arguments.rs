@@ -7,7 +7,7 @@ use crate::cli::script_commands;
 use crate::cli::session::SessionCommand;
 use crate::host::stdlib;
 
-/// What may be typed at the cursor.
+/// The kind of argument that is expected at the cursor.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Expected {
     /// One of these subcommands, options or values.

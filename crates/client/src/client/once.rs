@@ -25,7 +25,7 @@ const TERM_PATH: &str = "/.agency/term";
 /// Time for a late request to arrive, or for the term to change; then its outcome is unknown.
 const LATE_REQUEST_WAIT: Duration = Duration::from_secs(2);
 
-/// What a client last learned about the agency's log.
+/// The state of the agency's log as this client last observed it.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Fence {
     /// The term, or `None` if the agency does not report it.

@@ -1,4 +1,4 @@
-//! What a listener learns about each request of a run. Headers, query and body are left out, as they may hold secrets.
+//! The record of a request that a listener receives. Headers, query and body are left out, as they may hold secrets.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::OnceLock;

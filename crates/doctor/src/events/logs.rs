@@ -55,7 +55,7 @@ pub(super) fn is_standalone(log: &Log<'_>) -> bool {
     !log.plan.at("properties/implementation/parameters/groupId").exists()
 }
 
-/// What has changed about the participants and the write concern, if anything has.
+/// Returns the event for a change of the participants or the write concern, if there was one.
 fn changed(old: &Log<'_>, new: &Log<'_>) -> Option<Occurrence> {
     let (before, after) = (old.participants(), new.participants());
     let removed = before.iter().filter(|id| !after.contains(id));

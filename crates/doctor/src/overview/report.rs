@@ -171,7 +171,7 @@ pub struct JobSummary {
     pub finished: Option<SystemTime>,
     /// Why the job has not ended yet, or a remark that the tree does not show why. `None` once it has ended.
     pub waiting: Option<String>,
-    /// What the operator has to do if the job cannot continue by itself.
+    /// The action that the operator must take if the job is blocked.
     pub next_step: Option<String>,
     /// Why it has failed.
     pub reason: Option<String>,

@@ -19,7 +19,7 @@ use agencysh_natives::cluster::activity::ClusterChange;
 
 pub(crate) use collect::TestStart;
 
-/// What has happened from `set_up` until a failure. It is displayed with a line for each entry.
+/// The events from `set_up` until a failure. `Display` prints a line for each entry.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Timeline {
     /// The entries, the oldest first.
@@ -37,7 +37,7 @@ pub struct TimelineEntry {
     pub after: Option<Duration>,
     /// The line of the test that has caused it.
     pub line: Option<SourceLine>,
-    /// What has happened.
+    /// The kind of event.
     pub kind: EntryKind,
 }
 

@@ -103,7 +103,7 @@ fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
     rows
 }
 
-/// What the entries of one row have in common.
+/// The key by which entries are grouped into one row.
 #[derive(PartialEq, Eq, Hash)]
 struct RepeatKey<'a> {
     line: Option<&'a SourceLine>,
