@@ -39,7 +39,7 @@ fn other_server(servers) {
     cluster::current().servers("dbserver").map(|server| server.id).find(|id| !servers.contains(id))
 }
 
-/// Asks for a move of the leader of a shard of `orders`, and returns both servers.
+/// Asks to move the leader of an `orders` shard, and returns both servers.
 fn move_orders() {
     let shard = first_shard("orders");
     let move = #{

@@ -109,7 +109,7 @@ impl Agency {
         }
     }
 
-    /// Returns whether a key exists, also with the value null, ``{}`` or ``[]``::
+    /// Returns whether a key exists, even with the value null, ``{}`` or ``[]``::
     ///
     ///     agency.exists("Plan/Version")
     fn exists(&self, py: Python<'_>, path: &str) -> PyResult<bool> {
@@ -353,7 +353,7 @@ impl Agency {
         from_json(py, &state)
     }
 
-    /// Returns the same agency with a path prefix for all operations, also for paths that begin with ``/``::
+    /// Returns the same agency with a path prefix for all operations, even for paths that begin with ``/``::
     ///
     ///     own = agency.prefix("Tests/mine")
     ///     own.set("x", 1)              # at /arango/Tests/mine/x

@@ -191,7 +191,7 @@ fn python_has_ended() -> NativeError {
     NativeError::internal("python.ended", "Python has shut down")
 }
 
-/// Removes the innermost callback, also after a panic.
+/// Removes the innermost callback, even after a panic.
 struct ActiveGuard;
 
 impl Drop for ActiveGuard {

@@ -332,7 +332,7 @@ impl Cluster {
         self.run(py, move |servers| Ok(servers.control().sleep(duration)?))
     }
 
-    /// Ends all faults of the network; does nothing with servers in other processes::
+    /// Ends all network faults; does nothing with servers in other processes::
     ///
     ///     cluster.heal()
     fn heal(&self, py: Python<'_>) -> PyResult<()> {

@@ -111,7 +111,7 @@ pub(crate) fn run_interruptible<T: Send>(
     }
 }
 
-/// Removes the innermost blocking call, also after a panic.
+/// Removes the innermost blocking call, even after a panic.
 struct CallGuard;
 
 impl CallGuard {

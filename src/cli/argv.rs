@@ -193,7 +193,7 @@ fn take_config_option(text: &str, rest: &mut VecDeque<OsString>, config: &mut Co
     true
 }
 
-/// Returns name and value of one of [`ARANGOSH_OPTIONS`]; the value may be the first of `rest`.
+/// Returns the name and value of one of [`ARANGOSH_OPTIONS`]; the value may be the first of `rest`.
 fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'static str, String)> {
     let (name, value) = split_option(text.strip_prefix("--")?);
     let (name, option) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)?;

@@ -51,7 +51,7 @@ impl ConfigFiles {
         self.definitions.insert(key.to_owned(), value.to_owned());
     }
 
-    /// Returns name and value of the options in all files. A name that is not in `known` is an error.
+    /// Returns the name and value of the options in all files. A name that is not in `known` is an error.
     pub(super) fn read(&self, known: &[&str]) -> Result<Vec<(String, String)>, ConfigFileError> {
         let mut options = Vec::new();
         for file in &self.files {

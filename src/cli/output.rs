@@ -23,7 +23,7 @@ const ERASE_LINE: &str = "\r\x1b[K";
 /// Width of a terminal that does not report its size.
 const DEFAULT_COLUMNS: usize = 80;
 
-/// Set while the last line of the terminal is that of [`show_status`].
+/// Set while the last line of the terminal shows the output of [`show_status`].
 static HAS_STATUS: AtomicBool = AtomicBool::new(false);
 
 /// Colours of a terminal, as SGR parameters.

@@ -46,7 +46,7 @@ fn summary(replayed: &ReplayResult) -> String {
     format!("{} entries applied, up to index {}", replayed.entries, replayed.index)
 }
 
-/// As [`verify`], for a recorded tree that is that of an earlier `index`.
+/// As [`verify`], for a tree that was recorded at an earlier `index`.
 fn verify_follower(
     options: &GlobalOptions,
     dump: &RecordedLog,

@@ -68,7 +68,7 @@ pub(super) fn run(options: &GlobalOptions, name: &str, matches: &ArgMatches) -> 
     })
 }
 
-/// Runs a command in a host for the agency of the command line, and reports its error.
+/// Runs a command against the agency that the command line selects, and reports any error.
 pub(super) fn run_in_host(
     options: &GlobalOptions,
     name: &str,
@@ -132,7 +132,8 @@ pub(super) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
             error.location = None;
             error.trace.clear();
 
-            // Commands written in Rust have no hint yet. Add only this one: other hints name script functions.
+            // Errors from commands written in Rust have no hint at this point. Add only the authentication hint,
+            // because the other hints name script functions.
             if exit_code == ExitCode::UNAUTHORIZED && error.hint.is_none() {
                 error.hint = agencysh_lint::hint_for(&error.kind).map(str::to_owned);
             }

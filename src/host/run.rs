@@ -257,8 +257,8 @@ impl Host {
         self.run_on_script_stack(move |interpreter| Linter::new(interpreter).check(&name, &text))
     }
 
-    /// Returns name and source text of the module that the script `importer` imports as `path`; `None` if it cannot be
-    /// read.
+    /// Returns the name and source text of the module that the script `importer` imports as `path`; `None` if it cannot
+    /// be read.
     pub fn module_text(&self, importer: impl AsRef<Path>, path: &str) -> Option<(String, String)> {
         self.interpreter
             .resolver

@@ -27,7 +27,7 @@ pub enum Target {
     None,
     /// A cluster with any backend, started on first use and stopped with the host. [`LaunchOptions`] convert to this.
     ///
-    /// The virtual time of a simulated cluster is that of the host's scripts, too. Unless its options have a seed, it
+    /// A simulated cluster shares its virtual time with the host's scripts. Unless its options have a seed, it
     /// gets that of [`HostBuilder::seed`](super::HostBuilder::seed), or a random one.
     ///
     /// ```
@@ -79,7 +79,7 @@ impl Target {
         }
     }
 
-    /// The environment of a host with this target; `seed` is that of a new simulation, unless the target has one.
+    /// The environment of a host with this target; `seed` is used for a new simulation, unless the target has one.
     #[cfg_attr(
         not(feature = "emulator"),
         expect(unused_variables, reason = "there are no simulations")

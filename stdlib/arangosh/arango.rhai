@@ -1,6 +1,6 @@
 //! arangosh's `arango`: the connection to the current server.
 //!
-//! The functions named after HTTP methods return what the server responds, also if that is an error. They throw an
+//! The functions named after HTTP methods return what the server responds, even if that is an error. They throw an
 //! ArangoError only if there is no response. A body that is neither a string nor a buffer is sent as JSON.
 //!
 //! ```rhai

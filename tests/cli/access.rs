@@ -24,7 +24,7 @@ fn with_internal_addresses(text: &str) -> String {
     text.replace("127.0.0.1", "127.0.0.2")
 }
 
-/// Forwards a port. The addresses in the responses are those of a network in which nothing responds.
+/// Forwards a port. The addresses in the responses belong to a network in which nothing responds.
 fn forward(url: &str) -> MockServer {
     let (url, http) = (url.to_owned(), HttpClient::new(HttpOptions::default()).unwrap());
 

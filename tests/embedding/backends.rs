@@ -143,7 +143,7 @@ impl TestCluster {
             .timeout(TIMEOUT)
     }
 
-    /// Returns status and body of the response.
+    /// Returns the status and body of the response.
     #[track_caller]
     fn send(&self, server: &str, method: &str, path: &str, body: &str) -> (u16, Value) {
         let request = self.request(server, method, path, body);

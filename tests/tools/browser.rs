@@ -104,7 +104,7 @@ impl Browser {
         result["result"]["value"].take()
     }
 
-    /// Waits until the page shows a text, also in tooltips.
+    /// Waits until the page shows a text, including in tooltips.
     pub(crate) fn wait_for(&mut self, text: &str) {
         self.wait_until(&format!("content().includes({})", json!(text)));
     }

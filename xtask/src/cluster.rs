@@ -33,7 +33,7 @@ pub(crate) struct Server {
 impl Cluster {
     /// Starts a cluster with its files in `folder`, and waits until it is ready.
     ///
-    /// `options` are those of `cluster up`; paths in them are relative to `folder`.
+    /// `options` are passed to `cluster up`; paths in them are relative to `folder`.
     pub(crate) fn start(program: &Path, folder: &Path, options: &[&str]) -> Result<Self> {
         fs::create_dir_all(folder)?;
         let log = folder.join("cluster.log");

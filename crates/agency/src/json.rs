@@ -9,7 +9,7 @@ use serde_json::ser::Formatter;
 use super::value::RecentContainers;
 use super::{CancelCheck, Value, ValueVisitor};
 
-/// Maximum nesting of arrays and objects, also in VelocyPack.
+/// Maximum nesting of arrays and objects, in both JSON and VelocyPack.
 pub(crate) const MAX_DEPTH: usize = 200;
 
 /// Maximum number of values in a response that is parsed. A value can take up to 150 bytes in memory, but as few as two

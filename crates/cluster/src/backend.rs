@@ -75,7 +75,7 @@ pub struct ServerAccess {
 /// Runs the servers of one cluster. They are started on first use, and are GOOD when that call returns. Servers are
 /// given by their own names, such as `dbserver1`; methods that take a `RunControl` return when it stops.
 ///
-/// The default methods are those of running servers that belong to another process.
+/// The default methods are meant for running servers that belong to another process.
 #[allow(clippy::missing_errors_doc, reason = "see the methods of `Cluster`")]
 pub trait Backend: Send + Sync {
     /// The place where the servers run.

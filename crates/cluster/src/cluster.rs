@@ -466,7 +466,7 @@ impl Cluster {
         self.inject(Fault::Partition(groups))
     }
 
-    /// Ends all faults of the network. Does nothing if the backend cannot have any.
+    /// Ends all network faults. Does nothing if the backend cannot have any.
     ///
     /// # Errors
     /// Can fail only for in-process servers: if they fail to start or have been shut down.

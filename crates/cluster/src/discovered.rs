@@ -27,7 +27,7 @@ const SERVER_PATHS: [&str; 5] = [
 const AGENT_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Cluster {
-    /// The deployment behind the endpoint of a client, which is that of an agent, a coordinator or a single server.
+    /// The deployment behind a client's endpoint, which may belong to an agent, a coordinator or a single server.
     /// Its servers can be observed and sent requests, but not controlled.
     ///
     /// # Errors

@@ -231,7 +231,7 @@ impl Action {
     }
 }
 
-/// A fault of the network, which lasts until [`Fault::Heal`]. Servers are given by their names.
+/// A network fault, which lasts until [`Fault::Heal`]. Servers are given by their names.
 #[derive(Debug, Clone, PartialEq)]
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum Fault {

@@ -161,7 +161,7 @@ fn fetch_all(
         for source in sources {
             let running = running.clone();
             let work = move || {
-                // dropped when the thread ends, also by a panic
+                // dropped when the thread ends, even by a panic
                 let _running = running;
                 fetch_or_skip(fetcher, &source)
             };

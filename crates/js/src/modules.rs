@@ -232,7 +232,7 @@ fn objects_of<'a>(ctx: &Call, file: Option<&'a File>) -> Result<&'a FileObjects>
     objects.ok_or_else(|| error::type_error(ctx, "only the scripts of a host are modules"))
 }
 
-/// The absolute path of the calling file; `None` for `<eval>`, input of the REPL and embedded modules.
+/// The absolute path of the calling file; `None` for `<eval>`, REPL input and embedded modules.
 fn script_path(ctx: &Call) -> Option<PathBuf> {
     let name = ctx.call_source().filter(|name| !name.starts_with('<'))?;
     std::fs::canonicalize(name).or_else(|_| std::path::absolute(name)).ok()

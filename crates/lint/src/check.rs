@@ -53,7 +53,7 @@ impl Linter<'_> {
         diagnostics.into_iter().map(|diagnostic| diagnostic.error).collect()
     }
 
-    /// Returns name and text of the files that a script imports or requires, also indirectly.
+    /// Returns the name and text of each file that a script imports or requires, directly or indirectly.
     pub fn imported_files(&self, name: &str, text: &str) -> Vec<(String, String)> {
         let mut seen = HashSet::from([file_id(name)]);
         let mut files = vec![(name.to_owned(), text.to_owned())];
@@ -135,7 +135,8 @@ fn top_level_imports(text: &str) -> Vec<String> {
     imports.map(|(path, _)| path.to_owned()).collect()
 }
 
-/// Warns about a call of an unknown function whose error a `try` may swallow, directly or in a calling function.
+/// Warns about a call to an unknown function if a `try` may swallow the error. The `try` may enclose the call, or be
+/// further up the call stack.
 fn hidden_error(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let mut diagnostic = rules::unknown_function::check(call, names)?;
     call.ancestors()

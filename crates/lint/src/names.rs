@@ -99,7 +99,7 @@ impl<'a> Names<'a> {
         names
     }
 
-    /// Adds the functions and imports of a text that belongs to the script, such as an earlier input of the REPL.
+    /// Adds the functions and imports of a text that belongs to the script, such as an earlier REPL input.
     pub(crate) fn add_declarations(&mut self, source: &Source) {
         for declaration in &source.index.declarations {
             self.add_function("", declaration);

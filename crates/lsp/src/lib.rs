@@ -5,7 +5,7 @@
 //! | `server`, `protocol`, `transport` | requests of the protocol, conversions to its structures, its transport |
 //! | `capabilities` | what the server offers |
 //! | `workspace` | open documents and their modules |
-//! | `types` | evident types, also in unfinished scripts |
+//! | `types` | evident types, even in unfinished scripts |
 //! | `diagnostics`, `completion`, `hover`, `navigation` | results of requests |
 //! | `reference` | documentation of all functions |
 
@@ -32,6 +32,6 @@ pub trait ScriptHost: Send + Sync {
     /// Finds mistakes in a script, which need not be saved.
     fn check(&self, path: &Path, text: &str) -> Vec<Diagnostic>;
 
-    /// Returns name and source text of the module that the script `importer` imports as `path`.
+    /// Returns the name and source text of the module that the script `importer` imports as `path`.
     fn module(&self, importer: &Path, path: &str) -> Option<(String, String)>;
 }

@@ -190,7 +190,7 @@ struct Server {
 }
 
 impl Server {
-    /// Sends the response to a request, also if its handler panics.
+    /// Sends the response to a request, even if its handler panics.
     fn respond(&mut self, Request { id, method, params }: Request) {
         let result = catch_unwind(AssertUnwindSafe(|| self.request(&method, &params)))
             .unwrap_or_else(|_| Err((ErrorCode::InternalError, "internal error".to_owned())));

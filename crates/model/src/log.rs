@@ -115,7 +115,7 @@ impl LogTarget {
         }
     }
 
-    /// Removes a participant, also as the requested leader.
+    /// Removes a participant. If it is the requested leader, clears that request too.
     pub fn remove_participant(&mut self, server: &ServerId) {
         self.participants.remove(server);
         self.leader.take_if(|leader| leader == server);

@@ -17,7 +17,7 @@ use crate::{Node, ServerId, Transaction, paths};
 /// Snapshot of the whole tree, in which `arango` is a child of the root. Clones share the data.
 ///
 /// Methods that take a path start at the root, even without a leading slash: `/arango/Plan`. The exception is
-/// [`Tree::node`], for which `Plan` means the same.
+/// [`Tree::node`], which resolves `Plan` to `/arango/Plan`.
 #[derive(Clone, Debug, Default)]
 pub struct Tree {
     root: Value,
@@ -33,13 +33,14 @@ pub struct Tree {
 struct TreeIndex {
     /// The `distributeShardsLike` relations of each database, keyed by database name.
     clones: OnceLock<Arc<HashMap<String, ClonesByPrototype>>>,
-    /// Nested objects whose keys are database, name and id of each collection.
+    /// Nested objects, keyed by database name, then collection name, then collection id.
     collection_names: OnceLock<Object>,
     /// Maps a shard name to the id of its job in `Target/Pending`.
     running_jobs: OnceLock<HashMap<String, String>>,
     /// Maps a shard name to the time until which Current may lag behind the shard's last job.
     settling_ends: OnceLock<HashMap<String, SystemTime>>,
-    /// Maps the database and id of a hidden part to the id of its SmartGraph edge collection.
+    /// A SmartGraph edge collection consists of hidden collections. This maps the database and id of each hidden
+    /// collection to the id of the edge collection.
     smart_edges: OnceLock<HashMap<(String, String), String>>,
 }
 
@@ -95,7 +96,8 @@ impl Tree {
         }
     }
 
-    /// Returns this tree with the servers that a live check found to be down, given as ids with their evidence.
+    /// Returns a copy that records which servers a live check found to be down. `silent` maps their ids to the
+    /// evidence.
     pub fn with_silent_servers(&self, silent: BTreeMap<String, String>) -> Self {
         Self {
             silent_servers: Arc::new(silent),
@@ -162,7 +164,7 @@ impl Tree {
         let operations = Value::from(Json::Object(transaction.operations().clone()));
         store.apply(&operations.as_object().cloned().unwrap_or_default())?;
 
-        // repairs of many shards would otherwise build the index once for each
+        // Keep the index if possible. Otherwise, repairing many shards would rebuild it for every shard.
         let keeps_index = transaction.operations().keys().all(|path| is_outside_index(path));
         let index = if keeps_index {
             Arc::clone(&self.index)
@@ -234,7 +236,7 @@ impl Tree {
         value
     }
 
-    /// The ids of the collections that have `distributeShardsLike` on a collection.
+    /// The ids of the collections whose `distributeShardsLike` refers to the collection `id`.
     pub(crate) fn collections_distributed_like(&self, database: &str, id: &str) -> &[String] {
         // recorded as a search even if the index exists already
         let databases = self.node(paths::PLAN_COLLECTIONS).searched();
@@ -272,8 +274,8 @@ impl Tree {
     /// The id of a job in `Target/Pending` that names a shard.
     pub(crate) fn running_job_of_shard(&self, shard: &str) -> Option<&str> {
         let pending = self.node(paths::PENDING_JOBS);
-        // The index depends on all of `Pending`, so that read is recorded, unless the key is missing: an excerpt
-        // without jobs still shows the state of its shards.
+        // The index depends on all of `Pending`, so record a read of the whole value. Skip this if `Pending` is
+        // missing, because an excerpt without jobs still shows the state of its shards.
         if pending.unrecorded().exists() {
             pending.value();
         }

@@ -20,7 +20,7 @@ pub use owner::{ForkedError, OwnerProcess};
 /// Maximum time between two checks of the `RunControl` in a blocking call.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Locks a mutex, also after a panic of a thread that held it.
+/// Locks a mutex, even if a thread panicked while holding it.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

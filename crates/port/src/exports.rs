@@ -1,7 +1,7 @@
 //! What a file exports.
 //!
 //! Most modules assign each export once, at the top level. These assignments become declarations, so that the file is
-//! a module of Rhai, which others `import`. All other modules keep CommonJS's objects, and others `js::require` them.
+//! a Rhai module, which others `import`. All other modules keep CommonJS's objects, and others `js::require` them.
 //! The choice must not depend on the files that use a module: they may be translated another day.
 
 use std::collections::HashSet;

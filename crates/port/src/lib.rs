@@ -69,7 +69,7 @@ pub struct Search {
     pub working_dir: PathBuf,
 }
 
-/// JavaScript that is not in a file, such as an input of the REPL.
+/// JavaScript that is not in a file, such as a REPL input.
 #[derive(Debug, Clone, Copy)]
 pub struct Entry<'a> {
     /// Its name in errors, such as `<stdin>`.

@@ -27,7 +27,7 @@ const IMPLICIT_CALLS: &[&str] = &[
 
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
-    /// Functions that become `fn`, with the numbers of parameters of their overloads.
+    /// Functions that become `fn`, with the parameter count of each overload.
     pub(crate) functions: HashMap<BindingId, BTreeSet<usize>>,
     /// Variables that become constants of the file.
     pub(crate) constants: HashSet<BindingId>,
@@ -227,14 +227,16 @@ fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> 
     (scopes.is_called_plainly(id) && keeps_name).then_some(function)
 }
 
-/// Returns the function of a nested declaration, if only its free variables could prevent lifting it.
+/// Returns the inner function that `id` declares, if it is a candidate for lifting. The caller still has to check the
+/// function's free variables.
 fn inner_helper<'a>(scopes: &Scopes<'a>, id: BindingId) -> Option<&'a Function> {
     let binding = &scopes.bindings[id];
     let function = scopes.function_of(id).filter(|_| binding.function != FILE)?;
 
     // If it is used as a value, each call of the outer function has to create a distinct function object.
     let is_only_called = scopes.name_of(function) == Some(id) && scopes.call_exprs(function).is_some();
-    // Lifting may add a number to the name. That is only worthwhile if a closure would need `js::invoke`.
+    // Lifting may add a number to the name. Accept the worse name only if the function would otherwise be a closure
+    // that has to be called with `js::invoke`.
     let has_good_name =
         (!needs_number(scopes, id) || binding.is_captured()) && !is_called_by_runner(&rhai_name(&binding.name));
     let mut outer = scopes.functions_between(binding.function, FILE);
@@ -248,7 +250,7 @@ fn needs_number(scopes: &Scopes<'_>, id: BindingId) -> bool {
     !scopes.is_top_level(id) && scopes.bindings_named(&scopes.bindings[id].name).count() > 1
 }
 
-/// Returns whether the name of a function in Rhai is certain to be that of an export.
+/// Returns whether the function `name` is certain to get the same Rhai name as `export`.
 fn is_written_as(scopes: &Scopes<'_>, name: &str, export: &str) -> bool {
     let written = rhai_name(name);
     export_name(export).as_ref() == Some(&written)
@@ -256,7 +258,8 @@ fn is_written_as(scopes: &Scopes<'_>, name: &str, export: &str) -> bool {
         && (written == name || scopes.bindings_named(&written).next().is_none())
 }
 
-/// The numbers of arguments that a `fn` takes: those of its calls, and those that other files are meant to pass.
+/// The argument counts for which a `fn` needs an overload. They cover the calls in this file and, if the function is
+/// exported, calls that omit optional arguments.
 fn overloads(scopes: &Scopes<'_>, id: BindingId, function: &Function) -> BTreeSet<usize> {
     let params = function.params.len();
     let calls = scopes.bindings[id]

@@ -6,7 +6,7 @@ use crate::scopes::{BindingKind, FILE, Scopes};
 use crate::syntax::{Body, Expr, ExprKind, Program, Stmt, StmtKind, has_return};
 use crate::walk::Identifiers;
 
-/// Replaces the call by the statements of the function, so that its functions are those of the file.
+/// Replaces the call by the statements of the function, so that its inner functions move to the top level.
 pub(crate) fn unwrap(program: &mut Program) {
     let mut calls = program
         .body

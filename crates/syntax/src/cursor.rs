@@ -100,7 +100,7 @@ fn callee<'a>(line: &'a str, before: &[Token]) -> Option<(CursorContext<'a>, &'a
     (name.kind == TokenKind::Word).then(|| (name_context(line, before), name.text(line)))
 }
 
-/// The context of an unfinished string: `import`, or a call, also inside an array.
+/// The context of an unfinished string: an `import` or a call. In a call, the string may be inside an array.
 fn string_context<'a>(line: &'a str, mut before: &[Token]) -> Option<CursorContext<'a>> {
     if before.last().is_some_and(|last| last.text(line) == "import") {
         return Some(CursorContext::Import);

@@ -14,7 +14,7 @@ pub mod tokens;
 
 pub use format::{FormatError, format};
 
-/// Returns path and text of the scripts of this repository.
+/// Returns the path and text of the scripts of this repository.
 #[cfg(test)]
 fn repository_scripts() -> Vec<(std::path::PathBuf, String)> {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");

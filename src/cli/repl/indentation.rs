@@ -1,4 +1,4 @@
-//! Indents the lines of an unfinished entry by its open brackets.
+//! Indents the lines of an unfinished entry according to the brackets that are still open.
 
 use std::sync::{Arc, Mutex};
 

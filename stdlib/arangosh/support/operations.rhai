@@ -17,8 +17,8 @@ fn post(agency, operation, body) {
         throw errors::of_kind("argument.invalid", `'${operation}' needs a body; [["/"]] reads the whole tree`);
     }
 
-    // Writes must never be raw requests. Only the client's own methods inquire after a lost response, and make sure
-    // that the writes of a `transact` are committed.
+    // Writes must never be raw requests. Only the client's own methods send an inquiry if a response is lost, and make
+    // sure that the writes of a `transact` are committed.
     switch operation {
         "write" => write_results(agency.write(from_root(body)), body),
         "transact" => {

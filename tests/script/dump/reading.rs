@@ -1,4 +1,4 @@
-//! Reading dumps, also those of other programs.
+//! Reading dumps, including those of other programs.
 
 use std::io::Write;
 use std::ops::ControlFlow;

@@ -86,7 +86,7 @@ impl MonitoredAgent {
         }
     }
 
-    /// Reads term and commit index, and compares them with the last sample.
+    /// Reads the term and commit index, and compares them with the last sample.
     fn sample(&self, violations: &Mutex<Vec<String>>) {
         let process_count = self.process_count.load(Ordering::SeqCst);
         let Some(config) = fetch_config(&self.address) else {

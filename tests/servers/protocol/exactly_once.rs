@@ -34,8 +34,8 @@ struct Writer {
 }
 
 impl Writer {
-    /// Returns status and body; `None` without a response. Unless the leader has responded, the next request goes to
-    /// another agent.
+    /// Returns the status and body; `None` without a response. Unless the leader has responded, the next request goes
+    /// to another agent.
     async fn post(&mut self, endpoint: &str, body: &Value) -> Option<(u16, Value)> {
         let url = format!("{}/_api/agency/{endpoint}", self.urls[0]);
         let request = Request::new("POST", url)

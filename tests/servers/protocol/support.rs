@@ -44,7 +44,7 @@ impl Response {
         self.headers.get(name)?.to_str().ok()
     }
 
-    /// Checks status and body.
+    /// Checks the status and body.
     #[track_caller]
     pub fn assert_json(&self, status: u16, body: Value) {
         assert_eq!(self.status, status, "{}", String::from_utf8_lossy(&self.body));

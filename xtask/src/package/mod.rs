@@ -207,7 +207,7 @@ impl Packager<'_> {
         Ok(line.split_whitespace().next().context("no hash was printed")?.into())
     }
 
-    /// Lists all files of the output directory, also those of earlier runs, in the format of `sha256sum --check`.
+    /// Lists all files of the output directory, including those of earlier runs, in the format of `sha256sum --check`.
     fn write_checksums(&self) -> Result<()> {
         let mut lines = String::new();
         for file in self.sh.read_dir(&self.output)? {
@@ -238,7 +238,7 @@ impl Packager<'_> {
 
     /// A command for a program of the target platform that sees only the directory `root`, loopback, and no variables.
     ///
-    /// `options` are those of bubblewrap; `program` is a path inside the root.
+    /// `options` are passed to bubblewrap; `program` is a path inside the root.
     fn in_root(&self, root: &Path, options: &[&str], program: &str) -> Cmd<'_> {
         let mut runner: Vec<OsString> = Vec::new();
         if let Some(qemu) = self.platform.qemu() {

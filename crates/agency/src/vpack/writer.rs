@@ -6,7 +6,7 @@ use crate::{Object, Value};
 /// Encodes a value.
 ///
 /// Arrays with members of equal size and objects with one attribute have no index table. Doubles that are not finite
-/// become null. The recursion depth is that of the value.
+/// become null. The recursion depth equals the value's nesting depth.
 pub fn encode(value: &Value) -> Vec<u8> {
     let mut bytes = Vec::new();
     write(value, &mut bytes);

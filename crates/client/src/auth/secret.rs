@@ -68,8 +68,8 @@ impl JwtSecret {
     /// A shared secret, trimmed as servers trim their key files, or a PEM key.
     ///
     /// # Errors
-    /// [`JwtSecretError::Empty`], also if there are only invisible characters or NUL bytes (HMAC pads keys with NULs).
-    /// [`JwtSecretError::TooLong`] above 64 bytes. [`JwtSecretError::Key`].
+    /// [`JwtSecretError::Empty`] if the secret is empty or has only invisible characters or NUL bytes (HMAC pads keys
+    /// with NULs). [`JwtSecretError::TooLong`] above 64 bytes. [`JwtSecretError::Key`].
     pub fn new(bytes: &[u8]) -> Result<Self, JwtSecretError> {
         if key::is_pem(bytes) {
             return Ok(Self {

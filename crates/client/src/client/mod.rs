@@ -8,7 +8,7 @@
 //! * `response`: classifies responses
 //! * `velocypack`: converts requests and responses, if the client speaks VelocyPack
 //! * `endpoints`: known agents, the likely leader first
-//! * `write`: transactions with client ids; `once`: applies each at most once, also after a lost response
+//! * `write`: transactions with client ids; `once`: applies each at most once, even after a lost response
 //! * `operations`: a method for each everyday operation
 //! * `deserialize`: reads of large values into a type of the caller
 //! * `watch`: poll, watch, wait
@@ -189,7 +189,7 @@ impl AgencyClient {
         self
     }
 
-    /// Allows connections only to the client's own endpoints and to `hosts`, also after redirects. Hosts in the
+    /// Allows connections only to the client's own endpoints and to `hosts`, even after redirects. Hosts in the
     /// client's options take precedence.
     pub fn restrict_hosts(mut self, hosts: &AllowedHosts) -> Self {
         if self.inner.options.hosts.is_none() {

@@ -145,7 +145,7 @@ impl AgencyClient {
                 Err(error) => return Err(unknown_outcome(client_ids(items), error)),
             };
 
-            // the first status other than 200 is that of the whole request
+            // the first status other than 200 becomes the status of the whole request
             if done.status == 200 {
                 done.status = step.status;
             }

@@ -252,7 +252,8 @@ impl AgencyClient {
 
     /// Adds `delta` to the integer at a path and returns the old value; a missing key counts as 0.
     ///
-    /// Retries after concurrent changes until the timeout, and inquires after a lost response.
+    /// Retries after concurrent changes until the timeout. If a response is lost, asks the agency whether the write was
+    /// applied.
     ///
     /// # Errors
     /// [`ClientError::NotAnInteger`] if the value is not an integer, in which case nothing is written.

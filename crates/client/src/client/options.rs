@@ -87,7 +87,7 @@ pub struct ClientOptions {
     /// True if writes get a precondition on the agency's term, so that they can be sent again after a failover.
     /// Otherwise they are sent unchanged, and one that is lost has an unknown outcome.
     pub fence_writes: bool,
-    /// Servers that may be contacted, also after redirects; `None` means all.
+    /// Servers that may be contacted, even after redirects; `None` means all.
     pub hosts: Option<Arc<AllowedHosts>>,
 }
 

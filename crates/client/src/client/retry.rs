@@ -76,7 +76,7 @@ impl<'a> ApiCall<'a> {
 pub(super) enum Attempt {
     Done(Response),
     Redirected(Endpoint),
-    /// Not executed; a retry may succeed, also with another agent.
+    /// Not executed; a retry may succeed, on this agent or another.
     Retry(AttemptError),
     /// The request may have been executed; it is retried only if it is idempotent.
     MaybeExecuted(AttemptError),

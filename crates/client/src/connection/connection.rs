@@ -271,7 +271,7 @@ pub struct ConnectionOptions {
     pub auth: ClientAuth,
     /// Verification of `https` servers.
     pub tls: TlsOptions,
-    /// Servers that may be contacted, also after redirects; `None` means all.
+    /// Servers that may be contacted, even after redirects; `None` means all.
     pub hosts: Option<Arc<AllowedHosts>>,
 }
 

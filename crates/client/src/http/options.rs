@@ -12,7 +12,7 @@ pub struct HttpOptions {
     pub timeout: Duration,
     /// Verification of `https` servers.
     pub tls: TlsOptions,
-    /// Servers that may be contacted, also after redirects; `None` means all.
+    /// Servers that may be contacted, even after redirects; `None` means all.
     pub hosts: Option<Arc<AllowedHosts>>,
     /// Endpoints without TLS that may receive credentials; `None` means all.
     pub plaintext_auth: Option<Vec<Endpoint>>,

@@ -35,7 +35,7 @@ pub struct RequestRecord {
     pub method: String,
     /// The path without the query.
     pub path: String,
-    /// A hash of method, path, query and body. It is the same if the request is sent again, also to another server.
+    /// A hash of method, path, query and body. It is the same if the request is sent again, even to another server.
     pub fingerprint: u64,
     /// The time from its start to its end.
     pub duration: Duration,

@@ -15,7 +15,7 @@ const VERSION_TIMEOUT: Duration = Duration::from_secs(60);
 /// Levels between the sources and the directory of a built program: `build/bin`, or `build-presets/NAME/bin`.
 const MAX_BUILD_DEPTH: usize = 3;
 
-/// Properties of the servers' program. The default is that of the emulator.
+/// Properties of the servers' program. The default describes the emulator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Installation {
     /// Major and minor version, such as `(3, 12)`.

@@ -93,7 +93,7 @@ impl<'a> LogEntry<'a> {
         part.children.get_or_init(|| part.change.children().collect())
     }
 
-    /// The changed entries of a part that has an object for each database, with the name of the database.
+    /// The changed entries of a part that is keyed by database. Each entry is paired with its database name.
     pub(super) fn database_entries(
         &self,
         section: &str,

@@ -74,7 +74,8 @@ const CULPRITS: [Culprit; 8] = [
     },
 ];
 
-/// The size of a tree, or of a part of it. Bytes are those of compact JSON; agents store VelocyPack, which is similar.
+/// The size of a tree, or of a part of it. Bytes are counted in compact JSON; agents store VelocyPack, which is
+/// similar.
 #[derive(Clone, Debug, Serialize)]
 pub struct TreeSize {
     /// The size of all that was measured.

@@ -114,7 +114,7 @@ fn read_deployments(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Res
     Ok(deployments)
 }
 
-/// Parses the first valid one of [`FILES`]; if none is valid, the error is that of the last.
+/// Parses the first valid one of [`FILES`]; if none is valid, returns the last file's error.
 fn parse_only_deployment(path: &Path, deployments: Deployments, cancel: CancelCheck<'_>) -> Result<Value> {
     if deployments.len() > 1 {
         let files: Vec<_> = deployments

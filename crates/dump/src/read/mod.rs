@@ -134,7 +134,7 @@ impl Dump {
     /// The tree of an agent. A follower's tree is rebuilt from its log, because the tree that it serves is out of date.
     ///
     /// # Errors
-    /// [`DumpError`], also if the log of a follower cannot be replayed.
+    /// [`DumpError`], for example if the log of a follower cannot be replayed.
     pub fn tree(&self, agent: Option<&str>, cancel: CancelCheck<'_>) -> Result<Value> {
         match self.best_tree(agent, cancel)? {
             (tree, None) => Ok(tree),

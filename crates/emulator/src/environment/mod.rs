@@ -54,7 +54,7 @@ pub(crate) use simulation::simulate;
 /// In a simulation, a message or a synced write takes between 1 and this many milliseconds.
 const MAX_LATENCY_MILLIS: u64 = 3;
 
-/// Wall-clock time. Monotonic time is that of [`tokio::time::Instant`].
+/// Wall-clock time. Monotonic time comes from [`tokio::time::Instant`].
 pub(crate) fn system_now() -> SystemTime {
     with_world(World::system_now).unwrap_or_else(SystemTime::now)
 }
@@ -201,7 +201,7 @@ impl Environment {
         }
     }
 
-    /// The faults of the network between the servers.
+    /// The network faults between the servers.
     pub fn network(&self) -> &Network {
         &self.network
     }

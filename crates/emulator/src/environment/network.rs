@@ -79,7 +79,7 @@ pub struct DroppedResponse {
     pub status: u16,
 }
 
-/// The faults of the network between the servers of a cluster; at first there are none. Clones share them.
+/// The network faults between the servers of a cluster; at first there are none. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct Network {
     faults: watch::Sender<Faults>,

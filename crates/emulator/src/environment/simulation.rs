@@ -220,7 +220,7 @@ impl Simulation {
         Node::outside(self.environment()).spawn(client);
     }
 
-    /// The network for the requests of [such a client](Self::spawn), also for an
+    /// The network for the requests of [such a client](Self::spawn). It also works with an
     /// [`AsyncAgencyClient`](agencysh_client::AsyncAgencyClient).
     pub fn transport(&self) -> Arc<dyn AsyncTransport> {
         Arc::new(PeerClient::simulated())

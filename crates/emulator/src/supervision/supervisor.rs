@@ -46,7 +46,7 @@ async fn run_rounds(leadership: Leadership) -> RoundResult {
     let mut random = environment::rng();
     loop {
         let settings = leadership.settings();
-        // Changes made during the round, also by the round itself, may be urgent.
+        // Changes made during the round, including by the round itself, may be urgent.
         let before = leadership.tree()?;
         let started = Instant::now();
 

@@ -1,7 +1,7 @@
 //! Reading and parsing of request bodies.
 //!
-//! The size is limited by `http_body_util::Limited`, not by tower-http's layer around it: that responds at once and in
-//! plain text, whereas arangod's errors are objects, and an unknown path is reported first. tower-http's decompression
+//! The size is limited by `http_body_util::Limited`. tower-http's limit layer does not fit: it responds at once and in
+//! plain text, whereas arangod reports an unknown path first and sends errors as objects. tower-http's decompression
 //! does not fit either: it knows only one of the two formats called `deflate`, and would occupy the worker threads.
 
 use std::io::{Cursor, Read};
@@ -62,7 +62,7 @@ fn decoder_for(headers: &HeaderMap, bytes: &Bytes) -> ApiResult<Option<Box<dyn R
     }
 }
 
-/// Replaces the body of a request without a token: only a login keeps it, if it is small. It is
+/// Drops the body of an unauthenticated request, unless the request is a login. A login body must be small, and is
 /// never decompressed.
 pub(super) async fn limit_public_request(request: Request<Body>, has_users: bool) -> ApiResult<Request<Body>> {
     let (mut head, body) = request.into_parts();
@@ -161,7 +161,7 @@ pub(crate) async fn decode<T: Send + 'static>(
         .map_err(|_| ApiError::ShuttingDown)
 }
 
-/// A body that is invalid in its format. The routes differ in how they report it.
+/// A body that cannot be parsed as its content type. The routes differ in how they report it.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MalformedBody {
     #[error(transparent)]

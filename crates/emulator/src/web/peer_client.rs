@@ -180,8 +180,8 @@ impl PeerClient {
         Ok(Response::from_parts(head, body.to_bytes()))
     }
 
-    /// Sends a request with an optional JSON body to `endpoint` (`tcp://host:port`). Returns status and body; an empty
-    /// body gives the default value.
+    /// Sends a request with an optional JSON body to `endpoint` (`tcp://host:port`). Returns the status and body; an
+    /// empty body gives the default value.
     pub(crate) async fn send_json<T: DeserializeOwned + Default>(
         &self,
         endpoint: &str,

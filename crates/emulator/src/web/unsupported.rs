@@ -203,7 +203,7 @@ fn is_missing_route(path: &RequestPath) -> bool {
         | ["_api", "log", _, "local-status" | "global-status"] => false,
         // Collections cannot be renamed in any cluster.
         ["_api", "collection", _, "rename"] => false,
-        // The status is that of a stored result, whose request has been recorded.
+        // The status comes from a stored result, whose request has been recorded.
         ["_api", "job", ..] => false,
         _ => true,
     }

@@ -78,7 +78,7 @@ impl ArangoTarget {
         self.connections.current()
     }
 
-    /// Returns whether a script has selected a server itself, which need not be that of the run's target.
+    /// Returns whether a script has selected a server itself, which need not belong to the run's target.
     pub fn has_reconnected(&self) -> bool {
         self.has_reconnected.load(Ordering::Relaxed)
     }

@@ -139,7 +139,7 @@ fn remove_dir_all(path: &Path, within: Option<&Path>, run: &Run) -> Result<()> {
 }
 
 /// # Errors
-/// `fs.not_directory`, also for a link to a directory.
+/// `fs.not_directory` if the path is not a directory. A link to a directory does not count as one.
 fn check_is_directory(path: &Path) -> Result<()> {
     // Collecting the components drops a trailing slash, which would make a link resolve to its target.
     let bare: std::path::PathBuf = path.components().collect();

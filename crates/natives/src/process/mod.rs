@@ -4,7 +4,7 @@
 //! * `script`: the command line of another agencysh
 //! * `children`: the children of a run, and the thread that waits for them
 //! * `status`, `pipes`: waiting for children and exchanging data with them
-//! * `signals`: signals, also to processes that are not children
+//! * `signals`: signals, including to processes that are not children
 //! * `argv`: maps to command-line arguments and back
 //!
 //! Read `start` first. The files refer to each other, because all of them work on the table in `children`.

@@ -1,4 +1,5 @@
-//! Signals: numbers and names, sending them, and waiting for their effect, also for processes that are not children.
+//! Signals: numbers and names, sending them, and waiting for their effect, including for processes that are not
+//! children.
 
 use std::io;
 use std::sync::Arc;

@@ -45,7 +45,7 @@ impl<'a> Emitter<'a> {
         names.any(|name| matches!(&name.kind, ExprKind::Str(name) if name == word))
     }
 
-    /// The arguments of each call of a function of arangosh, given as module and name.
+    /// The arguments of each call to an arangosh function, given as module and name.
     fn library_calls(&self, function: (&str, &str)) -> impl Iterator<Item = &'a [Expr]> {
         self.scopes.all_calls().filter_map(move |call| match &call.kind {
             ExprKind::Call { callee, args, .. } if self.scopes.path(callee)?.library_member()? == function => {

@@ -63,7 +63,7 @@ pub(crate) struct Binding<'a> {
     pub(crate) kind: BindingKind,
     pub(crate) function: FunctionId,
     pub(crate) at: usize,
-    /// The block with the declaration, also for `var`.
+    /// The block with the declaration, even for `var`.
     pub(crate) block: Span,
     /// Where the values of the variable come from. The first entry belongs to the declaration.
     pub(crate) sources: Vec<Source<'a>>,
@@ -153,7 +153,7 @@ pub(crate) struct Scopes<'a> {
     pub(crate) accessors: HashSet<String>,
     /// Names of the file that other files can use.
     exported: HashSet<String>,
-    /// All calls, also with `new`, in source order.
+    /// All calls, including `new` expressions, in source order.
     call_sites: Vec<&'a Expr>,
     /// The session that the code continues, if it is an entry of one.
     pub(crate) session: Option<&'a SessionNames>,

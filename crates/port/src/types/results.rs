@@ -1,4 +1,4 @@
-//! Types of the results of calls, and of names of arangosh and JavaScript.
+//! Types of call results, and of the names that arangosh and JavaScript define.
 
 use super::{Kinds, Type, Types};
 use crate::interface::{Function, Member};

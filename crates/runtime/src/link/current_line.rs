@@ -1,4 +1,4 @@
-//! The line of the user's script that is running, also while it waits deep in the standard library.
+//! The line of the user's script that is running, even while it waits deep in the standard library.
 //!
 //! Rhai has no call stack that a built-in function could read, and tells a script function nothing about its call. So
 //! each expression of a statement that calls something is wrapped in a custom syntax, which sets the line while it

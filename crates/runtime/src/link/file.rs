@@ -27,7 +27,7 @@ pub fn written_name(name: &str) -> &str {
     name.rsplit_once(IN_FILE).map_or(name, |(name, _)| name)
 }
 
-/// Returns whether `name` is that of a gateway for pointers.
+/// Returns whether `name` refers to a gateway for pointers.
 pub(super) fn is_gateway_name(name: &str) -> bool {
     name.starts_with(CLOSURE_PREFIX) || name.contains(IN_FILE)
 }

@@ -44,7 +44,7 @@ pub enum Permission {
     Environment,
     /// Starting, monitoring and signalling programs and servers of clusters.
     Processes,
-    /// Writing to an agency, also through DB-servers and coordinators.
+    /// Writing to an agency, directly or through DB-servers and coordinators.
     AgencyWrites,
 }
 

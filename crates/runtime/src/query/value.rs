@@ -16,7 +16,7 @@ use crate::tree::of_tree;
 /// Maximum nesting depth of values that a program creates.
 const MAX_DEPTH: usize = 400;
 
-/// A jq value. Arrays and objects are those of the agency, which are copied on write; their second field is an upper
+/// A jq value. Arrays and objects use the agency's types, which are copied on write; their second field is an upper
 /// bound of the nesting depth, without the levels of the input.
 #[derive(Debug, Clone)]
 pub(super) enum JqValue {

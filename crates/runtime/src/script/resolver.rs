@@ -160,7 +160,7 @@ impl Resolver {
             .map(|loaded| self.linker.view(&loaded.module))
     }
 
-    /// Returns name and source text of the module that `importer` imports as `path`.
+    /// Returns the name and source text of the module that `importer` imports as `path`.
     ///
     /// # Errors
     /// It is not found, or cannot be read.

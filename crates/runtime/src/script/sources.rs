@@ -124,7 +124,7 @@ impl Sources {
         lock(&self.texts).get(name).map(|source| Arc::clone(&source.text))
     }
 
-    /// Returns name and text of the inputs before `name`, if that is REPL input.
+    /// Returns the name and text of the inputs before `name`, if that is REPL input.
     pub fn earlier_repl_inputs(&self, name: &str) -> Vec<(String, Arc<str>)> {
         let repl_inputs = lock(&self.repl_inputs);
         let count = repl_inputs.iter().position(|input| input == name).unwrap_or_default();

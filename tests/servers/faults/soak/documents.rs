@@ -47,7 +47,7 @@ pub fn create_collections(cluster: &Cluster, random: &mut StdRng) {
     }
 }
 
-/// Id and planned shards of the collection in a database; `tree` is that of `Plan/Collections`.
+/// Id and planned shards of the collection in a database; `tree` is the value of `Plan/Collections`.
 pub fn planned<'a>(tree: &'a Value, database: &str) -> Option<(&'a String, Vec<(&'a String, &'a Value)>)> {
     let (id, entry) = tree[database]
         .as_object()?

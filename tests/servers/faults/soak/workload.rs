@@ -266,7 +266,7 @@ impl Client {
         }
     }
 
-    /// Asks one agent, also after it has lost its leadership, which a client would soon leave.
+    /// Asks one agent, even after it has lost its leadership. A normal client would soon switch to another agent.
     async fn read_agent(mut self, network: Arc<dyn AsyncTransport>, agent: String) {
         while self.pause().await {
             let read = Request::new("POST", format!("{agent}/_api/agency/read")).body(r#"[["/faults"]]"#);

@@ -130,7 +130,7 @@ pub(crate) fn find_collection(tree: &Tree, database: &str, name: &str) -> ApiRes
     })
 }
 
-/// Returns whether a name is in use, also by a collection that is being created.
+/// Returns whether a name is in use, even by a collection that is being created.
 pub(crate) fn is_name_taken(tree: &Tree, database: &str, name: &str) -> bool {
     let reserved_names = child_at(tree, paths::TARGET_NAMES, database);
     let is_reserved = tree.uses_replication2(database) && reserved_names.is_some_and(|names| names.get(name).is_some());

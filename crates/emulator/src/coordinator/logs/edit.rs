@@ -131,8 +131,8 @@ impl Coordinator {
     }
 }
 
-/// Builds the transaction that replaces a participant, also as the requested leader. If `old` is the leader, or if
-/// there is no leader, it requires that this is still the case.
+/// Builds the transaction that replaces a participant, including in its role as the requested leader. If `old` is the
+/// leader, or if there is no leader, it requires that this is still the case.
 fn replacement(target: &str, leader: Option<&Value>, old: &str, new: &str) -> Transaction {
     let path = format!("{target}/leader");
     let transaction = Transaction::new()

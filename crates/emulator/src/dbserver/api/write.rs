@@ -126,7 +126,7 @@ pub(super) async fn release(server: &DbServer, request: &ApiRequest, log: LogNam
     ))
 }
 
-/// Compacts the log on this server; on the leader, also on all followers.
+/// Compacts the log on this server. If this server is the leader, all followers compact their logs too.
 pub(super) async fn compact(server: &DbServer, log: LogName) -> ApiResult {
     internal::compact(server, log.clone()).await?;
 

@@ -92,8 +92,8 @@ const MEMBERS: [(&str, &str); 2] = [
     ("ReplicatedLogs", "properties/implementation/parameters/groupId"),
 ];
 
-/// Returns the groups that differ between two trees, also in a collection or log. The cost depends on the number of
-/// changes only.
+/// Returns the groups that differ between two trees, including groups in which only a collection or log differs. The
+/// cost depends on the number of changes only.
 pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
     let mut groups = BTreeSet::new();
     for part in ["Target", "Plan", "Current"] {

@@ -42,7 +42,7 @@ impl SimulatedCluster {
         cluster
     }
 
-    /// Registers a server, also after a restart.
+    /// Registers a new or restarted server.
     pub(in crate::supervision) fn register(&mut self, id: &str) {
         let (role, name) = if id.starts_with("PRMR") {
             ("DBServers", "DBServer")

@@ -100,7 +100,7 @@ impl Listener {
     }
 }
 
-/// Stops listening when dropped, also if a forked child has a copy of the socket.
+/// Stops listening when dropped, even if a forked child has a copy of the socket.
 struct OwnedListener(TcpListener);
 
 impl Drop for OwnedListener {

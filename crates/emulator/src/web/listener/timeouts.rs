@@ -194,7 +194,7 @@ pub(super) struct TimeoutStream<S: ClientStream> {
     linger_timer: Option<Pin<Box<Sleep>>>,
 }
 
-/// Ends the connection, also if a forked child has a copy of the socket.
+/// Ends the connection, even if a forked child has a copy of the socket.
 impl<S: ClientStream> Drop for TimeoutStream<S> {
     fn drop(&mut self) {
         let _ = shutdown(self.stream.tcp().as_raw_fd(), Shutdown::Write);

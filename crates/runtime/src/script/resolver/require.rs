@@ -44,7 +44,7 @@ pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Arc<File>> 
 }
 
 impl Resolver {
-    /// Returns name and source text of the module that `importer` requires as `path`.
+    /// Returns the name and source text of the module that `importer` requires as `path`.
     ///
     /// # Errors
     /// It is not found, or cannot be read.

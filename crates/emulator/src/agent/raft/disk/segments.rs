@@ -1,9 +1,9 @@
 //! The segment files of openraft's log. New ones are added at the end, and old ones are removed from the front.
 //!
 //! A new segment is filled with zeros, so that a write changes neither the size of the file nor its block allocation.
-//! Measured with entries of 200 bytes, a growing file takes 1.3 times as long for single entries and 2.2 times for
-//! batches of 64, and redb takes 1.9 and 3.8 times as long. Preallocated space is as fast as zeros, but not every
-//! system offers it.
+//! The alternatives were slower with entries of 200 bytes. Appending to a growing file took 1.3 times as long for
+//! single entries, and 2.2 times for batches of 64. For redb, the factors were 1.9 and 3.8. Preallocated space is as
+//! fast as zeros, but not every system offers it.
 
 use std::collections::VecDeque;
 use std::fs;
