@@ -81,7 +81,7 @@ impl Handle {
         serving.map(|()| Self::Member(member)).map_err(StartError::Member)
     }
 
-    /// Waits until a client requests a shutdown; `None` if the server ends before.
+    /// Waits until a client requests a shutdown; `None` if the server ends first.
     fn shutdown_requested(&self) -> BoxFuture<'static, Option<ShutdownMode>> {
         match self {
             Self::Agent(agent) => {

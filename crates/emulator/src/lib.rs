@@ -5,7 +5,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | [`agent`], `supervision` | Raft and the agency's API; what the leading agent does for the cluster |
-//! | `member`, `dbserver`, `coordinator` | what both other roles share, and each of them |
+//! | `member`, `dbserver`, `coordinator` | the code that DB-servers and coordinators share; each role |
 //! | `documents` | operations on the documents of a shard |
 //! | [`web`] | the HTTP server of all roles |
 //! | [`environment`], `tasks` | tasks, clock, randomness, network and disk, real or simulated |

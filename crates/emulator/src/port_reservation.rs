@@ -1,4 +1,4 @@
-//! Reserves a server's port against other sockets before the server starts and while it is stopped.
+//! Keeps other sockets off a server's port before the server starts and while it is stopped.
 //!
 //! A reservation is a socket that is bound with `SO_REUSEADDR` and does not listen. Linux then assigns the port
 //! neither to `bind` with port 0 nor to an outgoing connection, and refuses connections to it. A server that sets
@@ -37,7 +37,7 @@ impl PortReservation {
         let socket = TcpSocket::new_v4()?;
         socket.set_reuseaddr(reuse_address)?;
         socket.bind(loopback(port))?;
-        // also after an exclusive bind, so that the server can listen
+        // needed even after an exclusive bind, so that the server can listen
         socket.set_reuseaddr(true)?;
 
         let port = socket.local_addr()?.port();

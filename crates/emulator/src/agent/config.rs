@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 use super::{CompactionRule, HostLogs, PoolMembers, Storage, pool_json};
 use crate::web::{JwtSecrets, LogControl, ServerCertificate, ServerLimits, UnsupportedRecorder};
 
-/// Configuration of an agent. The defaults are those of `arangod`; id, endpoint and pool are required.
+/// Configuration of an agent. The defaults match `arangod`; id, endpoint and pool are required.
 #[derive(Clone, Debug)]
 pub struct AgentConfig {
     /// This agent's id, `AGNT-` and a UUID.
@@ -42,9 +42,9 @@ pub struct AgentConfig {
     pub unsupported: UnsupportedRecorder,
     /// Log levels of the process.
     pub log: LogControl,
-    /// Logs of the host, which also receive the trace of Raft.
+    /// The host's logs, which also receive the Raft trace.
     pub host_logs: HostLogs,
-    /// Names of the agents in the trace of Raft, by id; the default is a prefix of the id.
+    /// Names of the agents in the Raft trace, by id; the default is a prefix of the id.
     pub names: BTreeMap<String, String>,
     /// JWT secrets; without them every request is allowed.
     pub authentication: Option<JwtSecrets>,

@@ -1,8 +1,8 @@
 //! This agent's role in Raft, and the start and end of its leadership.
 //!
 //! A new leader commits an entry with its id (the `.agency` key), clears the transient store, and resets the spearhead
-//! to the committed tree. Requests wait until it has done so. A leader that has had no contact with a majority for
-//! longer than the maximum ping interval stops serving requests.
+//! (the tree that includes uncommitted writes) to the committed tree. Requests wait until it has done so. A leader that
+//! has had no contact with a majority for longer than the maximum ping interval stops serving requests.
 //!
 //! Reads are linearizable because a leader responds only while it holds a lease (`Agent::holds_lease`). It holds one if
 //! a majority has responded to messages that were *sent* within the last half of the maximum ping interval, during

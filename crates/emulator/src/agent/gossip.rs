@@ -24,7 +24,7 @@ const GOSSIP_ROUTE: &str = "/_api/agency_priv/gossip";
 /// Time between two rounds of requests.
 const ROUND_INTERVAL: Duration = Duration::from_millis(100);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
-/// Time until missing agents are logged, and interval of the messages after that.
+/// Delay before missing agents are first logged, and the interval between later messages.
 const FIRST_REPORT_DELAY: Duration = Duration::from_secs(1);
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// Time between two announcements of a new endpoint.

@@ -5,8 +5,8 @@
 //! ```
 //!
 //! Start with `api`, and follow a write through `spearhead`, `raft` and `commit`. `election` starts and ends a
-//! leadership; `gossip`, `pool` and `rejoin` find the other agents. `config` and `pool` use types of `raft`, which is
-//! built from both.
+//! leadership; `gossip`, `pool` and `rejoin` find the other agents. `config` and `pool` use types from `raft`, which in
+//! turn depends on both.
 
 mod api;
 mod commit;
@@ -443,8 +443,8 @@ impl AgentGuard {
         self.agent.rejoin.finished()
     }
 
-    /// Waits until a client requests a shutdown, which the owner of the handle has to perform; false if
-    /// the agent ends before.
+    /// Waits until a client requests a shutdown, which the owner of the handle then has to perform. Returns false if
+    /// the agent ends first.
     pub fn shutdown_requested(&self) -> impl Future<Output = bool> + Send + 'static {
         let mut requested = self.agent.shutdown_requested.subscribe();
         async move { requested.wait_for(|requested| *requested).await.is_ok() }

@@ -1,8 +1,8 @@
 //! An agent that comes back under its old id without its data.
 //!
 //! It has forgotten its votes and the entries that it acknowledged, so its vote could elect a leader that lacks
-//! committed entries. Until it has everything that is committed, it does not stand for election, and votes only for the
-//! newest log of all agents.
+//! committed entries. Until it has everything that is committed, it does not stand for election, and votes only for a
+//! candidate whose log is the newest among all agents.
 //!
 //! The agent learns of its loss through gossip, in which running agents report their commit index. The file `rejoining`
 //! in its directory preserves this state across restarts.
@@ -55,8 +55,8 @@ impl Rejoin {
 }
 
 impl Agent {
-    /// Passes a message of the leader to openraft. The agent has caught up when it has all entries that the leader has
-    /// committed, and the leader has received all acknowledgements from before the loss.
+    /// Passes a message from the leader to openraft. The agent has caught up when it has all entries that the leader
+    /// has committed, and the leader has received all acknowledgements from before the loss.
     pub(super) async fn append_entries(
         &self,
         message: AppendEntriesRequest<TypeConfig>,

@@ -97,14 +97,14 @@ impl TransactionResult {
 #[derive(Debug)]
 pub(super) struct SpeculativeResults<T = Vec<TransactionResult>> {
     pub(super) results: T,
-    /// Last index of the state that the results depend on, including these transactions. Before its
-    /// commit, failed preconditions may turn out to be wrong and accepted writes may get lost.
+    /// Last index of the state that the results depend on, including these transactions. Until this index is committed,
+    /// failed preconditions may turn out to be wrong and accepted writes may get lost.
     pub(super) depends_on_index: u64,
 }
 
 impl Agent {
     /// Runs writes on a copy of the speculative store, and proposes the entries that `run` returns for replication. If
-    /// it returns none, its changes are dropped. `run` also gets the log index of its first entry.
+    /// `run` returns no entries, its changes are dropped. `run` also gets the log index of its first entry.
     pub(super) fn write_speculatively<T>(
         &self,
         term: u64,

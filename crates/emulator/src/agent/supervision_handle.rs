@@ -40,7 +40,7 @@ impl AgentGuard {
 }
 
 impl SupervisionHandle {
-    /// Waits until the agent is the leader and serves clients; `None` at its shutdown.
+    /// Waits until the agent is the leader and serves clients; `None` if the agent shuts down.
     pub(crate) async fn wait_for_leadership(&self) -> Option<Leadership> {
         let mut role = self.agent.role.subscribe();
         let elected = role.wait_for(|role| matches!(role, RaftRole::Leader { .. }));

@@ -1,4 +1,4 @@
-//! Access of a coordinator to the agency and to other servers.
+//! A coordinator's access to the agency and to other servers.
 
 use std::future::Future;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -32,7 +32,7 @@ pub(crate) trait CoordinatorBackend: Send + Sync + 'static {
     /// Reads the agency's current commit index.
     fn commit_index(&self) -> BoxFuture<'_, ApiResult<u64>>;
 
-    /// Reads tree and log of the leading agent.
+    /// Reads the leading agent's tree and log.
     fn agency_state(&self) -> BoxFuture<'_, ApiResult<Json>>;
 
     /// Reads the last heartbeat of each server, by id.

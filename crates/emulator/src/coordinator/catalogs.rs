@@ -28,7 +28,7 @@ const LISTS: [(&str, List); 7] = [
 pub(super) fn routes() -> Routes<Coordinator> {
     let routes = Routes::<Coordinator>::new().any("/_api/view/{name}", async |this, request| view(&this, &request));
     LISTS.into_iter().fold(routes, |routes, (path, list)| {
-        // Creating one is valid but not implemented, so the request must not get status 405.
+        // Creating such an object is valid but not implemented, so the request must not get status 405.
         routes.any(path, move |this, request| async move {
             if request.is_read() {
                 list(&this, &request)

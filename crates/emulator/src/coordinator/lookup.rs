@@ -16,8 +16,8 @@ pub(super) fn child_at<'a>(tree: &'a Tree, path: &str, key: &str) -> Option<&'a 
     tree.get(path)?.get(key)
 }
 
-/// The result of an operation of several servers, from their reports in Current: `None` while one is missing,
-/// otherwise the first error.
+/// The result of an operation that runs on several servers, based on their reports in Current: `None` while a report is
+/// missing, otherwise the first error.
 pub(super) fn combined_result<'a>(reports: impl Iterator<Item = Option<&'a Value>>) -> Option<ApiResult<()>> {
     let mut is_complete = true;
     for report in reports {

@@ -66,8 +66,8 @@ pub(crate) use users::AgencyUsers;
 /// Maximum number of attempts to write a change while others are changing the same part of the tree.
 const MAX_WRITE_ATTEMPTS: usize = 100;
 
-/// Time for DB-servers to remove their reports of something that was dropped. Those that take longer may be suspended,
-/// so the coordinator does it for them.
+/// Time for DB-servers to remove their reports of something that was dropped. A server that takes longer may be
+/// suspended, so the coordinator then removes its reports.
 const DROP_REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Longest wait for a change of the tree between two attempts.
@@ -224,8 +224,8 @@ impl Coordinator {
         }
     }
 
-    /// Runs the transaction that `prepare` builds from the local tree, and returns the value that came with it. If a
-    /// precondition fails, tries again with a newer tree.
+    /// Runs the transaction that `prepare` builds from the local tree, and returns the value that `prepare` returned
+    /// alongside. If a precondition fails, tries again with a newer tree.
     async fn read_and_write<T>(&self, prepare: impl Fn(&Tree) -> ApiResult<(Transaction, T)>) -> ApiResult<T> {
         for _ in 0..MAX_WRITE_ATTEMPTS {
             let index = self.view().index();

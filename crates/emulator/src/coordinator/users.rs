@@ -443,7 +443,7 @@ impl Coordinator {
         }
     }
 
-    /// Gives access to a new database to the users in the request, or else to the user who created it.
+    /// Grants read and write access on a new database to its creator and to the users listed in the request.
     pub(super) async fn add_database_users(
         &self,
         request: &ApiRequest,
@@ -537,7 +537,7 @@ impl Coordinator {
         Ok(success(StatusCode::ACCEPTED, json!({})))
     }
 
-    /// A user's access levels for the databases that it may use. With `full`, all levels that were granted.
+    /// The access levels for the databases that a user may use. With `full`, returns all levels that were granted.
     fn list_levels(&self, request: &ApiRequest) -> ApiResult {
         let user = self.named_user(request)?;
         let tree = self.view().tree();

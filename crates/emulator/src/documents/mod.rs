@@ -35,7 +35,7 @@ pub(crate) use unique::UniqueIndex;
 /// reuse its port. `index` is the log index of the coordinator's copy of the agency.
 pub(crate) const REQUEST_PATH: &str = "/_api/shard/internal/request";
 
-/// Maximum nesting of a document or of an entry of a log. Messages and journals add some levels.
+/// Maximum nesting of a document or a log entry. Messages and journals add some levels.
 pub(crate) const MAX_DEPTH: usize = 180;
 
 const MAX_KEY_BYTES: usize = 254;
@@ -46,7 +46,7 @@ pub(crate) type Outcome = Result<Value, DocumentError>;
 /// The response to a [`ShardRequest`].
 pub(crate) type ShardResponse = Result<Vec<Outcome>, Refusal>;
 
-/// Request of a coordinator to the leader of a shard.
+/// Request from a coordinator to the leader of a shard.
 #[derive(Debug, Deserialize, Serialize)]
 pub(crate) struct ShardRequest {
     pub(crate) shard: ShardName,

@@ -69,7 +69,7 @@ pub(crate) struct WriteOptions {
     pub(crate) return_new: bool,
     pub(crate) return_old: bool,
     pub(crate) wait_for_sync: bool,
-    /// True to get the outcomes without a change.
+    /// True to compute the outcomes without changing anything.
     pub(crate) dry_run: bool,
 }
 

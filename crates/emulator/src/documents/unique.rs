@@ -44,7 +44,7 @@ impl UniqueIndex {
         Ok(())
     }
 
-    /// The indexed values of a document as JSON, sorted. An array that is expanded with `[*]` gives one for each
+    /// The indexed values of a document as JSON, sorted. An array that is expanded with `[*]` gives one entry for each
     /// element; all fields of an index expand the same array.
     fn entries(&self, document: &Value) -> Vec<String> {
         let expanded = self.fields.iter().find_map(|field| field.split_once("[*]"));

@@ -142,7 +142,7 @@ pub(crate) fn spawn_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send 
     }
 }
 
-/// Starts hyper's tasks as those of the current server.
+/// Starts hyper's tasks as tasks of the current server.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Executor;
 

@@ -227,7 +227,7 @@ struct Task<T> {
     number: u64,
     /// `None` only while it is dropped.
     future: Option<Pin<Box<dyn Future<Output = T> + Send>>>,
-    /// Replaces tokio's waker in a simulation, which is the same for each poll of a task.
+    /// Replaces tokio's waker in a simulation. Tokio's waker is the same for each poll of a task.
     waker: Option<Waker>,
 }
 

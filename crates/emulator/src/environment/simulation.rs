@@ -251,7 +251,7 @@ impl Simulation {
 
         let result = receive(&has_ended, control);
         if result.is_err() {
-            // ends the turn and waits for that, so that no server runs after the return
+            // ends the turn and waits until it is over, so that no server runs after this function returns
             drop(wanted);
             let _ = has_ended.recv();
         }

@@ -1,4 +1,4 @@
-//! Access of a member to the agency: batched writes, and a connection that retries until the agency responds.
+//! A member's access to the agency: batched writes, and a connection that retries until the agency responds.
 
 use std::sync::Arc;
 use std::time::Duration;

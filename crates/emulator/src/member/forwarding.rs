@@ -46,8 +46,8 @@ fn owner(tree: &Tree, id: u64) -> Option<&str> {
     })
 }
 
-/// Forwards a request for a cursor or job of another coordinator, and returns `None` for any other request. One that
-/// was forwarded to this coordinator gets its original user back.
+/// Forwards a request for a cursor or job of another coordinator, and returns `None` for any other request. A request
+/// that was forwarded to this coordinator gets its original user back.
 pub(super) async fn forward_to_owner(member: &Member, request: &mut ApiRequest) -> Option<ApiResult> {
     let ["_api", "cursor" | "job", id, ..] = request.path.segments()[..] else {
         return None;

@@ -1,4 +1,4 @@
-//! HTTP server of a member: endpoints of all servers here, those of its role in `service`.
+//! HTTP server of a member. The endpoints that all members share are here; the role-specific ones are in `service`.
 
 use std::sync::{Arc, LazyLock, OnceLock};
 

@@ -3,8 +3,8 @@
 /// The hard limit for the shards of a collection, whatever the options say.
 const MAX_SHARDS: u64 = 10_000;
 
-/// The defaults and limits that a coordinator applies when clients create databases and collections. The defaults are
-/// those of arangod.
+/// The defaults and limits that a coordinator applies when clients create databases and collections. The defaults match
+/// arangod's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CreationPolicy {
     /// Replication factor of new databases, and of new collections in `_system`.
@@ -13,7 +13,7 @@ pub struct CreationPolicy {
     pub min_replication_factor: u64,
     /// Largest replication factor; 0 for no limit.
     pub max_replication_factor: u64,
-    /// Largest number of shards of a collection; 0 for no limit but that of the emulator.
+    /// Largest number of shards of a collection; with 0, only the emulator's hard limit applies.
     pub max_number_of_shards: u64,
     /// Write concern of new databases, and of new collections in `_system`.
     pub write_concern: u64,

@@ -82,7 +82,7 @@ pub(super) fn add_to_current(role: MemberRole, id: &str) -> Transaction {
         .when_missing(&*path)
 }
 
-/// Step 1c: assigns the next short id of the role. A DB-server keeps the one that it has (`None`).
+/// Step 1c: assigns the next short id of the role. Returns `None` for a DB-server that already has a short id.
 pub(super) fn assign_short_id(tree: &Tree, role: MemberRole, id: &str) -> Option<Transaction> {
     if role == MemberRole::DbServer && has_short_id(tree, id) {
         return None;
@@ -108,7 +108,7 @@ fn has_short_id(tree: &Tree, id: &str) -> bool {
     tree.number(&format!("{path}/TransactionID")).is_some() && tree.string(&format!("{path}/ShortName")).is_some()
 }
 
-/// Step 2: writes the registration and increments the reboot id. A new member must not have one yet.
+/// Step 2: writes the registration and increments the reboot id. A new member must not have a reboot id yet.
 pub(super) fn register(id: &str, registration: &Registration, is_new: bool) -> Transaction {
     let reboot_id = reboot_id(id);
     let write = Transaction::new()

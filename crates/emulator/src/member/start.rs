@@ -163,7 +163,7 @@ impl MemberHandle {
     }
 
     /// Returns when a client requests a shutdown, which the owner of the handle has to carry out; `None` if the member
-    /// ends before.
+    /// ends first.
     pub(crate) fn shutdown_requested(&self) -> impl Future<Output = Option<ShutdownMode>> + Send + use<> {
         let mut requested = self.running.shutdown_requested.subscribe();
         async move { requested.wait_for(Option::is_some).await.ok().and_then(|mode| *mode) }

@@ -54,7 +54,7 @@ fn tokio_listener(listener: StdListener) -> Result<TcpListener, ServerProcessErr
     TcpListener::from_std(listener).map_err(ServerProcessError::Listen)
 }
 
-/// Waits for SIGTERM or SIGINT. Ignores SIGHUP from now on, which asks arangod to reopen its log files.
+/// Waits for SIGTERM or SIGINT. Ignores SIGHUP from now on (arangod would reopen its log files).
 fn termination_signal() -> Result<impl Future<Output = ()>, ServerProcessError> {
     // the handler remains when the stream is dropped
     drop(signal(SignalKind::hangup()).map_err(ServerProcessError::Listen)?);

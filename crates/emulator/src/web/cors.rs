@@ -56,10 +56,10 @@ pub(crate) async fn allow_origin<F: Future<Output = Response>>(
     response
 }
 
-/// Returns whether a browser sends this request for a page of another machine, with a method that may write.
+/// Returns whether a browser sends this request for a page served by another machine, with a method that may write.
 ///
-/// Browsers send `Origin` with all such methods, also where they need no preflight request. It is not compared with
-/// `Host`: after DNS rebinding to this machine's address, both would have the page's host name.
+/// Browsers send `Origin` with all such methods, even where they need no preflight request. `Origin` is not compared
+/// with `Host`: after DNS rebinding to this machine's address, both would have the page's host name.
 pub(super) fn is_foreign_write(head: &Parts) -> bool {
     if matches!(head.method, Method::GET | Method::HEAD | Method::OPTIONS) {
         return false;

@@ -135,7 +135,7 @@ impl ApiError {
         Self::new(ErrorCode::HttpForbidden, message)
     }
 
-    /// The response of other servers to a request for coordinators.
+    /// The error for a coordinator-only request that reaches a server with another role.
     pub(crate) fn only_on_coordinators() -> Self {
         Self::forbidden("only allowed on coordinators")
     }

@@ -100,7 +100,7 @@ impl LogControl {
     /// Changes the levels; nothing changes if `change` fails.
     ///
     /// # Errors
-    /// Those of `change`.
+    /// Returns any error from `change`.
     pub fn change<E>(&self, change: impl FnOnce(&mut TopicLevels) -> Result<(), E>) -> Result<TopicLevels, E> {
         let mut levels = lock(&self.levels);
         let mut changed = levels.clone();
@@ -115,7 +115,7 @@ impl LogControl {
 }
 
 impl Default for LogControl {
-    /// Levels that can be changed, and affect only the trace of Raft.
+    /// Levels that can be changed, and affect only the Raft trace.
     fn default() -> Self {
         Self::new(TopicLevels::default(), |_| {})
     }

@@ -52,7 +52,7 @@ pub(crate) enum PeerError {
 }
 
 impl PeerError {
-    /// The error of a connection, by whether the request may have reached the server.
+    /// Classifies a connection error by whether the request may have reached the server.
     fn connection(endpoint: &str, may_have_arrived: bool, source: impl Into<BoxedError>) -> Self {
         let endpoint = endpoint.to_owned();
         let source = source.into();

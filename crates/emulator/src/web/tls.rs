@@ -120,7 +120,7 @@ pub(crate) fn connector(connect_timeout: Duration) -> PeerConnector {
     tcp.set_nodelay(true);
     tcp.set_connect_timeout(Some(connect_timeout));
 
-    // as between servers of arangod: most certificates are self-signed, and servers authenticate with tokens
+    // as between arangod servers: most certificates are self-signed, and servers authenticate with tokens
     let config = TlsOptions::INSECURE.client_config().expect("there is no file to read");
 
     HttpsConnectorBuilder::new()

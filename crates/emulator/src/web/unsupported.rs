@@ -120,7 +120,7 @@ pub(crate) fn note_unserved(subject: &str, given: impl IntoIterator<Item = impl 
     }
 }
 
-/// Passes the entries in the response of another server on to the client of the current request, if there is one.
+/// Forwards the entries in another server's response to the client of the current request, if there is one.
 pub(super) fn pass_on(headers: &HeaderMap) {
     let _ = CURRENT_REQUEST.try_with(|request| lock(&request.entries).extend(from_headers(headers)));
 }

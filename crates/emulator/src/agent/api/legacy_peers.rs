@@ -71,7 +71,7 @@ pub(super) async fn append_entries(agent: &Agent, mut request: ApiRequest) -> Ap
 
 /// Members of the pool receive its endpoints, and can announce a new endpoint of their own. Others are rejected,
 /// because the pool is complete from the start. The commit index tells an agent with no data that it has lost its data,
-/// so it is not sent to an agent that is still starting for the first time.
+/// so the index is not sent to an agent that is still starting for the first time.
 pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let message = serde_json::from_value(parse_json(&mut request).await?);
     let GossipMessage {

@@ -123,8 +123,8 @@ fn agency_routes() -> Routes<Agent> {
         .post("/_api/agency/config", config)
 }
 
-/// The endpoints below `/_api/agency_priv`: those of this emulator's Raft messages, and those of the
-/// original protocol.
+/// The endpoints below `/_api/agency_priv`: some carry this emulator's Raft messages, the others belong to arangod's
+/// protocol.
 fn peer_routes() -> Routes<Agent> {
     let path = |name: &str| format!("{PRIVATE_PREFIX}{name}");
     Routes::<Agent>::new()

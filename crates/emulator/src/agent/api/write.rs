@@ -1,8 +1,8 @@
 //! `POST /_api/agency/write`, `transact`, `transient`, `read` and `inquire`: reads and writes of the tree.
 //!
-//! If an inquiry finds nothing in a later term, the client sends its transaction again. So that answer needs the same
-//! lease as a read, and a new leader gives it only after it has caught up. Requests that are waiting for this leader
-//! count as in progress, and the inquiry waits for them.
+//! If an inquiry finds nothing in a later term, the client sends its transaction again. That answer therefore needs the
+//! same lease as a read, and a new leader gives it only after it has caught up. Requests that are waiting for this
+//! leader count as in progress, and the inquiry waits for them.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -60,7 +60,7 @@ pub struct CommittedState {
     log: VecDeque<CommittedEntry>,
     snapshots: VecDeque<AgencySnapshot>,
     next_compaction_after: u64,
-    /// Set in stored and sent states whose tree is the newest snapshot, which `snapshots` omits then.
+    /// Set in a stored or sent state if its tree is also the newest snapshot. `snapshots` then omits that snapshot.
     #[serde(default)]
     tree_is_snapshot: bool,
     /// Entries before this index are still shown, but count as dropped.
@@ -128,7 +128,7 @@ impl CommittedState {
         }
     }
 
-    /// Applies a command of the Raft log. Has no effect on a write of a replaced leader, or if an earlier
+    /// Applies a command of the Raft log. A write has no effect if its leader has been replaced, or if an earlier
     /// write was lost.
     pub fn apply(&mut self, command: &RaftCommand) {
         let mut position = self.position();
@@ -285,7 +285,7 @@ impl CommittedState {
         self.log.range(skipped.min(self.log.len())..)
     }
 
-    /// The tree after entry `index`, but not before the newest snapshot.
+    /// The tree after entry `index`, or the newest snapshot's tree if `index` is older.
     pub fn tree_at(&self, index: u64) -> Store {
         if index >= self.commit_index() {
             return self.store();

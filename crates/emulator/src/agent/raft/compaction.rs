@@ -2,7 +2,8 @@
 //!
 //! The agency compacts its log every 1000 entries by default, and a snapshot at each compaction would write the whole
 //! tree to disk that often. So a compaction triggers a snapshot only once a fifth of the retained entries is new.
-//! Taking it is a cheap clone, and a separate thread serializes it for the disk or for an agent that lags behind.
+//! Taking the snapshot is a cheap clone, and a separate thread serializes it for the disk or for an agent that lags
+//! behind.
 
 use super::{Raft, StateMachine};
 

@@ -5,8 +5,8 @@
 //! * `proposer`: hands accepted transactions to openraft
 //! * `log_store`, `state_machine`, `network`, `runtime`: our implementations of openraft's traits
 //! * `committed_state`, `compaction`: what the state machine holds, and when it is compacted
-//! * `storage`: opens log and state machine in memory, on `disk` or on an `emulated_disk`. Both write through the disk,
-//!   and the disk restores both, so they refer to each other.
+//! * `storage`: opens the log and the state machine in memory, on `disk` or on an `emulated_disk`. The log and the
+//!   state machine write to the disk and are restored from it, so these modules refer to each other.
 //! * `peer_contacts`, `trace`: responses of the other agents; log lines about Raft
 
 pub mod committed_state;

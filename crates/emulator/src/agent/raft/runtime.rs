@@ -1,4 +1,5 @@
-//! openraft's access to tasks, timers and randomness: tokio's, by way of the server's [`environment`].
+//! openraft's access to tasks, timers and randomness. The timers are tokio's; tasks and randomness come from the
+//! server's [`environment`].
 
 use std::time::Duration;
 

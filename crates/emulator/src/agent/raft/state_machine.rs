@@ -136,7 +136,7 @@ impl StateMachine {
         let _ = self.0.pool_updates.set(PoolUpdates { pool, after });
     }
 
-    /// Passes the endpoints that a committed command has written to the pool.
+    /// Updates the pool with any endpoints that a committed command has written.
     fn apply_pool_change(&self, raft_index: u64, command: &RaftCommand, state: &CommittedState) {
         let RaftCommand::Write { entries, .. } = command else {
             return;
@@ -488,10 +488,10 @@ pub fn encode_state(
     Ok(bytes)
 }
 
-/// Decodes the bytes of [`encode_state`].
+/// Decodes the output of [`encode_state`].
 ///
 /// # Errors
-/// They are incomplete or invalid.
+/// The bytes are incomplete or invalid.
 pub fn decode_state<T: DeserializeOwned>(bytes: &[u8]) -> serde_json::Result<(T, CommittedState)> {
     let end = bytes.iter().position(|byte| *byte == b'\n').unwrap_or(bytes.len());
     Ok((decode_any_depth(&bytes[..end])?, decode_any_depth(&bytes[end..])?))
@@ -500,7 +500,7 @@ pub fn decode_state<T: DeserializeOwned>(bytes: &[u8]) -> serde_json::Result<(T,
 /// Parses JSON of any nesting depth; only for data that an agent has written.
 ///
 /// # Errors
-/// Invalid JSON, or of another type.
+/// The JSON is invalid, or does not match the type.
 pub fn decode_any_depth<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> serde_json::Result<T> {
     let mut deserializer = serde_json::Deserializer::from_slice(bytes);
     deserializer.disable_recursion_limit();

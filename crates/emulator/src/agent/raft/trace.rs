@@ -1,8 +1,8 @@
 //! The Raft trace: log lines of the topic `agency` that say what an agent does, in the terms of the Raft paper.
 //!
-//! `debug` has elections, snapshots and compactions; `trace` adds what happens to each entry. A line has names, terms
-//! and indices, and never the contents of an entry, which may be secrets. Tracing neither waits nor takes random
-//! numbers, so a simulation runs the same with and without it.
+//! The `debug` level covers elections, snapshots and compactions; `trace` adds what happens to each entry. A line has
+//! names, terms and indices, and never the contents of an entry, which may be secrets. Tracing neither waits nor takes
+//! random numbers, so a simulation runs the same with and without it.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};

@@ -1,4 +1,4 @@
-//! Commands that the agents replicate, and the types of openraft for them.
+//! Commands that the agents replicate, and the openraft types that carry them.
 
 use std::sync::Arc;
 

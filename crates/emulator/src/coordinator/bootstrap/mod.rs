@@ -46,8 +46,8 @@ pub fn system_replication_factor(db_servers: usize) -> usize {
 }
 
 impl Coordinator {
-    /// Returns when this coordinator or another one has bootstrapped the cluster, which needs as many DB-servers as
-    /// `replication_factor`. `version` is this server's version.
+    /// Returns when this coordinator or another one has bootstrapped the cluster. The bootstrap needs as many
+    /// DB-servers as `replication_factor`. `version` is this server's version.
     pub(crate) async fn bootstrap(&self, replication_factor: Option<usize>, version: &str) {
         let mut placement = Placement {
             replication_factor,

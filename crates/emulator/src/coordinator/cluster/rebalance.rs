@@ -270,7 +270,7 @@ impl Distribution {
         Load(loads)
     }
 
-    /// The imbalance of the leaders and that of all replicas.
+    /// The imbalance among leaders, and the imbalance among all replicas.
     fn imbalance(&self) -> Json {
         let leaders = self.leader_load().statistics();
         let duplicates: Vec<u64> = self.servers.iter().map(|id| self.leader_duplicates(id)).collect();

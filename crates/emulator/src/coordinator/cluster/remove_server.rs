@@ -73,14 +73,14 @@ fn values(object: &Value) -> impl Iterator<Item = &Value> {
         .map(|(_, value)| value)
 }
 
-/// The collections below `path` of all databases without replicated logs.
+/// The collections below `path`, in every database that does not use replicated logs.
 fn replication1_collections<'a>(tree: &'a Tree, path: &'a str) -> impl Iterator<Item = &'a Value> {
     tree.children(path)
         .filter(|(database, _)| !tree.uses_replication2(database))
         .flat_map(|(_, collections)| values(collections))
 }
 
-/// Returns whether the server has a shard, in Plan or Current, of a database without replicated logs.
+/// Returns whether the server has a shard in Plan or Current. Ignores databases that use replicated logs.
 fn has_shard(tree: &Tree, server: &str) -> bool {
     let planned = replication1_collections(tree, paths::PLAN_COLLECTIONS)
         .filter_map(|collection| collection.get("shards"))

@@ -18,7 +18,7 @@ const DOCUMENT_COLLECTION: u64 = 2;
 /// `type` of edge collections.
 pub(crate) const EDGE_COLLECTION: u64 = 3;
 
-/// The members of a definition that are emulated, followed by those that ArangoDB ignores.
+/// The emulated members of a collection definition, followed by the members that ArangoDB ignores.
 #[rustfmt::skip]
 const SERVED_MEMBERS: &[&str] = &[
     "avoidServers", "cacheEnabled", "computedValues", "distributeShardsLike", "isDisjoint", "isSmart", "isSystem",
@@ -121,7 +121,7 @@ impl DatabaseDefaults {
         }
     }
 
-    /// The write concern of a collection that has this replication factor and requests none.
+    /// The write concern of a collection that has this replication factor and does not specify a write concern.
     fn write_concern_for(self, factor: ReplicationFactor) -> u64 {
         match factor {
             ReplicationFactor::SATELLITE => 1,

@@ -148,7 +148,7 @@ pub(crate) enum Creation {
     Failed(ApiError),
 }
 
-/// The creation state of the collections with these ids. If there are several errors, it has the first.
+/// The creation state of the collections with these ids. If there are several errors, only the first is reported.
 pub(crate) fn creation_state(tree: &Tree, database: &str, ids: &[&str]) -> Creation {
     let mut shards = Vec::new();
     for id in ids {

@@ -1,4 +1,4 @@
-//! Indexes of collections: `/_api/index`. Queries do not use them; only unique ones have an effect.
+//! Indexes of collections: `/_api/index`. Queries do not use indexes; only unique indexes have an effect.
 
 use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::{Transaction, Tree, paths};
@@ -151,7 +151,7 @@ impl Coordinator {
         Ok(success(status, fields.into()))
     }
 
-    /// Fails if the index is unique and the documents violate it, including those that are being written.
+    /// Fails if the index is unique and any documents violate it, even documents that are still being written.
     async fn check_duplicates(&self, collection: &PlannedCollection, index: &Json) -> ApiResult<()> {
         let Some(index) = UniqueIndex::read(&index.clone().into()) else {
             return Ok(());
@@ -175,7 +175,8 @@ impl Coordinator {
         ok(json!({ "id": format!("{}/{id}", collection.name) }))
     }
 
-    /// Changes the list of indexes and waits until the Plan has or lacks the index that `change` returns.
+    /// Changes the list of indexes and waits until the index that `change` returns appears in the Plan, or disappears
+    /// from it.
     async fn change_indexes(
         &self,
         request: &ApiRequest,

@@ -45,7 +45,7 @@ fn incomplete_path() -> ApiError {
     ApiError::invalid_request("expected DELETE /_api/collection/<name> or PUT /_api/collection/<name>/<operation>")
 }
 
-/// The error for an operation on a collection that has no route.
+/// The error for a collection operation for which there is no route.
 fn missing_operation(request: &ApiRequest) -> ApiError {
     match request.path_parameter("rest") {
         "rename" => {

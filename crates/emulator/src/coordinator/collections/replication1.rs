@@ -25,8 +25,8 @@ pub(super) fn distribute_shards(
     distribute(servers, number_of_shards as usize, replicas)
 }
 
-/// Plan entries of collections that are created together. Their shards follow those of `like`, or
-/// else those of the first one. Shards are numbered from `first_shard`.
+/// Plan entries of collections that are created together. Their shards are distributed like the collection `like`, or
+/// else like the first new collection. Shards are numbered from `first_shard`.
 pub(super) fn plan_entries(
     request: &CreateCollection,
     collections: &[NewCollection],

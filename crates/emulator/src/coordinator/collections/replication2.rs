@@ -1,4 +1,4 @@
-//! Collections with replication version 2: entries in Target of collections, names and groups.
+//! Collections with replication version 2: the Target entries for collections, their names and their groups.
 
 use agencysh_agency::{Value, from_value};
 use agencysh_model::{Transaction, Tree, paths};
@@ -83,7 +83,8 @@ impl Group<'_> {
         paths::target_group(self.database, self.id)
     }
 
-    /// Increments the version of the Target unless it has changed. Returns the new version.
+    /// Increments the version of the Target, provided that nobody else has changed the version. Returns the new
+    /// version.
     fn increment_version(&self) -> (Transaction, u64) {
         let version = self
             .target

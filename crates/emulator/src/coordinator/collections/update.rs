@@ -84,7 +84,8 @@ impl UpdateProperties {
         attributes
     }
 
-    /// Changes collections with replication version 1. Those that are distributed like them keep their entries.
+    /// Changes collections with replication version 1. The entries of collections that are distributed like them stay
+    /// unchanged.
     fn update_plan(&self, database: &str, ids: &[&str]) -> Transaction {
         let mut changes = self.own_properties.clone();
         changes.extend(self.wait_for_sync.map(|wait| ("waitForSync", json!(wait))));

@@ -312,7 +312,7 @@ fn plan_entry(body: &JsonBody, id: u64, policy: &CreationPolicy, db_servers: usi
     })))
 }
 
-/// Keys in Current with an entry for each database.
+/// Keys in Current with one entry per database.
 const CURRENT_KEYS: [&str; 4] = ["Databases", "Collections", "CollectionGroups", "ReplicatedLogs"];
 
 /// Returns whether no running DB-server has the database.

@@ -113,7 +113,7 @@ impl Coordinator {
         outcomes.into_iter().flatten().map(|document| Ok(document?)).collect()
     }
 
-    /// Reads documents; a selector is a key, an id, or an object with one. Returns an outcome for each.
+    /// Reads documents; a selector is a key, an id, or an object that contains either. Returns an outcome for each.
     async fn read_documents(
         &self,
         collection: &PlannedCollection,
@@ -127,7 +127,7 @@ impl Coordinator {
             .await
     }
 
-    /// Writes documents, which for a removal are selectors. Returns an outcome for each.
+    /// Writes documents. For a removal, each element is a selector instead of a document. Returns an outcome for each.
     pub(super) async fn write_documents(
         &self,
         collection: &PlannedCollection,

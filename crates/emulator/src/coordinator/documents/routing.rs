@@ -48,7 +48,7 @@ impl Coordinator {
     }
 
     /// Awaits the requests of a query to the `selected` shards, or to all if there is no selection. Unlike other
-    /// requests, they are not held for a shard whose servers are all FAILED.
+    /// requests, these do not wait for a shard whose servers are all FAILED.
     pub(in crate::coordinator) async fn fail_on_lost_shard<T>(
         &self,
         collection: &PlannedCollection,
@@ -94,7 +94,7 @@ fn no_leader(shard: &ShardName) -> ApiError {
     ApiError::with_detail(ErrorCode::ClusterBackendUnavailable, &detail)
 }
 
-/// Sends a request until a leader of its shard has executed it, or has refused it for its write concern.
+/// Sends a request until a leader of its shard has executed it, or has refused it because the write concern is not met.
 async fn ask_leader(
     backend: &dyn CoordinatorBackend,
     request: &ShardRequest,
@@ -115,7 +115,7 @@ async fn ask_leader(
             && let Some(endpoint) = tree.endpoint(leader)
         {
             let target = format!("{REQUEST_PATH}?to={leader}&index={index}");
-            // a suspended leader never responds, so the request is given up as soon as the shard has another one
+            // a suspended leader never responds, so the request is given up as soon as the shard has another leader
             let response = tokio::select! {
                 biased;
                 response = backend.send(endpoint, &Method::POST, &target, Some(&body), timeout) => response,

@@ -19,7 +19,7 @@ pub(super) enum PlanSource {
 }
 
 impl Coordinator {
-    /// Returns the Plan of a log, the status of the supervision and that of each participant.
+    /// Returns the Plan of a log, the supervision's status, and each participant's status.
     pub(super) async fn global_status(&self, log: &LogName, source: PlanSource) -> ApiResult<Json> {
         let tree = self.view().tree();
         let planned = planned_log(&tree, log)?;

@@ -1,4 +1,4 @@
-//! Requests of other DB-servers: `/_api/log/internal`.
+//! Requests from other DB-servers: `/_api/log/internal`.
 
 use agencysh_agency::{DeserializeError, from_value};
 use agencysh_model::{LogName, ServerId};

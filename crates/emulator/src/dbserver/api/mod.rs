@@ -1,8 +1,8 @@
 //! HTTP API of replicated logs, `/_api/log` (cluster-model.md §4.12), and of shards.
 //!
-//! * `internal`: requests of other DB-servers
+//! * `internal`: requests from other DB-servers
 //! * `read`: status and entries
-//! * `shards`: requests of coordinators and leaders, and the size of a copy
+//! * `shards`: requests from coordinators and leaders, and the size of a copy
 //! * `write`: inserts, releases and compacts entries
 
 mod internal;

@@ -84,7 +84,7 @@ pub(super) async fn tail(server: &DbServer, request: &ApiRequest, log: LogName) 
     .await
 }
 
-/// Returns the entries from index `start` to before `stop`.
+/// Returns the entries from index `start` up to, but not including, `stop`.
 pub(super) async fn slice(server: &DbServer, request: &ApiRequest, log: LogName) -> ApiResult {
     let start = request.number("start")?.unwrap_or(0);
     let stop = request

@@ -1,4 +1,4 @@
-//! Shards: requests of coordinators and of leaders, and size and checksum of this server's copy.
+//! Shards: requests from coordinators and leaders, and the size and checksum of this server's copy.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ pub(super) async fn execute(server: &DbServer, request: &ApiRequest) -> ApiResul
     let index = request.number("index")?.unwrap_or_default();
     let mut request: ShardRequest = read_body(request).await?;
 
-    // Unique indexes come from this server's Plan, so it must know all those that the coordinator knows.
+    // Unique indexes come from this server's Plan, which must therefore have every index that the coordinator knows.
     let view = &server.member.view;
     let needs_plan = match &request.operation {
         Operation::Write(write) => write.unique_indexes != request.shard.unique_indexes(&view.tree()),

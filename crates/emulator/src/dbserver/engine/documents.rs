@@ -59,7 +59,7 @@ impl RunningLog {
             .replica_at(&self.participant.persisted, self.participant.commit_index, shard)
     }
 
-    /// Executes an operation as leader. The outcomes of a write are valid once the receiver has got the commit.
+    /// Executes an operation as leader. The outcomes of a write are valid once the returned channel reports the commit.
     pub(crate) fn execute(
         &mut self,
         shard: Arc<str>,

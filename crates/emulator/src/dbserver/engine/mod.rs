@@ -49,10 +49,10 @@ pub(super) struct LogEngine {
     reboot_ids: BTreeMap<ServerId, u64>,
     /// Logs that may have changed since the last check.
     dirty: BTreeSet<LogName>,
-    /// Logs with an invalid Plan, which is logged once.
+    /// Replicated logs whose Plan is invalid. The error is reported only once.
     invalid_plans: BTreeSet<LogName>,
     peers: BTreeMap<ServerId, PeerQueue>,
-    /// Requests to other servers and to the agency, which return a command that handles the result.
+    /// Requests to other servers and to the agency. Each returns a command that handles the result.
     tasks: JoinSet<EngineCommand>,
     reports: ReportTracker,
     /// Records to store, and whether they must be synced to disk.
@@ -248,7 +248,7 @@ impl LogEngineHandle {
         response.await.map_err(|_| ReplicatedLogError::ShuttingDown)
     }
 
-    /// Handles requests of another server.
+    /// Handles requests from another server.
     pub(crate) async fn append(&self, messages: Vec<(LogName, AppendEntries)>) -> LogResult<Vec<AppendResponse>> {
         self.run(move |engine| {
             messages

@@ -82,7 +82,8 @@ impl LogEngine {
         changed
     }
 
-    /// All logs if this server has a new reboot id, otherwise those that it leads with a rebooted participant.
+    /// All logs if this server has a new reboot id, otherwise the logs that it leads and in which a participant has
+    /// rebooted.
     fn logs_affected_by_reboots(&self, is_restarted: bool, rebooted: &BTreeSet<ServerId>) -> Vec<LogName> {
         if !is_restarted && rebooted.is_empty() {
             return Vec::new();
@@ -95,7 +96,7 @@ impl LogEngine {
             .collect()
     }
 
-    /// Starts, restarts, configures or drops one log. An invalid Plan leaves it as it is.
+    /// Starts, restarts, configures or drops one log. An invalid Plan leaves the log unchanged.
     fn apply_plan(&mut self, name: &LogName, now: Instant) {
         let planned = name.plan();
         let planned = self.tree.get(&planned);

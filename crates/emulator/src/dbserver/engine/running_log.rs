@@ -39,7 +39,7 @@ pub(crate) struct RunningLog {
     waiters: VecDeque<(u64, CommitWaiter)>,
     /// True until the last report to Current is visible in the local tree, or can be repeated.
     pub(super) is_reporting: bool,
-    /// Set until a new reboot id is reported: before that, requests of the leader are rejected.
+    /// Set until a new reboot id is reported: before that, the leader's requests are rejected.
     pub(super) is_reboot_unreported: bool,
     /// Time of the next check if nothing happens before.
     pub(super) next_check: Option<Instant>,

@@ -130,7 +130,7 @@ impl CommitRule {
         quorum
     }
 
-    /// Reason for `newest` not being committed; only called if it is not.
+    /// Explains why `newest` is not committed. Called only for an uncommitted entry.
     pub(crate) fn commit_status(&self, newest: TermIndex) -> CommitStatus {
         let eligible = self.eligible().count();
         if eligible == self.voters.len() && eligible < self.required_count() {

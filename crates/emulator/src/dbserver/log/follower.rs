@@ -1,4 +1,4 @@
-//! Handles requests of the leader.
+//! Handles requests from the leader.
 
 use agencysh_model::{ServerId, TermIndex};
 
@@ -19,7 +19,7 @@ pub(super) struct FollowerState {
 }
 
 impl Participant {
-    /// Handles a request of a leader.
+    /// Handles a request from a leader.
     pub(crate) fn append(&mut self, message: &AppendEntries) -> AppendResponse {
         let is_from_leader = match &self.role {
             ParticipantRole::Follower(follower) => follower.leader.as_ref() == Some(&message.leader),

@@ -60,7 +60,7 @@ impl LeaderState {
         }
     }
 
-    /// The last entry that all followers have acknowledged. A restarted one may have lost entries.
+    /// The last entry that all followers have acknowledged. A restarted follower may have lost entries.
     pub(super) fn lowest_acknowledged(&self) -> u64 {
         self.followers
             .values()
@@ -107,9 +107,9 @@ impl LeaderState {
     ///
     /// Followers keep their progress when their reboot id changes: their acknowledgements in this
     /// term count until they report a conflict. So a commit may depend on entries that a restarted
-    /// follower has lost. No committed entry is lost in an election: the new reboot id becomes safe,
-    /// which makes its server a voter, only when the entry at `index` is committed, and that takes
-    /// a write quorum that has all earlier entries.
+    /// follower has lost. No committed entry is lost in an election. A restarted server may vote only once its new
+    /// reboot id is safe, which happens when the entry at `index` is committed. That commit takes a write quorum that
+    /// has all earlier entries.
     fn activate(&mut self, configuration: Arc<Configuration>, index: u64) {
         let participants = &configuration.config.participants;
         self.followers.retain(|id, _| participants.contains_key(id));

@@ -14,7 +14,7 @@ const META_ENTRY_BYTES: usize = 1024;
 /// Estimated size of a number, a bool or `null`.
 const SCALAR_BYTES: usize = 8;
 
-/// Request of a leader to a follower.
+/// Request from a leader to a follower.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct AppendEntries {

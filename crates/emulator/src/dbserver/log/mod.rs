@@ -5,7 +5,7 @@
 //! the changes before it sends messages, reports or responses that depend on them.
 //!
 //! * `commit`: the commit rule, and reasons why entries are not committed
-//! * `follower`: handles requests of the leader
+//! * `follower`: handles requests from the leader
 //! * `leader`: replicates and commits entries, activates configurations
 //! * `message`: messages between leader and followers
 //! * `participant`: the role of a server in a term

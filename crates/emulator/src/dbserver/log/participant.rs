@@ -42,7 +42,7 @@ pub(super) enum ParticipantRole {
 
 impl Participant {
     /// Starts as the leader if the Plan names this server with this reboot id, else as a follower.
-    /// `commit_index` is the last one that is known.
+    /// `commit_index` is the last known commit index.
     pub(crate) fn start(
         me: ServerInstance,
         plan: PlannedConfig<'_>,

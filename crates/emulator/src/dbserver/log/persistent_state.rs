@@ -57,7 +57,7 @@ impl PersistentState {
         !self.is_snapshot_missing
     }
 
-    /// The term of an entry, also of the last compacted one; 0 at index 0.
+    /// The term of a retained entry or of the last compacted one. Index 0 has term 0.
     pub(crate) fn term_at(&self, index: u64) -> Option<u64> {
         if index == self.base.index {
             return Some(self.base.term);

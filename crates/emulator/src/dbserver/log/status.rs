@@ -27,7 +27,7 @@ impl Participant {
 
         let recovering = self.leader().is_some_and(|leader| !leader.is_established());
         status["term"] = json!(self.term);
-        // ArangoDB reports the last entry that all participants have here.
+        // In this field, ArangoDB reports the last entry that all participants have.
         status["lowestIndexToKeep"] = json!(self.lowest_index_to_keep().saturating_sub(1));
         status["local"] = json!({
             "spearhead": self.persisted.last(),
@@ -101,7 +101,8 @@ impl Participant {
         let local = self.local_status();
         let reported: Option<LocalStatus> = read_at(current, &["localStatus", &self.me.server_id]);
 
-        // A new spearhead alone is not worth a report. A new reboot id is: a wrong one would block elections.
+        // A new last entry (`spearhead`) alone is not worth a report, but a new reboot id is: a wrong id would block
+        // elections.
         let is_reported = reported.is_some_and(|reported| {
             reported.term == local.term
                 && reported.state == local.state

@@ -1,4 +1,4 @@
-//! Reports to `Current/Collections`, by the leader of each log, and of dropped collections.
+//! Reports to `Current/Collections`: the leader of each log reports its shards, and dropped collections are removed.
 
 use std::collections::BTreeSet;
 

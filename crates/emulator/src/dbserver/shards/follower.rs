@@ -11,7 +11,7 @@ use crate::documents::{Change, ShardName};
 
 pub(in crate::dbserver) const MESSAGE_PATH: &str = "/_api/shard/internal/replicate";
 
-/// Message of a leader to a follower. The response says whether it was accepted.
+/// Message from a leader to a follower. The response says whether it was accepted.
 #[derive(Debug, Deserialize, Serialize)]
 pub(in crate::dbserver) struct LeaderMessage {
     /// The receiver. Another server may reuse its port.
@@ -58,7 +58,7 @@ pub(super) struct Following {
 }
 
 impl Shard {
-    /// Handles a message of a leader; `None` refuses it.
+    /// Handles a message from a leader. Returns `None` to refuse it.
     pub(in crate::dbserver) async fn follow(&self, message: LeaderMessage) -> Option<()> {
         let mut role = self.role.lock().await;
         let placement = self.placement(&self.tree());

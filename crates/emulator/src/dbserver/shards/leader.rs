@@ -3,7 +3,7 @@
 //! The leader sends a change to its followers, removes from Current those that do not confirm it, applies it to its own
 //! copy, and only then responds. To catch a follower up, it sends a snapshot, which the follower stages, and then holds
 //! writes back while it sends the difference. Each catch-up starts a new *session*, and a follower rejects messages
-//! from any other.
+//! from any other session.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -84,7 +84,7 @@ impl Follower {
 }
 
 impl Shard {
-    /// Executes a request of a coordinator whose copy of the agency was at `index`. A write must not be cancelled.
+    /// Executes a request from a coordinator whose copy of the agency was at `index`. A write must not be cancelled.
     pub(in crate::dbserver) async fn execute(self: &Arc<Self>, operation: &mut Operation, index: u64) -> ShardResponse {
         if operation.is_read() {
             return Ok(self.evaluate(operation)?.0);
@@ -211,7 +211,7 @@ impl Shard {
             self.replicate(leadership, operation, change).await?;
         }
 
-        // Clear them even if nothing changed: this may be a retried write that only some of them have.
+        // Clear the former candidates even if nothing changed: this may be a retried write that only some of them have.
         leadership.former_candidates.clear();
         self.report(leadership).await.ok_or(Refusal::NotLeader)?;
 
@@ -336,7 +336,7 @@ impl Shard {
         }
     }
 
-    /// The entry for Current, with the servers in their planned order, except for those that had been dropped.
+    /// The entry for Current. The servers are in their planned order, except that previously dropped ones come last.
     fn entry(&self, leadership: &Leadership, placement: &Placement, tree: &Tree) -> Json {
         let is_in_sync = |id: &&ServerId| *id == self.me() || leadership.followers.contains_key(*id);
         let is_candidate = |id: &&ServerId| is_in_sync(id) || leadership.former_candidates.contains(id);
@@ -359,8 +359,8 @@ impl Shard {
         shard_entry(tree, &self.name.planned_collection(), &servers, &candidates)
     }
 
-    /// As leader, drops the followers that are not planned, and reports. Returns those that should catch up.
-    /// A follower that is down or has restarted stays in sync until it misses a write.
+    /// As leader, drops the followers that are not planned, and reports to Current. Returns the followers that should
+    /// catch up. A follower that is down or has restarted stays in sync until it misses a write.
     pub(super) async fn check_followers(&self) -> Vec<ServerId> {
         let mut role = self.role.lock().await;
         let Some(leadership) = self.leadership(&mut role) else {

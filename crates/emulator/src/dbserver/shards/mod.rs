@@ -109,7 +109,7 @@ impl Shards {
         }
     }
 
-    /// The shard with this name, by the latest tree.
+    /// The shard with this name, according to the latest tree.
     pub(super) fn get(&self, name: &ShardName) -> Option<Arc<Shard>> {
         let mut known = lock(&self.known);
         self.update(&mut known);

@@ -14,7 +14,7 @@ pub(super) struct ClusterServers {
 }
 
 impl ClusterServers {
-    /// All known servers, also failed ones.
+    /// All known servers, including failed ones.
     pub(super) fn known(&self) -> impl Iterator<Item = &ServerId> {
         self.health.0.keys()
     }

@@ -12,7 +12,8 @@ use crate::supervision::{HealthMap, IdPool, InvalidEntry, Round, RoundResult};
 /// Database and id of a group.
 type GroupName = (Arc<str>, Arc<str>);
 
-/// Supervises all groups. Between rounds it keeps what is needed to check only those for which something has changed.
+/// Supervises all groups. Between rounds it keeps what is needed to check only the groups for which something has
+/// changed.
 #[derive(Debug, Default)]
 pub(crate) struct GroupSupervisor {
     /// The tree of the last round.
@@ -21,7 +22,7 @@ pub(crate) struct GroupSupervisor {
     health: HealthMap,
     /// Groups that wait for ids.
     waiting: BTreeSet<GroupName>,
-    /// Errors of unreadable entries that have been logged.
+    /// The errors already logged for unreadable entries.
     errors: BTreeMap<GroupName, Vec<InvalidEntry>>,
 }
 

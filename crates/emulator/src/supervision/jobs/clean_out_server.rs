@@ -1,5 +1,5 @@
-//! `cleanOutServer` moves all shards and logs away from a server that is to be removed; `resignLeadership` only gives
-//! their leadership to others, as before a restart.
+//! `cleanOutServer` moves all shards and logs away from a server that is to be removed; `resignLeadership` only hands
+//! their leadership to other servers, for example ahead of a restart.
 
 use agencysh_model::{JobKind, JobState, LogTarget, Role, Server, Shard, Transaction, Tree, paths, server_id};
 use rand::rngs::StdRng;
@@ -24,7 +24,8 @@ struct ServerParameters {
 enum Goal {
     /// All replicas.
     CleanOut,
-    /// Only the leadership, where another server can take over. With `undo_moves` it returns after a restart.
+    /// Only the leadership, where another server can take over. With `undo_moves`, the leadership returns after a
+    /// restart.
     Resign { undo_moves: bool },
 }
 
@@ -164,7 +165,7 @@ fn add_shard_subjobs(
     Ok(())
 }
 
-/// Returns the servers that can take over a shard from a server; `None` if it can stay or is not there.
+/// Returns the servers that can take over a shard from a server; `None` if the shard can stay or is not on that server.
 fn replacements<'a>(tree: &'a Tree, shard: &Shard<'a>, server: &str, goal: Goal) -> Option<Vec<&'a str>> {
     let index = shard.servers.iter().position(|id| server_id(id) == server)?;
     // Each server has a replica of a satellite collection, so only the leadership moves.

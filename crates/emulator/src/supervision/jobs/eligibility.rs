@@ -4,7 +4,8 @@ use agencysh_model::{Collection, Role, Shard, Tree};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
-/// The shards with replication version 1 of collections without `distributeShardsLike`. Other shards move with them.
+/// The shards of collections that have replication version 1 and no `distributeShardsLike`. Other shards move with
+/// them.
 pub(super) fn prototype_shards(tree: &Tree) -> impl Iterator<Item = Shard<'_>> {
     let prototypes = tree.collections().filter(is_prototype);
     prototypes.flat_map(|collection| collection.shards())

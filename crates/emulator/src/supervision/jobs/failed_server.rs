@@ -1,5 +1,5 @@
-//! Failover of a DB-server: `failedServer`, and `failedLeader` and `failedFollower` for its shards with replication
-//! version 1.
+//! Failover of a DB-server: the `failedServer` job, and its subjobs `failedLeader` and `failedFollower` for shards with
+//! replication version 1.
 
 use std::time::SystemTime;
 

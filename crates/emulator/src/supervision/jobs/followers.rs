@@ -190,7 +190,7 @@ fn needed_jobs(round: &Round<'_>, tree: &Tree, worklist: &mut Worklist) -> Vec<J
         .filter(|job| matches!(JobKind::of(job), Some(JobKind::AddFollower | JobKind::RemoveFollower)))
         .count();
 
-    // Shards that other jobs work on are left to them. As in ArangoDB, `failedFollower` is an exception.
+    // Shards that other jobs work on are left to those jobs. As in ArangoDB, `failedFollower` is an exception.
     let mut busy_shards = HashSet::new();
     let mut failing_servers = HashSet::new();
     for state in JobState::OPEN {

@@ -22,7 +22,7 @@ struct ReconfigureLog {
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum UndoSetLeader {
-    /// The leader at the start of the job, if true.
+    /// If true, the leadership returns to the server that led when the job started.
     FormerLeader(bool),
     Server(ServerId),
 }
@@ -93,7 +93,7 @@ fn start(context: &JobContext<'_>, parameters: &ReconfigureLog, target: &LogTarg
     Ok(vec![started.change_log_target(&parameters.database, target, &changed)])
 }
 
-/// Reads the Target of a log. Jobs wait while it is unreadable, which the supervision of logs reports.
+/// Reads the Target of a log. While the Target is unreadable, jobs wait, and the log supervision reports the problem.
 pub(super) fn read_target(tree: &Tree, database: &str, id: &str) -> Result<LogTarget, EarlyExit> {
     let path = paths::target_log(database, id);
     if !tree.has(&path) {

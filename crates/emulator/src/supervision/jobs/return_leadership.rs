@@ -128,7 +128,8 @@ fn next_job(key: &str, entry: &Value, tree: &Tree, now: SystemTime) -> Result<Js
 }
 
 impl LogReturn {
-    /// The job that makes the server the leader again; `None` if it is, or if it is no longer a participant.
+    /// The job that makes the server the leader again; `None` if the server already leads, or is no longer a
+    /// participant.
     fn job(&self, id: &str, tree: &Tree) -> Option<Json> {
         let Self { database, server } = self;
         let log = LogName::parse(&database.as_str().into(), id)?;
@@ -148,7 +149,7 @@ impl LogReturn {
 }
 
 impl ShardReturn {
-    /// The job that makes the server the leader again; `None` if it is, or if it has no replica.
+    /// The job that makes the server the leader again; `None` if the server already leads, or has no replica.
     fn job(&self, tree: &Tree) -> Option<Json> {
         let ShardParameters {
             database,

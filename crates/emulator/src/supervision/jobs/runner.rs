@@ -98,7 +98,7 @@ fn discard_invalid(round: &mut Round<'_>, validated: &mut Tree) -> RoundResult {
     round.apply_all(&invalid)
 }
 
-/// Executes a step of the jobs in a state whose type matches; returns whether any has written something.
+/// Executes a step of each job that is in this state and has a matching type. Returns whether any job wrote something.
 fn execute(
     round: &mut Round<'_>,
     last_tree: &mut Tree,
@@ -144,7 +144,7 @@ fn execute(
     Ok(has_written)
 }
 
-/// Executes a step of a job; those of an unknown type wait forever.
+/// Executes a step of a job; jobs of an unknown type wait forever.
 fn step(context: &JobContext<'_>, random: &mut StdRng) -> StepResult {
     validate(context.job)?;
 

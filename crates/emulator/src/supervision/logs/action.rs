@@ -1,5 +1,5 @@
-//! The actions of the supervision with their effects on Plan and Current, `StatusReport`, and the transactions for
-//! both.
+//! The supervision's actions and their effects on Plan and Current. Also defines `StatusReport`, and the transactions
+//! that write actions and reports.
 
 use agencysh_model::{
     CurrentSupervision, LogName, LogPlan, LogPlanConfig, LogProperties, LogTerm, ParticipantFlags, Participants,
@@ -202,7 +202,7 @@ fn term_after(term: u64, leader: Option<ServerInstance>) -> Option<LogTerm> {
     })
 }
 
-/// An element of the report; the variants have the names of ArangoDB.
+/// An element of the report; the variants are named as in ArangoDB.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(tag = "type", content = "detail")]
 pub(super) enum StatusReport {

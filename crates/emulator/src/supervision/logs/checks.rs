@@ -9,7 +9,7 @@ use rand::rngs::StdRng;
 use super::{Decision, LogAction, ReplicatedLog, StatusReport, election};
 use crate::supervision::HealthMap;
 
-/// Inputs of the checks of a log that has Target and Plan, and their reports.
+/// The inputs for checking a log that has both a Target and a Plan, and the reports that the checks produce.
 pub(super) struct LogContext<'a> {
     pub(super) target: &'a LogTarget,
     pub(super) plan: &'a LogPlan,

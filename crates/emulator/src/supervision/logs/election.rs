@@ -140,7 +140,7 @@ pub(super) fn end_term_of_failed_leader(log: &LogContext<'_>) -> Option<LogActio
         return None;
     }
 
-    // the new term has to be later than that of every entry, even if the Plan was edited
+    // the new term has to be later than every entry's term, even if the Plan was edited
     let terms = current.local_status.values().map(|status| status.spearhead.term);
     Some(LogAction::WriteEmptyTerm {
         min_term: terms.fold(term, u64::max),
@@ -217,9 +217,9 @@ pub(super) fn switch_to_requested_leader(log: &mut LogContext<'_>) -> Option<Log
     None
 }
 
-/// Makes a forced participant the leader. After a restart it may have lost committed entries, so this waits until the
-/// leader has committed its new reboot id, and has thus sent it all entries. A failed participant just causes an
-/// election.
+/// Makes a forced participant the leader. The participant may have lost committed entries in a restart. So this waits
+/// until the current leader has committed the participant's new reboot id, and has thus sent it all entries. A failed
+/// participant just causes an election.
 fn switch(log: &mut LogContext<'_>, server: &ServerId, reboot_id: u64) -> Option<LogAction> {
     if log.health.is_ok(server) && !log.has_acknowledged_entries(server, reboot_id) {
         return log.wait(StatusReport::WaitingForConfigCommitted);

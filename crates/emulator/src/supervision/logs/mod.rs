@@ -8,7 +8,7 @@
 //!
 //! * `stage`: the stage of a round; finds the logs that have to be checked
 //! * `log`: reads Target, Plan and Current of a log
-//! * `checks`: the checks of a log in their order; `election`: those of leaders
+//! * `checks`: the checks of a log in their order; `election`: the checks that concern its leader
 //! * `action`: the actions, their effects and transactions, and `StatusReport`
 //!
 //! Start with `checks`. `election` holds more checks, and its result is part of an `action`, so the three refer to each

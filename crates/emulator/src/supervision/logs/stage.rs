@@ -9,7 +9,7 @@ use super::action::{removal_transaction, transactions};
 use super::{ReplicatedLog, TARGET_OWNER, decide};
 use crate::supervision::{HealthMap, InvalidEntry, Round, RoundResult};
 
-/// Supervises all logs. Between rounds it keeps what is needed to check only those for which something has changed.
+/// Supervises all logs. Between rounds it keeps what is needed to check only the logs for which something has changed.
 #[derive(Debug, Default)]
 pub(crate) struct LogSupervisor {
     /// The tree of the last round.
@@ -18,7 +18,7 @@ pub(crate) struct LogSupervisor {
     health: HealthMap,
     /// Logs for which a transaction failed because of its preconditions.
     retries: BTreeSet<LogName>,
-    /// Errors of unreadable logs that have been logged.
+    /// The errors already logged for unreadable replicated logs.
     errors: BTreeMap<LogName, InvalidEntry>,
 }
 

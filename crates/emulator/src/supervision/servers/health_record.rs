@@ -10,7 +10,7 @@ use serde_json::{Value as Json, json};
 use crate::agent::SupervisionConfig;
 use crate::member::MemberRole;
 
-/// Attributes of a record, and those of `Current/ServersRegistered/<id>` from which they are copied.
+/// Pairs each copied attribute of a health record with its source in `Current/ServersRegistered/<id>`.
 const COPIED_ATTRIBUTES: [(&str, &str); 5] = [
     ("Endpoint", "endpoint"),
     ("AdvertisedEndpoint", "advertisedEndpoint"),

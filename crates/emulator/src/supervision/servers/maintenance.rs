@@ -35,7 +35,7 @@ fn is_future(timestamp: &str, now: SystemTime) -> bool {
     parse_timestamp(timestamp).is_some_and(|time| time >= now)
 }
 
-/// Copies the maintenance of DB-servers from Target to Current, and removes it there when it ends.
+/// Copies the maintenance of DB-servers from Target to Current, and removes it from Current when it ends.
 pub(crate) fn copy_maintenance_to_current(round: &mut Round<'_>) -> RoundResult {
     if let Some(transaction) = copy_transaction(&round.tree()?, round.now) {
         round.apply(transaction)?;

@@ -37,7 +37,7 @@ struct Acknowledgement {
 /// Time that servers have to send a heartbeat to a new leader, in seconds.
 const HEARTBEAT_TIMEOUT_SECONDS: f64 = 55.0;
 
-/// The same timeout in grace periods. The shorter of the two applies.
+/// A second limit for that time, as a multiple of the grace period. The shorter of the two applies.
 const HEARTBEAT_TIMEOUT_GRACE_PERIODS: f64 = 5.5;
 
 /// Age of the leadership at the first search for expired servers; at most `1/12` of their grace period.

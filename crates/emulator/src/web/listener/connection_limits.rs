@@ -133,7 +133,8 @@ impl ConnectionLimiter {
         connections.count(ConnectionKind::Client) < self.limits.max_clients || self.close_client(connections)
     }
 
-    /// Closes an idle peer connection if necessary. Those of an agent whose machine crashed would stay open forever.
+    /// Closes an idle peer connection if necessary. Connections from an agent whose machine crashed would otherwise
+    /// stay open forever.
     fn has_room_for_peer(&self, connections: &ConnectionMap) -> bool {
         connections.count(ConnectionKind::Peer) < self.limits.max_peers
             || connections.close_one(ConnectionKind::Peer, ConnectionState::is_idle)
@@ -224,7 +225,7 @@ impl TrackedConnection {
         self.with(|state| state.has_unread_body)
     }
 
-    /// Called for a request with a valid token, or if none is needed. Connections without one are closed
+    /// Called for a request with a valid token, or if none is needed. Unauthenticated connections are closed
     /// first when there are too many.
     pub(crate) fn set_authenticated(&self) {
         self.with(|state| state.is_authenticated = true);

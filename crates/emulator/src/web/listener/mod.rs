@@ -45,7 +45,7 @@ const MAX_HTTP2_STREAMS: u32 = 200;
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Minimum age at which connections of unauthenticated clients are closed for new ones.
+/// Minimum age at which connections of unauthenticated clients are closed to make room for new ones.
 const UNAUTHENTICATED_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Longer HTTP/1 request headers get a 431.
@@ -90,7 +90,7 @@ impl From<TcpListener> for Listener {
 }
 
 impl Listener {
-    /// The base URL; that of the advertised `endpoint` if there is no socket.
+    /// The base URL. If there is no socket, it is derived from the advertised `endpoint`.
     pub(crate) fn url(&self, endpoint: &str, has_tls: bool) -> io::Result<String> {
         let scheme = if has_tls { "https" } else { "http" };
         match self {

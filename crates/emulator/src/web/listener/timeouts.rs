@@ -112,8 +112,8 @@ impl Body for LimitedBody {
     }
 }
 
-/// A time budget that waiting uses up and transferred bytes extend. A limit on the time between two bytes would not
-/// work: a client that sends one byte per second would never reach it, and never finish.
+/// A time budget: waiting uses it up, and each transferred byte extends it. A limit on the time between two bytes would
+/// not work: a client that sends one byte per second would never reach it, and never finish.
 #[derive(Debug)]
 pub(super) struct StallTimeout {
     max: Duration,
@@ -259,7 +259,7 @@ impl<S: ClientStream> TimeoutStream<S> {
         Poll::Ready(Err(timeout("timeout while sending the response")))
     }
 
-    /// Reads and drops further data until the client closes its side, or the timeout.
+    /// Reads and drops further data until the client closes its side or the timeout expires.
     fn poll_linger(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let timer = self.linger_timer.get_or_insert_with(|| Box::pin(sleep(LINGER_TIMEOUT)));
         if timer.as_mut().poll(context).is_ready() {

@@ -34,7 +34,7 @@ fn checksum_line(json: &[u8]) -> String {
     format!("\n{:08x}\n", crc32fast::hash(json))
 }
 
-/// Reads a file of [`write_checksummed`]; `None` if it does not exist.
+/// Reads a file written by [`write_checksummed`]; `None` if it does not exist.
 pub(super) fn read_checksummed<T: DeserializeOwned>(path: &Path) -> Result<Option<T>> {
     let text = match fs::read(path) {
         Ok(text) => text,

@@ -107,7 +107,7 @@ struct WriterThread {
 }
 
 impl WriterThread {
-    /// Runs until the log is closed; returns the sender that waits for that.
+    /// Runs until the log is closed, and returns the sender on which to confirm the close.
     fn run(&mut self) -> Option<oneshot::Sender<()>> {
         let mut closed = None;
         while closed.is_none()

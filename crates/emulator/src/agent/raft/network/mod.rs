@@ -7,7 +7,8 @@
 //! verified: TLS protects against eavesdropping, and the token in each message authenticates the sender.
 //!
 //! openraft waits only one heartbeat interval for a response. The request then continues in the background, so that it
-//! still succeeds on a busy machine: entries until they are stored, and heartbeats for a few intervals.
+//! still succeeds on a busy machine. A request with entries runs until they are stored, and a heartbeat runs for a few
+//! intervals.
 
 mod outbox;
 
@@ -54,7 +55,7 @@ pub static RAFT_ADDRESS: HeaderName = HeaderName::from_static("x-agency-raft-add
 
 /// Timeout of a heartbeat in heartbeat intervals; the next one uses another connection.
 const HEARTBEAT_TIMEOUT_INTERVALS: u32 = 4;
-/// Base timeout for log entries and snapshots, which are then sent again over another connection.
+/// Base timeout for log entries and snapshots. After it expires, they are sent again over another connection.
 const MESSAGE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The slowest expected transfer rate, from which the extra timeout for large messages is computed.
 const MIN_BYTES_PER_SECOND: usize = 4 << 20;

@@ -1,7 +1,7 @@
 //! Log entries for the other agents, at most one message in flight to each.
 //!
 //! A leader sends its entries while it still writes them to its own disk (Ongaro's dissertation, §10.2.1). openraft
-//! requests their replication only after that, and then finds the message in flight or the response received. The
+//! requests their replication only after the write, by which time the message is in flight or has been answered. The
 //! leader's own copy still counts only once it is written.
 
 use std::pin::pin;

@@ -191,7 +191,7 @@ fn check_names(tree: &Tree, database: &str, collections: &[NewCollection]) -> Ap
     Ok(())
 }
 
-/// Returns the available DB-servers that are not to be avoided, in random order, if there are enough.
+/// Returns the available DB-servers in random order, except those in `avoidServers`. Fails if there are too few.
 fn check_servers(tree: &Tree, create: &CreateCollection) -> ApiResult<Vec<ServerId>> {
     let mut servers = available_db_servers(tree);
     servers.retain(|id| !create.avoid_servers.iter().any(|avoided| **avoided == **id));
