@@ -3,7 +3,7 @@
 /// Defines [`ErrorCode`] from rows of `Variant = number, "NAME", "standard message";`.
 macro_rules! error_codes {
     ($($variant:ident = $number:literal, $name:literal, $message:literal;)*) => {
-        /// An error of ArangoDB.
+        /// An ArangoDB error.
         ///
         /// A number from a response or a script stays an integer, because it may be one that this table lacks.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]

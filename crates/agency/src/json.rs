@@ -54,7 +54,7 @@ pub fn deserialize<'de, S: DeserializeSeed<'de>>(text: &'de [u8], seed: S) -> se
     Ok(value)
 }
 
-/// Error of [`parse_lenient`], and of operations on its results that can be cancelled.
+/// An error from [`parse_lenient`], or from a cancellable operation on the values that it returns.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum LenientParseError {
@@ -66,7 +66,7 @@ pub enum LenientParseError {
     Cancelled,
 }
 
-/// Maximum nesting of responses and recorded texts: values of up to 200 levels at paths of any length.
+/// Maximum nesting of responses and recorded texts. A value may have 200 levels, and its path adds more.
 pub(crate) const MAX_LENIENT_DEPTH: usize = 500;
 
 /// Parses a response or a file that any program may have written. If a key is repeated, the last value wins.

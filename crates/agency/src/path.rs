@@ -25,7 +25,7 @@ pub fn includes_hidden_keys(path: &str) -> bool {
 }
 
 /// Returns a path with one leading slash and without repeated ones; a trailing slash stays.
-/// Operations are sorted by it.
+/// This form is the sort key for operations.
 pub fn with_single_slashes(path: &str) -> Cow<'_, str> {
     if path.starts_with('/') && !path.contains("//") {
         return Cow::Borrowed(path);

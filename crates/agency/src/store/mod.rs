@@ -150,8 +150,9 @@ impl Store {
     }
 }
 
-/// Saves the node that an operation will change, with its keys, for undoing: the first missing or scalar node on the
-/// path, or else the last one. Cloning the whole tree would make the operation copy all siblings along its path.
+/// Saves a node and its keys so that an operation can be undone. This is the first missing or scalar node on the
+/// operation's path, or else the last node. Cloning the whole tree would make the operation copy all siblings along its
+/// path.
 fn old_node<'a>(root: &Value, path: &'a str) -> (Vec<&'a str>, Option<Value>) {
     let mut keys = Vec::new();
     let mut node = root;

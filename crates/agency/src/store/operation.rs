@@ -183,7 +183,7 @@ fn step(arguments: &Object) -> Result<i64, OperationError> {
     step.ok_or_else(|| structural("Number out of range"))
 }
 
-/// The number of a node plus a step; other nodes count as 0.
+/// Adds a step to a node's value. A node that is not a number counts as 0.
 fn sum(node: Option<&Value>, step: i64) -> Value {
     let number = match node {
         Some(Value::Int(int)) => *int,
@@ -210,7 +210,7 @@ fn index(value: &Value) -> Option<usize> {
     }
 }
 
-/// The value to store: keys with slashes are an error, or paths in the legacy protocol.
+/// The value to store: a key with a slash is an error, except that the legacy protocol treats it as a path.
 fn storable(value: &Value, protocol: ProtocolVersion) -> Result<Value, OperationError> {
     match (key_with_slash(value), protocol) {
         (None, _) => Ok(value.clone()),

@@ -6,7 +6,7 @@ pub(super) const EMPTY_ARRAY: u8 = 0x01;
 pub(super) const ARRAY: u8 = 0x02;
 pub(super) const INDEXED_ARRAY: u8 = 0x06;
 pub(super) const EMPTY_OBJECT: u8 = 0x0a;
-/// Objects with sorted index table; the next four codes are those with an unsorted one.
+/// Objects with a sorted index table. The next four codes are for objects with an unsorted table.
 pub(super) const SORTED_OBJECT: u8 = 0x0b;
 pub(super) const COMPACT_ARRAY: u8 = 0x13;
 pub(super) const COMPACT_OBJECT: u8 = 0x14;

@@ -21,8 +21,8 @@ pub fn decode(bytes: &[u8]) -> Result<Value> {
 
 /// Decodes a value that a server has written, and keeps the order of attributes.
 ///
-/// If an attribute is repeated, the last value wins, and the value may nest 500 levels deep. An attribute of the type
-/// "none", which the result of a query can have, is left out.
+/// If an attribute is repeated, the last value wins. Nesting may be up to 500 levels deep. Attributes of the type
+/// "none", which can occur in query results, are left out.
 ///
 /// # Errors
 /// Otherwise as [`decode`].
@@ -265,7 +265,7 @@ impl<'a> VpackReader<'a> {
         Ok(())
     }
 
-    /// Reads the layout of an array or object; the input then ends after members and index table.
+    /// Reads the layout of an array or object, and restricts the input to its members and index table.
     fn layout(&mut self, header: ValueHead) -> Result<Layout> {
         if matches!(header.head, head::COMPACT_ARRAY | head::COMPACT_OBJECT) {
             return self.compact_layout(header);

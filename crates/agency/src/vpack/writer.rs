@@ -124,7 +124,7 @@ impl Members {
                 .all(|(index, offset)| *offset == index * size)
     }
 
-    /// Writes length and members; with an index table also their number and offsets.
+    /// Writes the length and the members. If there is an index table, also writes the member count and offsets.
     fn write(&self, first: u8, bytes: &mut Vec<u8>) {
         // the members of a plain array have equal sizes, so their offsets can be computed
         let is_indexed = first != head::ARRAY;
