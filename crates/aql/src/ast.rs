@@ -128,7 +128,7 @@ impl OverwriteMode {
 pub struct WriteOptions {
     /// A document that cannot be written does not end the query.
     pub ignore_errors: bool,
-    /// `overwriteMode`, or what `overwrite` stands for.
+    /// `overwriteMode`, or the mode that the `overwrite` option implies.
     pub overwrite_mode: OverwriteMode,
     /// An update stores null instead of deleting the attribute.
     pub keep_null: bool,

@@ -40,7 +40,7 @@ impl Budget {
         self.charge_bytes(count.saturating_mul(size_of::<Value>()))
     }
 
-    /// Counts a value in full, also parts that it shares with others: comparing or encoding it visits each of them.
+    /// Counts a value in full, including shared parts, because comparing or encoding the value visits every part.
     pub(crate) fn charge(&mut self, value: &Value) -> Result<()> {
         self.charge_nested(value, 0)
     }

@@ -238,7 +238,7 @@ impl Execution {
         })
     }
 
-    /// Computes what to write, and keeps the rows that have an element.
+    /// Computes the element to write for each row, and keeps only the rows that yield one.
     fn stop_at(mut self, write: &Write) -> Result<Progress> {
         let mut elements = Vec::with_capacity(self.rows.len());
         for row in mem::take(&mut self.rows) {

@@ -1,8 +1,9 @@
 //! The part of AQL that the emulator serves; no I/O.
 //!
 //! [`Query::parse`] checks a query, inserts its bind parameters, and names the collections that it uses. The caller
-//! reads these and calls [`Query::execute`], which runs until the query ends or has something to write. The caller does
-//! the write and calls [`PendingWrite::resume`]. No step waits, so each can run on a thread for blocking work.
+//! reads these collections and calls [`Query::execute`], which runs until the query ends or has something to write. The
+//! caller does the write and calls [`PendingWrite::resume`]. No step waits, so each can run on a thread for blocking
+//! work.
 //!
 //! * `lexer`, `parser`: from text to the operations and expressions of `ast`
 //! * `values`: the order of values and their conversions

@@ -23,7 +23,7 @@ impl Query {
     /// Parses a query; `parameters` is `bindVars` of the HTTP API.
     ///
     /// # Errors
-    /// The text is not AQL or outside the subset, or the parameters are not those that it uses.
+    /// The text is invalid AQL or is outside the supported subset, or a bind parameter is missing or unused.
     pub fn parse(text: &str, parameters: &Object) -> Result<Self> {
         let tokens = tokenize(text)?;
         if text.is_empty() {

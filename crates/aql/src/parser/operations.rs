@@ -1,4 +1,4 @@
-//! The sequence of operations, and those that only read.
+//! Parses the sequence of operations, and each read-only operation.
 
 use agencysh_agency::Value;
 
