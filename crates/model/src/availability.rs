@@ -2,7 +2,7 @@
 //!
 //! [`Shard::outage`] and [`Log::outage`] give the reason why requests fail or wait. Ordinary work, such as a move, goes
 //! through some of these states for a moment; `is_in_transition` distinguishes that from an incident. The recordings of
-//! real clusters in `tests/recordings/dumps` are the evidence for both.
+//! real clusters in `tests/recordings/dumps` are the evidence for both the outages and the transitions.
 //!
 //! Events, findings and `can-restart` all use this rule, so that they cannot disagree.
 
@@ -90,7 +90,7 @@ impl Server<'_> {
     }
 }
 
-/// Returns whether a server is known to be down, which an excerpt without health records cannot show.
+/// Returns whether a server is known to be down. An excerpt without health records gives no such evidence.
 fn is_known_down(tree: &Tree, id: &str) -> bool {
     (tree.is_whole() || tree.node(paths::HEALTH).unrecorded().exists()) && tree.server(id).is_down()
 }

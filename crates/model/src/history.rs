@@ -22,7 +22,7 @@ pub struct Revision {
     pub tree: Value,
 }
 
-/// Something that could not be read. A command with a gap reports it, and does not exit with 0.
+/// Something that could not be read. A command that encounters a gap reports it, and does not exit with 0.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Gap {
     /// What is missing, such as `the agency's log`.

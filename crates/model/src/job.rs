@@ -73,7 +73,7 @@ impl JobKind {
         Self::ReconfigureReplicatedLog,
     ];
 
-    /// Reads the type of a job's entry; `None` if it has none, or an unknown one, as a newer ArangoDB may write.
+    /// Reads the type of a job's entry; `None` if it is missing or unknown. A newer ArangoDB may add types.
     pub fn of(entry: &Value) -> Option<Self> {
         let name = child_str(entry, "type")?;
         Self::ALL.into_iter().find(|kind| kind.name() == name)
@@ -260,7 +260,7 @@ impl Job {
 }
 
 impl Transaction {
-    /// Creates a job of the supervision. Requires that its id is unused: scripts choose ids freely.
+    /// Creates a supervision job. Requires that its id is unused: scripts choose ids freely.
     pub fn create_job(self, state: JobState, id: u64, now: SystemTime, mut job: Json) -> Self {
         let id = id.to_string();
         job["jobId"] = json!(id);

@@ -3,8 +3,8 @@
 //! Deserialization is strict: an unknown or missing attribute makes an entry unreadable. Unset attributes are omitted
 //! when written.
 //!
-//! The supervision needs that, because it writes the entries back. The diagnosis has to read broken entries too, and
-//! uses the lenient `Log` instead. `tests/servers/cluster/restarts.rs` checks that the two agree.
+//! The supervision needs this precision, because it writes the entries back. The diagnosis has to read broken entries
+//! too, and uses the lenient `Log` instead. `tests/servers/cluster/restarts.rs` checks that the two agree.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -43,7 +43,7 @@ impl Lease {
 }
 
 impl Tree {
-    /// The maintenance of the supervision, during which health is not monitored, nothing fails over and no job runs.
+    /// The supervision's maintenance mode, during which health is not monitored, nothing fails over and no job runs.
     pub fn maintenance(&self, now: Option<SystemTime>) -> Lease {
         let Some(value) = self.get(paths::MAINTENANCE) else {
             return Lease::Absent;
@@ -66,7 +66,7 @@ impl Tree {
         }
     }
 
-    /// Returns whether the cluster receives a replication between data centres, which keeps it read-only.
+    /// Returns whether the cluster is the target of replication from another data centre, and is thus read-only.
     pub fn is_replication_target(&self) -> bool {
         let state = self.node(paths::REPLICATION_STATE).at("incoming/state");
         state.string().is_some_and(|state| !matches!(state, "" | "inactive"))

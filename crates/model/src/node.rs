@@ -136,21 +136,22 @@ impl<'a> Node<'a> {
 
     /// Returns whether the node exists, and is not `null`.
     ///
-    /// A `null` is recorded by value. Of any other value only the presence is recorded, as it may be a large subtree:
-    /// a precondition does not notice that it has become `null`.
+    /// A `null` is recorded by value. Any other value may be a large subtree, so only its presence is recorded. As a
+    /// result, a precondition does not notice if the value becomes `null`.
     pub fn is_set(&self) -> bool {
         self.satisfies(|value| *value != Value::Null)
     }
 
     /// Returns whether the node is an object.
     ///
-    /// A value of another type is recorded by value. Of an object only the presence is recorded, as it may be a large
-    /// subtree: a precondition does not notice that a value of another type has replaced it.
+    /// A value of another type is recorded by value. An object may be a large subtree, so only its presence is
+    /// recorded. As a result, a precondition does not notice if a value of another type replaces the object.
     pub fn is_object(&self) -> bool {
         self.satisfies(|value| value.as_object().is_some())
     }
 
-    /// Returns whether there is a value that passes `test`. Records a value that fails it, otherwise only presence.
+    /// Returns whether there is a value that passes `test`. If a value fails the test, it is recorded in full;
+    /// otherwise only its presence or absence is recorded.
     fn satisfies(&self, test: impl FnOnce(&Value) -> bool) -> bool {
         let fails = self.value.is_some_and(|value| !test(value));
         let read = if fails { Read::Value } else { Read::Presence };

@@ -23,7 +23,7 @@ pub const FOXXMASTER: &str = "/arango/Current/Foxxmaster";
 /// When the cluster's maintenance ends. A string too short for a timestamp, such as `on`, means that it has no end.
 pub const MAINTENANCE: &str = "/arango/Supervision/Maintenance";
 
-/// End of the lock of a hot backup that is being created, as a timestamp.
+/// The timestamp at which the lock for creating a hot backup expires.
 pub const HOT_BACKUP_LOCK: &str = "/arango/Target/HotBackup/Create";
 
 /// State of the replication between data centres, which arangosync keeps outside of `/arango`.
@@ -105,7 +105,7 @@ constants! {
     TEST_MARKERS = "/arango/Testing";
 }
 
-/// Defines functions that return a path with their arguments.
+/// Defines functions that build a path from their arguments.
 macro_rules! paths {
     ($($(#[$doc:meta])* $name:ident($($key:ident),*) = $path:literal;)*) => {
         $(

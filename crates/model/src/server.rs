@@ -106,7 +106,7 @@ impl Tree {
         servers
     }
 
-    /// Finds a server by its id, its short name in any case, its endpoint, or [its host or pod](is_host_or_pod).
+    /// Finds a server by its id, its short name (ignoring case), its endpoint, or [its host or pod](is_host_or_pod).
     pub fn find_server(&self, name: &str) -> Option<Server<'_>> {
         let known = self.known_servers();
         if let Some(server) = known.iter().find(|server| server.id == name) {
@@ -144,7 +144,7 @@ impl<'a> Server<'a> {
         self.short_name().unwrap_or(self.id)
     }
 
-    /// The endpoint that it has registered, or else that of its health record.
+    /// The endpoint that it has registered, or else the endpoint in its health record.
     pub fn endpoint(&self) -> Option<&'a str> {
         let registered = self.entry(paths::REGISTERED_SERVERS).at("endpoint").unrecorded();
         registered
@@ -172,8 +172,8 @@ impl<'a> Server<'a> {
         self.tree.node("Plan").at(role.key()).child(self.id)
     }
 
-    /// The evidence that the server is down, if a live check found it to be. Its health record shows a crash only after
-    /// a few seconds, and not at all while the supervision is not running.
+    /// The evidence from a live check that the server is down, if any. The server's health record shows a crash only
+    /// after a few seconds, and not at all while the supervision is not running.
     pub fn silence(&self) -> Option<&'a str> {
         self.tree.silent_servers.get(self.id).map(String::as_str)
     }

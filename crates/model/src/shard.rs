@@ -154,7 +154,7 @@ impl<'a> Collection<'a> {
         self.plan.at("name").string()
     }
 
-    /// Database and name, such as `shop/orders`; with the id if it has no name.
+    /// The database and collection name, such as `shop/orders`. If the collection has no name, its id is used.
     pub fn full_name(&self) -> String {
         format!("{}/{}", self.database, self.name().unwrap_or(self.id))
     }
@@ -204,8 +204,8 @@ impl<'a> Collection<'a> {
         owner.unwrap_or_else(|| self.clone())
     }
 
-    /// Returns whether the supervision is still creating its collection group. With replication version 2, that takes
-    /// the place of `isBuilding`.
+    /// Returns whether the supervision is still creating its collection group. With replication version 2, this state
+    /// takes the place of `isBuilding`.
     pub fn is_group_new(&self) -> bool {
         self.plan.at("groupId").number().is_some_and(|id| {
             let [target, current] = ["Target/CollectionGroups", "Current/CollectionGroups"]
@@ -219,8 +219,8 @@ impl<'a> Collection<'a> {
         self.plan.at("isBuilding").is_true()
     }
 
-    /// Returns whether its shards have replicated logs (replication version 2). A collection group settles this even if
-    /// the database has replication version 1.
+    /// Returns whether its shards have replicated logs (replication version 2). This is true of any member of a
+    /// collection group, even if the database has replication version 1.
     pub fn has_logs(&self) -> bool {
         self.plan.at("groupId").exists() || self.tree().uses_replication2(self.database)
     }
@@ -392,7 +392,7 @@ impl<'a> Shard<'a> {
         database.at("replicationVersion").string() == Some("2")
     }
 
-    /// Its replicated log, with replication version 2.
+    /// Its replicated log, if it uses replication version 2.
     pub fn log(&self) -> Option<Log<'a>> {
         let Collection { database, id, .. } = self.collection;
         let logs = self.tree().shard_logs(database, id);
@@ -485,8 +485,9 @@ impl<'a> ShardGroup<'a> {
         complete
     }
 
-    /// Returns whether Current lists a server as in sync or as a failover candidate for any shard. Unless it is
-    /// planned, it may have deleted its copy, and must not be planned again: a new, empty copy would count as complete.
+    /// Returns whether Current lists a server as in sync or as a failover candidate for any shard. If such a server is
+    /// no longer planned, it may have deleted its copy. It must then not be planned again: a new, empty copy would
+    /// count as complete.
     pub fn is_reported(&self, server: &str) -> bool {
         self.shards
             .iter()
@@ -519,7 +520,7 @@ impl<'a> ShardGroup<'a> {
         self.prototype().prototype().name != self.prototype().name || self.shards[1..].iter().any(Shard::has_clones)
     }
 
-    /// Returns whether the supervision replaces a failed leader of these shards, given a successor.
+    /// Returns whether the supervision replaces a failed leader of these shards, provided there is a successor.
     pub fn has_failover(&self) -> bool {
         let collection = &self.prototype().collection;
         // 0 stands for satellite collections

@@ -163,7 +163,7 @@ impl Transaction {
         &self.preconditions
     }
 
-    /// The id of [`Self::with_client_id`].
+    /// The id that was set with [`Self::with_client_id`].
     pub fn client_id(&self) -> Option<&str> {
         self.client_id.as_deref()
     }

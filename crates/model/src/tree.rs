@@ -88,7 +88,7 @@ impl Tree {
         }
     }
 
-    /// A tree that may lack parts, such as that of a dump.
+    /// A tree that may be incomplete, for example one read from a dump.
     pub fn excerpt(root: Value) -> Self {
         Self {
             missing: Arc::new(MissingParts::of(&root)),
@@ -347,7 +347,7 @@ impl Tree {
 
         let planned = paths::plan_collection(database, collection);
         let Some(group) = self.number(&format!("{planned}/groupId")) else {
-            // In versions without groups, a log's id is the number of its shard.
+            // In ArangoDB versions without collection groups, a log's id is the number of its shard.
             let shards = self.children(&format!("{planned}/shards"));
             return shards
                 .filter_map(|(shard, _)| Some((shard, shard.strip_prefix('s')?.parse().ok()?)))
