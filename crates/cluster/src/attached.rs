@@ -18,7 +18,8 @@ use crate::{
     Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, Topology,
 };
 
-/// Running servers and how to reach them. The files that it names are not read yet, so a caller can check them first.
+/// Running servers and how to reach them. The files named here have not been read yet, so a caller can check them
+/// first.
 #[derive(Debug, Clone)]
 pub struct Attachment {
     /// The servers.
@@ -144,7 +145,7 @@ impl Attachment {
         })
     }
 
-    /// Creates the cluster, without any request to its servers. They continue to run when it is dropped.
+    /// Creates the cluster, without any request to its servers. The servers keep running when the cluster is dropped.
     ///
     /// # Errors
     /// The secret cannot be read.

@@ -65,7 +65,7 @@ pub struct Cluster {
     number: i64,
     owner: OwnerProcess,
     control: RunControl,
-    /// Timeout of one operation on the agency; by default that of the client.
+    /// Timeout of one operation on the agency; defaults to the client's timeout.
     operation_timeout: Option<Duration>,
     /// Servers that the agency client may connect to besides the agents; `None` means all.
     hosts: Option<Arc<AllowedHosts>>,
@@ -260,7 +260,7 @@ impl Cluster {
         servers
     }
 
-    /// The [labels](Server::label) of servers; only their names while the agency does not respond.
+    /// The [labels](Server::label) of servers. Falls back to their names if the agency does not respond.
     pub fn labels(&self, servers: &[Server]) -> Vec<String> {
         // Skip the agency lookup for in-process servers. They register in start order, so their short names have the
         // same numbers as their names. The lookup would also advance simulated time.
@@ -395,7 +395,7 @@ impl Cluster {
         self.act(server, &Action::Stop)
     }
 
-    /// Restarts a server with the same id, endpoint and data; a running one is stopped before.
+    /// Restarts a server with the same id, endpoint and data; a running server is stopped first.
     ///
     /// # Errors
     /// As [`Self::act`].

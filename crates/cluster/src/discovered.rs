@@ -84,7 +84,8 @@ impl Discovered {
     }
 }
 
-/// The servers in the health report of the coordinator at `url`. It keeps that URL, and is the first of its role.
+/// The servers in the health report of the coordinator at `url`. That coordinator keeps `url`, and is listed before the
+/// other coordinators.
 fn servers_of_coordinator(client: &AgencyClient, url: &str) -> Result<Vec<Server>> {
     let own = client.server_report("/_admin/server/id")?;
     let report = client.server_report("/_admin/cluster/health")?;
@@ -163,7 +164,7 @@ impl Backend for Discovered {
         let agents = self.agency.agents()?;
         let tree = Tree::new(self.agency.read_value(&SERVER_PATHS)?);
 
-        // Those that the agency no longer lists count as stopped.
+        // Servers that the agency no longer lists count as stopped.
         let mut seen = lock(&self.seen);
         for server in seen.values_mut() {
             server.state = State::Stopped;

@@ -21,7 +21,7 @@ pub enum ClusterError {
     /// Several servers run on the host with this name.
     #[error("several servers run on '{name}'; name one of {}", servers.join(", "))]
     AmbiguousServer { name: String, servers: Vec<String> },
-    /// The action is impossible in the server's state. It is given as a past participle, for the message.
+    /// The action is impossible in the server's state. The action is given as a past participle, for the message.
     #[error("{name} cannot be {action}: it is {state}")]
     WrongState {
         name: String,

@@ -53,7 +53,7 @@ const SIGKILL_EXIT: Exit = Exit {
 /// Time for the agents to release their data directories at the end.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Settings of servers inside this process that [`LaunchOptions`] do not have, mostly for tests of the emulator.
+/// Settings for in-process servers beyond those in [`LaunchOptions`]. They are mostly for testing the emulator.
 #[derive(Clone, derive_more::Debug)]
 pub struct EmulatorSettings {
     /// Heartbeat interval of DB-servers and coordinators.

@@ -12,7 +12,7 @@ use crate::processes::Processes;
 use crate::{Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result};
 
 impl LaunchOptions {
-    /// Creates the environment of a run with this cluster: a new simulation, or that of the system.
+    /// Creates the environment of a run with this cluster: a new simulation, or the real environment.
     ///
     /// # Errors
     /// The thread of a simulation cannot be started.
@@ -54,7 +54,7 @@ impl Cluster {
     /// Creates a cluster in the environment of `control`; its servers are started on first use.
     ///
     /// # Errors
-    /// The options are invalid, or only one of backend and environment is simulated.
+    /// The options are invalid, or the backend is simulated and the environment is not, or vice versa.
     #[doc(hidden)]
     pub fn prepare(options: LaunchOptions, settings: EmulatorSettings, control: RunControl) -> Result<Self> {
         options.check()?;

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 /// Directories of arangod in packages, which are not on the `PATH` of most users.
 const SYSTEM_FOLDERS: [&str; 2] = ["/usr/sbin", "/usr/local/sbin"];
 
-/// Directories of shared files, relative to that of a program.
+/// Directories of shared files, relative to a program's directory.
 const SHARE_FOLDERS: [&str; 2] = ["../share", "../usr/share"];
 /// Names of ArangoDB's directory there; not every package has the major version in it.
 const PACKAGE_NAMES: [&str; 3] = ["arangodb3", "arangodb4", "arangodb"];
@@ -39,7 +39,7 @@ pub(crate) fn is_executable(path: &Path) -> bool {
         .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }
 
-/// Directory of a program. For a symbolic link, that of its target comes first.
+/// Directory of a program. For a symbolic link, the target's directory comes first.
 pub(crate) fn program_folders(program: &Path) -> Vec<PathBuf> {
     let paths = program.canonicalize().into_iter().chain([program.to_owned()]);
     let mut folders: Vec<PathBuf> = paths.filter_map(|path| Some(path.parent()?.into())).collect();

@@ -8,7 +8,7 @@
 //! | `processes` | the emulator, or arangod | real | `processes/` |
 //! | `attached` | whatever another process has started | real | `attached`, `discovered`, `snapshot` |
 //!
-//! `error` and `options` include those of the backend `processes`, and so refer to it.
+//! `error` and `options` also cover the backend `processes`, and so depend on that module.
 
 #[cfg(feature = "emulator")]
 mod attached;

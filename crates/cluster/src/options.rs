@@ -113,7 +113,7 @@ pub struct LaunchOptions {
     pub dump_agency_on_error: bool,
     /// True if the agency is dumped before a shutdown.
     pub dump_agency_on_shutdown: bool,
-    /// True if the temporary directory is removed if no server has crashed.
+    /// True to remove the temporary directory, provided that no server has crashed.
     pub cleanup: bool,
     /// Reaction to a crashed server.
     pub on_crash: OnCrash,
@@ -227,7 +227,7 @@ impl LaunchOptions {
         self
     }
 
-    /// Adds options to the [`arguments`](Self::arguments) of all roles, in place of those with the same names.
+    /// Adds options to the [`arguments`](Self::arguments) of all roles, replacing options with the same names.
     pub fn add_server_options(&mut self, options: &[ServerOption]) {
         // even empty lists of arguments would rule out servers inside this process
         if options.is_empty() {
@@ -398,7 +398,7 @@ impl LaunchOptions {
         let needs_initial_tree = has_no_members && !has_data && !self.empty_agency;
         let contents = needs_initial_tree.then(|| Map::from_iter([("arango".to_owned(), initial_tree())]));
 
-        // the servers get a file, since every user can read their command lines
+        // the servers get a file, since their command lines are visible to every user
         let mut launch = self.clone();
         if let Some(secret) = launch.jwt_secret.take() {
             let file = root.join(SECRET_FILE);
@@ -417,7 +417,7 @@ impl LaunchOptions {
         })
     }
 
-    /// Binary of the servers, with arguments before the options.
+    /// The server binary, and the arguments that precede its options.
     ///
     /// # Errors
     /// The path of this binary cannot be determined.

@@ -6,7 +6,8 @@ use serde_json::Value;
 
 use crate::Role;
 
-/// Reason why a DB-server or coordinator is not registered and, if the cluster is `supervised`, GOOD; or `None`.
+/// Returns why a DB-server or coordinator is not ready, or `None`. It must be registered, and also GOOD if the cluster
+/// is `supervised`.
 pub(crate) fn member_problem(agency: &AgencyClient, role: Role, id: &str, supervised: bool) -> Option<String> {
     let list = role.member_role()?.agency_list_key();
     let current = paths::current_server(list, id);

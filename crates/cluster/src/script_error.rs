@@ -1,4 +1,4 @@
-//! Converts the errors of a cluster to those of scripts.
+//! Converts cluster errors to script errors.
 
 use agencysh_client::http::HttpError;
 use agencysh_runtime::{NativeError, Permission, with_causes};

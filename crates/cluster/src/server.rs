@@ -68,7 +68,7 @@ pub enum State {
     Suspended,
     /// Stopped or killed, or ended without an error.
     Stopped,
-    /// Ended with an error, or by a signal of another process.
+    /// Ended with an error, or by a signal from another process.
     Crashed,
 }
 

@@ -1,4 +1,5 @@
-//! Clusters of other processes in the snapshot of a script: requests and signals are possible, restarts are not.
+//! Clusters that belong to other processes, as described by a script's `snapshot()`. Their servers can be sent requests
+//! and signals, but cannot be restarted.
 
 use std::path::PathBuf;
 use std::sync::Arc;

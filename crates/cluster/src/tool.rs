@@ -23,7 +23,7 @@ const TOOLS: [(&str, bool); 5] = [
     ("arangorestore", true),
 ];
 
-/// Directories of the tools, relative to that of arangod.
+/// Directories of the tools, relative to arangod's directory.
 const TOOL_FOLDERS: [&str; 2] = [".", "../bin"];
 
 /// The tools expand `@NAME@` in an option to this variable, which keeps the password out of the process list.
@@ -54,7 +54,7 @@ pub struct ToolCall {
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ToolError {
-    /// The name is not that of a client tool.
+    /// No client tool has this name.
     #[error("'{tool}' is no client tool; these are {}", TOOLS.map(|(name, _)| name).join(", "))]
     Unknown { tool: String },
     /// The tool is not installed.

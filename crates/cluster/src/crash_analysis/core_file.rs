@@ -47,7 +47,7 @@ pub(crate) fn dumps_core(signal: i32) -> bool {
 
 /// Finds the core file of a crashed server that ran in `home`. A core held by systemd is copied to `output`.
 pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'_>) -> Result<PathBuf, AnalysisError> {
-    // a core in the server's directory was moved when it ended
+    // a core in the server's directory was moved when the server ended
     let prefix = format!("{}_{}_core", crash.server, crash.pid);
     if let Some(moved) = crash.files.iter().find(|file| file_name(file).starts_with(&prefix)) {
         return Ok(moved.clone());
@@ -78,7 +78,7 @@ pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'
     })
 }
 
-/// The system's core pattern; on macOS its default.
+/// The system's core pattern. On macOS, the default pattern is assumed.
 fn system_pattern() -> Result<String, AnalysisError> {
     if cfg!(target_os = "macos") {
         return Ok("/cores/core.%P".to_owned());

@@ -140,7 +140,7 @@ pub(super) fn threads(
     Err(AnalysisError::NoDebugger)
 }
 
-/// Explains the output of a debugger that has no stacks.
+/// Explains why a debugger's output has no stacks.
 fn failure(debugger: &'static str, text: &str, file: &Path) -> AnalysisError {
     if ATTACH_DENIED_MESSAGES.iter().any(|message| text.contains(message)) {
         return AnalysisError::AttachDenied { debugger };

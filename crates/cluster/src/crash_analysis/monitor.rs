@@ -21,7 +21,7 @@ const DEBUGGER_TIMEOUT: Duration = Duration::from_secs(90);
 /// Time for a process to write its core file.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// A server that does not respond in this time hangs.
+/// A server counts as hung if it does not respond in this time.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The kind of an [`Incident`].
@@ -40,7 +40,7 @@ pub enum IncidentKind {
 /// Something that has happened to a server, described for a report.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Incident {
-    /// Crash, hang or error of a sanitizer.
+    /// A crash, a hang or a sanitizer error.
     pub kind: IncidentKind,
     /// One line, which begins with the name of the server.
     pub message: String,
@@ -49,10 +49,10 @@ pub struct Incident {
     pub details: Vec<(&'static str, String)>,
 }
 
-/// Reports each crash and each error of a sanitizer once, and analyses servers that hang.
+/// Reports each crash and each sanitizer error once, and analyses servers that hang.
 ///
 /// Debuggers get three minutes for each call, and end when `interrupted` returns true. Their whole output goes to
-/// `SERVER_PID_stacks.txt` in the output directory, and that of sanitizers to `SERVER_PID_sanitizer.txt`.
+/// `SERVER_PID_stacks.txt` in the output directory, and the sanitizers' output goes to `SERVER_PID_sanitizer.txt`.
 ///
 /// ```
 /// # use agencysh_cluster::{Cluster, IncidentMonitor};
@@ -93,7 +93,7 @@ impl IncidentMonitor {
         }
     }
 
-    /// The crashes and the errors of sanitizers since the last call. Leaks appear when a server has stopped.
+    /// The crashes and sanitizer errors since the last call. Leaks appear when a server has stopped.
     pub fn new_incidents(&mut self, clusters: &[Cluster], interrupted: &dyn Fn() -> bool) -> Vec<Incident> {
         let limit = TimeLimit::new(ANALYSIS_TIMEOUT, interrupted);
         let mut incidents = Vec::new();
@@ -158,13 +158,13 @@ impl IncidentMonitor {
     }
 
     fn new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
-        // without its `cluster up` nothing records crashes; the next action on the cluster reports that it is gone
+        // if `cluster up` is gone, nothing records crashes; the next action on the cluster reports its absence
         let mut crashes = cluster.crashes().unwrap_or_default();
         crashes.retain(|crash| self.crashes.insert((cluster.number(), crash.server.clone(), crash.pid)));
         crashes
     }
 
-    /// New errors of sanitizers, by the name of the server.
+    /// New sanitizer errors, keyed by server name.
     fn new_reports(&mut self, cluster: &Cluster, servers: &[Server]) -> BTreeMap<String, String> {
         let reports = servers.iter().filter_map(|server| {
             let reader = self.readers.entry((cluster.number(), server.name.clone())).or_default();
@@ -256,7 +256,7 @@ impl IncidentMonitor {
         }
     }
 
-    /// Appends a report to the server's file in the output directory, as its own directory may be removed.
+    /// Appends a report to the server's file in the output directory, as the server's own directory may be removed.
     fn report_details(&self, server: &str, pid: i64, report: &str) -> Vec<(&'static str, String)> {
         let path = self.file(server, pid, "sanitizer");
         let written = std::fs::create_dir_all(&self.output)
@@ -344,7 +344,7 @@ fn is_suspended(pid: u32) -> bool {
     process_status(pid, "State:").is_some_and(|state| state.starts_with('T'))
 }
 
-/// Returns whether a process is writing its core file or has released its memory, which precedes closing its sockets.
+/// Returns whether a process is writing its core file or has released its memory. Both happen before its sockets close.
 fn is_ending(pid: u32) -> bool {
     // a zombie waits for its parent, which may be another process
     let is_alive = process_status(pid, "State:").is_some_and(|state| !state.starts_with('Z'));

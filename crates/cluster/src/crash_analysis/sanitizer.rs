@@ -66,7 +66,7 @@ fn options(defaults: &str, given: &str, log: &Path) -> String {
         .join(":")
 }
 
-/// The name that a sanitizer gave a file, which gets a prefix in the output directory; `None` for other files.
+/// The name that a sanitizer gave a file, without the prefix added in the output directory; `None` for other files.
 pub(crate) fn report_name(name: &str) -> Option<&str> {
     [SHARED_LOG, TSAN_LOG]
         .iter()

@@ -217,7 +217,7 @@ fn title(threads: &[&Thread]) -> String {
     format!("{} threads ({}{more})", ids.len(), shown.join(", "))
 }
 
-/// The frames from `first` on, without those of the runtime that start the thread.
+/// The frames from `first` on, omitting the runtime frames that start the thread.
 fn frame_lines(frames: &[Frame], first: usize) -> Vec<String> {
     let end = frames
         .iter()

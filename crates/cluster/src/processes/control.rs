@@ -1,5 +1,5 @@
-//! A running cluster: the thread that monitors it, and requests of other programs to `cluster up`, one line of JSON in
-//! each direction over a Unix socket.
+//! A running cluster: the thread that monitors it, and the requests that other programs send to `cluster up`. Each
+//! exchange is one line of JSON in each direction over a Unix socket.
 
 use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
@@ -39,7 +39,8 @@ pub enum ControlRequest {
     Status,
     /// Change the state of the server with this name. A restart does not wait until it is ready.
     Act { server: String, action: Action },
-    /// Restart the server with this name, and wait until it is ready; the arguments replace options of their names.
+    /// Restart the server with this name, and wait until it is ready; the arguments replace options with the same
+    /// names.
     Restart { server: String, arguments: Vec<String> },
     /// Stop the cluster.
     Down,
@@ -276,7 +277,7 @@ struct WatchedState {
 }
 
 impl WatchedState {
-    /// Monitors the servers and handles requests, until one of them stops the cluster.
+    /// Monitors the servers and handles requests, until a request stops the cluster.
     fn watch(&self, queue: &Receiver<PendingRequest>) {
         loop {
             let request = queue.recv_timeout(POLL_INTERVAL);

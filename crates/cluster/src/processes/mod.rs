@@ -8,8 +8,8 @@
 //! * `server`: one process, with its core files and sanitizer reports
 //! * `process_cluster`: all processes of a cluster; `startup` starts them, `readiness` checks the members
 //! * `import`: initial content of the agency; `rename`: renames servers in it
-//! * `control`: a cluster with a monitoring thread, and requests of other programs to it; `topology`: the file that
-//!   leads to it
+//! * `control`: a cluster with a monitoring thread, which other programs can send requests to; `topology`: the file
+//!   that leads to it
 //!
 //! Start with [`ProcessCluster`], whose `impl` continues in `startup` and `readiness`. It serves the requests from
 //! `control`, which in turn runs it on a thread.

@@ -1,5 +1,5 @@
-//! Options of a cluster of processes, and the command lines that follow from them: arangod's options, which the
-//! emulator accepts, too. They follow those of the starter (`arangodb-helper/arangodb`) and of ArangoDB's test runner.
+//! Options of a cluster of processes, and the command lines derived from them. These use arangod's options, which the
+//! emulator accepts too, and are modelled on the starter (`arangodb-helper/arangodb`) and ArangoDB's test runner.
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ const REAL_ELECTION_TIMEOUT: (Duration, Duration) = (Duration::from_secs(1), Dur
 pub struct ClusterOptions {
     /// Number of servers and their settings.
     pub launch: LaunchOptions,
-    /// Binary of the servers, with arguments before the options.
+    /// The server binary, and the arguments that precede its options.
     pub program: Vec<OsString>,
     /// Directory of all data directories and logs.
     pub data: PathBuf,
@@ -34,7 +34,7 @@ pub struct ClusterOptions {
     pub output: Option<PathBuf>,
     /// Path of the topology file.
     pub topology: PathBuf,
-    /// Initial content of the agency, which must be empty then.
+    /// Initial content of the agency. If this is set, the agency must be empty.
     pub contents: Option<serde_json::Map<String, serde_json::Value>>,
 }
 
@@ -127,7 +127,7 @@ impl ClusterOptions {
             let factor = OsString::from(system_replication_factor(self.launch.dbservers).to_string());
             defaults.extend(["--cluster.system-replication-factor".into(), factor.clone()]);
 
-            // as in ArangoDB's test runner; emulated servers keep 1, which they also have inside this process
+            // as in ArangoDB's test runner; emulated servers keep the value 1, as they do when they run in-process
             if is_real {
                 defaults.extend(["--cluster.default-replication-factor".into(), factor]);
             }

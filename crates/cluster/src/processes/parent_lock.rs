@@ -1,5 +1,5 @@
-//! Ends servers whose parent process has died: the parent holds a file lock, which the system releases with the
-//! process. Its forked children keep that lock, so servers also watch the process itself.
+//! Ends servers whose parent process has died: the parent holds a file lock, which the system releases when the parent
+//! ends. The parent's forked children keep that lock, so servers also watch the process itself.
 
 use std::fs::{File, TryLockError};
 use std::io;
@@ -12,10 +12,10 @@ use agencysh_os::process_identity::has_ended;
 /// Time between two checks of the parent process.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Environment variable of the servers with the identity of the parent process.
+/// Environment variable that gives the servers the identity of the parent process.
 pub(super) const PROCESS_VARIABLE: &str = "AGENCYSH_OWNER_PROCESS";
 
-/// Environment variable of the servers with the path of the lock file.
+/// Environment variable that gives the servers the path of the lock file.
 pub(super) const ENV_VARIABLE: &str = "AGENCYSH_OWNER_LOCK";
 
 pub(super) fn lock_file(root: &Path) -> PathBuf {

@@ -257,8 +257,8 @@ pub(crate) fn parse_signal(number: i32) -> crate::Result<Signal> {
 fn stop(mut processes: Vec<&mut Process>, timeout: Duration) {
     processes.retain(|process| process.is_alive());
     for process in &mut processes {
-        // A suspended process needs SIGCONT to handle SIGTERM. Sent later, it could discard the SIGSTOP by which
-        // LeakSanitizer stops the threads at exit, and the process would hang.
+        // A suspended process needs SIGCONT to handle SIGTERM. If SIGCONT were sent later, it could discard the SIGSTOP
+        // by which LeakSanitizer stops the threads at exit, and the process would hang.
         process.signal(Signal::SIGCONT);
         process.signal(Signal::SIGTERM);
     }

@@ -21,7 +21,7 @@ use crate::crash_analysis::{core_file, sanitizer};
 /// Length of the excerpt from the log of a crashed server.
 const LOG_TAIL_BYTES: u64 = 4096;
 
-/// Maximum wait for a process to stop after SIGSTOP. A thread that is blocked on disk I/O stops only after that.
+/// Maximum wait for a process to stop after SIGSTOP. A thread that is blocked on disk I/O stops only once the I/O ends.
 const SUSPEND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Time between two checks whether it has stopped.
@@ -91,7 +91,7 @@ impl ServerCommand {
 pub(super) struct Process {
     pub(super) status: ServerStatus,
     pub(super) command: ServerCommand,
-    /// Crashes during a graceful shutdown that the cluster has not taken yet.
+    /// Crashes that happened during a graceful shutdown. They stay here until the cluster collects them.
     pub(super) crashes_at_stop: Vec<UnexpectedExit>,
     child: Child,
     /// Keeps the port while the process starts, and for a restart.

@@ -415,7 +415,7 @@ fn start_error(exit: UnexpectedExit) -> ProcessClusterError {
     }
 }
 
-/// Message about a port in use at the end of a server's log.
+/// Searches the end of a server's log for a message that a port is in use.
 fn port_problem(log: &str) -> Option<String> {
     let last = log.lines().next_back()?;
     last.find("cannot listen on").map(|start| last[start..].to_owned())
