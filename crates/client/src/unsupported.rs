@@ -1,9 +1,9 @@
 //! The unsupported features that were requested from an emulated server, and how its clients learn of them.
 //!
 //! An entry is a noun phrase, such as `POST /_api/view` or `the failure point "x"`. The process that started a server
-//! reads its [`UnsupportedRecord`] from memory or from a file, which works whichever client has asked, and even if the
-//! server no longer responds. A client that knows only the endpoint finds the entries for a request in the response's
-//! [`HEADER`]. Neither needs an extra request, which would cost time and change the course of a simulation.
+//! reads its [`UnsupportedRecord`] from memory or from a file. This works no matter which client sent the request, and
+//! even if the server no longer responds. A client that knows only the endpoint finds the entries for a request in the
+//! response's [`HEADER`]. Neither needs an extra request, which would cost time and change the course of a simulation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -51,7 +51,8 @@ pub fn take(control: &RunControl) -> BTreeSet<String> {
 /// The unsupported features that were requested from one server.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct UnsupportedRecord {
-    /// When each entry was last requested. This is system time even in a simulation, which never reads it.
+    /// When each entry was last requested. This is system time even in a simulation, because the simulation never reads
+    /// these times.
     last_asked: BTreeMap<String, SystemTime>,
     /// The entries that apply until further notice: options, and failure points that are set.
     pub active: BTreeSet<String>,

@@ -1,7 +1,7 @@
 //! PEM keys for ES256 and RS256, an extension of the servers' shared secrets.
 //!
-//! The crates `p256` and `rsa` are those of jsonwebtoken's backend `rust_crypto`. Its other backend needs a second C
-//! library, and a backend on `ring` could only be installed for the whole process, which is not up to a library.
+//! The crates `p256` and `rsa` are the ones that jsonwebtoken's `rust_crypto` backend uses. Its other backend needs a
+//! second C library. A backend based on `ring` would have to be installed process-wide, which a library should not do.
 
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey};
 use p256::elliptic_curve::sec1::ToEncodedPoint;
@@ -25,7 +25,7 @@ pub struct JwtKey {
     pub(super) algorithm: Algorithm,
     pub(super) verifying: DecodingKey,
     pub(super) signing: Option<EncodingKey>,
-    /// Further keys of the same file, which only verify.
+    /// Further keys from the same file. They are used only for verification.
     others: Vec<JwtKey>,
 }
 

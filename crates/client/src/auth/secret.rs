@@ -106,7 +106,7 @@ impl JwtSecret {
     }
 
     /// Reads the key files of a directory, sorted by name: the first secret signs, all are accepted. Skips hidden
-    /// files, `*.tmp` and symbolic links, and empty secrets with a warning.
+    /// files, `*.tmp` and symbolic links. Empty secrets are skipped with a warning.
     ///
     /// # Errors
     /// Fails if a key file is unreadable or invalid, and with [`JwtSecretError::EmptyFolder`] if there is no secret.

@@ -15,7 +15,7 @@ use super::JwtSecret;
 const ISSUER: &str = "arangodb";
 /// Lifetime of a signed token.
 const TOKEN_LIFETIME: Duration = Duration::from_secs(3600);
-/// Tokens that expire earlier are replaced.
+/// A token is replaced once it has less than this time left.
 const RENEW_BEFORE: Duration = Duration::from_secs(600);
 
 /// Claims of a valid superuser token.

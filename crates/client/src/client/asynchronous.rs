@@ -66,7 +66,7 @@ impl Runtime<'_> {
     }
 }
 
-/// A client of one agency for asynchronous programs; clones share the likely leader. The methods are those of
+/// A client of one agency for asynchronous programs; clones share the likely leader. The methods mirror
 /// [`AgencyClient`], with the same retries, guarantees and errors. An operation ends when its future is dropped.
 #[derive(Clone, Debug)]
 pub struct AsyncAgencyClient(AgencyClient);
@@ -82,7 +82,7 @@ impl AsyncAgencyClient {
         }))
     }
 
-    /// A client with a different timeout for each operation, which tracks the leader separately.
+    /// A client with a different per-operation timeout. It tracks the leader separately.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Self {
         Self(self.0.with_control(RunControl::default()).with_timeout(timeout))

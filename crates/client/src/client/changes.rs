@@ -42,8 +42,8 @@ impl AgencyClient {
 }
 
 impl ChangeSubscription {
-    /// Waits up to `timeout` for a change since the last wait; returns whether there was one. While the agency does not
-    /// respond there is none.
+    /// Waits up to `timeout` for a change since the last wait; returns whether there was one. No change is reported
+    /// while the agency does not respond.
     ///
     /// The first wait that gets a response returns true, because earlier changes are unknown.
     ///

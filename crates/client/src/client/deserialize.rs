@@ -1,4 +1,4 @@
-//! Reads of large values: the response is deserialized straight into a type of the caller.
+//! Reads of large values: the response is deserialized straight into the caller's type.
 
 use agencysh_agency::{absolute_path, json};
 use serde::de::DeserializeSeed;

@@ -48,7 +48,8 @@ impl Endpoints {
         }
     }
 
-    /// Moves or adds `leader` to the front; removes the oldest learnt endpoint above [`MAX_LEARNT_ENDPOINTS`].
+    /// Moves or adds `leader` to the front. Removes the oldest learnt endpoint if their number exceeds
+    /// [`MAX_LEARNT_ENDPOINTS`].
     pub(super) fn promote(&self, leader: Endpoint) {
         let mut list = lock(&self.list);
         list.retain(|known| *known != leader);
@@ -65,7 +66,7 @@ impl Endpoints {
     }
 
     /// The known endpoint with the scheme, host and port of `location`. If only one endpoint has that port, loopback
-    /// names are equivalent, and `location` may lack the prefix, which agents do not know.
+    /// names are equivalent, and `location` may lack the path prefix, which agents do not know.
     pub(super) fn find(&self, location: &Endpoint) -> Option<Endpoint> {
         let list = lock(&self.list);
         if list.contains(location) {

@@ -121,7 +121,7 @@ pub enum ClientError {
         error_num: Option<i64>,
         message: String,
     },
-    /// The response is not that of an agent.
+    /// The response is not what an agent would send.
     #[error("invalid response from '{endpoint}': {reason}")]
     InvalidResponse { endpoint: String, reason: String },
     /// The request cannot be sent.

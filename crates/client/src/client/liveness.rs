@@ -1,7 +1,7 @@
-//! Finds dead servers before the supervision does, and while it does not run.
+//! Finds dead servers before the supervision does, and even when the supervision is not running.
 //!
-//! A server that does not respond may only be out of reach from this machine, so its heartbeats decide. They are
-//! watched for a change instead of being compared with the time, as the clocks may differ.
+//! A server that does not respond may only be out of reach from this machine, so its heartbeats decide. The check waits
+//! for a heartbeat to change instead of comparing it with the local time, as the clocks may differ.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -45,7 +45,7 @@ impl Liveness {
 
 impl AgencyClient {
     /// Checks the DB-servers and coordinators that have not `FAILED`, and marks those that are down as
-    /// [silent](Server::silence) in the snapshot. Returns the ids of those about which nothing could be found out.
+    /// [silent](Server::silence) in the snapshot. Returns the ids of the servers whose state could not be determined.
     ///
     /// # Errors
     /// The deadline has passed.
@@ -115,7 +115,8 @@ impl AgencyClient {
         Ok(())
     }
 
-    /// The request has no credentials, because the endpoint comes from the tree. Status 401 also proves it is alive.
+    /// The request has no credentials, because the endpoint comes from the tree. Even status 401 proves that the server
+    /// is alive.
     fn probe_server(&self, server: &Server<'_>, has_cluster_started: bool) -> Result<Liveness> {
         let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = server.endpoint().map(Endpoint::parse) else {
             return Ok(Liveness::Unknown);

@@ -4,13 +4,13 @@
 //! policy, and inquires about the outcome of a write whose response was lost (agency-protocol.md §13).
 //!
 //! * `request`: any request to the leader or to one agent
-//! * `retry`: sends a request with retries, within timeout and backoff of one operation
+//! * `retry`: sends a request with retries, using the timeout and backoff of one operation
 //! * `response`: classifies responses
 //! * `velocypack`: converts requests and responses, if the client speaks VelocyPack
 //! * `endpoints`: known agents, the likely leader first
 //! * `write`: transactions with client ids; `once`: applies each at most once, even after a lost response
 //! * `operations`: a method for each everyday operation
-//! * `deserialize`: reads of large values into a type of the caller
+//! * `deserialize`: reads of large values into the caller's type
 //! * `watch`: poll, watch, wait
 //! * `changes`: subscription to changes
 //! * `asynchronous`: the same client for asynchronous programs; `blocking`: runs its operations without a runtime
@@ -152,7 +152,7 @@ impl AgencyClient {
         })
     }
 
-    /// A client that answers reads from a snapshot, such as that of a dump, and rejects all other requests.
+    /// A client that answers reads from a snapshot, such as one from a dump, and rejects all other requests.
     ///
     /// # Errors
     /// As [`AgencyClient::new`].
@@ -222,7 +222,8 @@ impl AgencyClient {
             .position(|configured| *configured == endpoint)
     }
 
-    /// A read-only client for quick status checks. `timeout` limits each operation instead of this client's deadline.
+    /// A read-only client for quick status checks. It ignores this client's deadline, and limits each operation to
+    /// `timeout`.
     pub fn probe(&self, timeout: Duration) -> Self {
         let options = ClientOptions {
             timeout,
@@ -242,7 +243,7 @@ impl AgencyClient {
         self.with_options(self.inner.options.clone(), self.inner.endpoints.all(), control)
     }
 
-    /// A client of the agents that a coordinator has named, with the credentials and the restrictions of this one.
+    /// A client of the agents that a coordinator has named, with this client's credentials and restrictions.
     ///
     /// # Errors
     /// [`ClientError::NoEndpoints`].

@@ -1,8 +1,9 @@
-//! Sends a request with writes so that each is applied at most once, and in the order of the request.
+//! Sends a request so that each of its writes is applied at most once, and in the given order.
 //!
 //! Agents do not detect a repeated transaction, and a request whose response is missing may only be late. So each write
 //! gets a *fence*: the precondition that the agency is still in the term in which it was sent. Once the agency is in a
-//! later term, that request cannot apply any more, an inquiry about it is final, and the rest can be sent again.
+//! later term, that request cannot apply any more, so the client can ask which writes were applied (an *inquiry*), rely
+//! on the answer, and resend the rest.
 //!
 //! A leader responds to `transact` with log indices even if it could not commit them, so an inquiry confirms them.
 
@@ -22,7 +23,7 @@ use crate::http::Response;
 /// Each leader sets this key before it serves requests (agency-protocol.md §9.2).
 const TERM_PATH: &str = "/.agency/term";
 
-/// Time for a late request to arrive, or for the term to change; then its outcome is unknown.
+/// How long to wait for a late request to arrive or for the term to change, before the outcome counts as unknown.
 const LATE_REQUEST_WAIT: Duration = Duration::from_secs(2);
 
 /// The state of the agency's log as this client last observed it.
@@ -218,8 +219,8 @@ impl AgencyClient {
         }
     }
 
-    /// Returns whether the log indices in a response are committed. An inquiry waits for that, and the commit of the
-    /// last entry implies that of all before it.
+    /// Returns whether the log indices in a response are committed. An inquiry waits for the commit, and if the last
+    /// entry is committed, so are all earlier ones.
     async fn is_committed(&self, items: &[Value], received: &Progress, budget: &RetryBudget<'_>) -> Result<bool> {
         let mut results = items.iter().zip(&received.results);
         let last = results.rfind(|(_, result)| is_applied(result));
@@ -266,7 +267,7 @@ impl AgencyClient {
         Ok(received)
     }
 
-    /// Inquires about a request without a response; `None` if its outcome cannot be known.
+    /// Asks the agency about a request that got no response; `None` if its outcome cannot be known.
     async fn after_loss(
         &self,
         sent: &Sent<'_>,
@@ -281,7 +282,7 @@ impl AgencyClient {
             ClientError::NoLeader { .. } | ClientError::Rejected { error_num: Some(_), .. }
         );
 
-        // the inquiry gets extra time if none is left, unless the agent was silent, when it would rarely help
+        // the inquiry gets extra time if none is left, unless the agent was silent: more time rarely helps then
         let is_silent = matches!(cause, ClientError::Timeout { .. });
         let min_timeout = if is_silent {
             Duration::ZERO
@@ -294,7 +295,7 @@ impl AgencyClient {
 
         loop {
             // An inquiry is final only if the request could no longer be applied by then, so the term is read first.
-            // This read also waits until a new leader has settled its predecessor's entries, unlike an inquiry.
+            // Unlike an inquiry, this read also waits until a new leader has settled its predecessor's entries.
             let term = if self.inner.options.fence_writes {
                 self.read_term(&budget).await?
             } else {
@@ -341,7 +342,7 @@ impl AgencyClient {
         Ok(poll.snapshot.is_none())
     }
 
-    /// Returns the fence for the next write; before the first one, any agent is asked for it.
+    /// Returns the fence for the next write. Before the client's first write, fetches the fence from any agent.
     async fn fence(&self, budget: &RetryBudget<'_>) -> Result<Fence> {
         if !self.inner.options.fence_writes {
             return Ok(Fence::default());

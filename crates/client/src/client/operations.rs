@@ -168,7 +168,8 @@ impl AgencyClient {
         })
     }
 
-    /// Sets a value that `compute` derives from the current one, unless it returns `None`. Returns its first result.
+    /// Sets a value that `compute` derives from the current one, unless the new value is `None`. Returns the first
+    /// element of the pair that `compute` returns.
     fn swap_with_retries<T, E: From<ClientError>>(
         &self,
         path: &str,

@@ -107,8 +107,8 @@ impl Default for ClientOptions {
 }
 
 impl ClientOptions {
-    /// Endpoints without TLS that receive credentials; `None` means all. If any endpoint uses TLS, these are only the
-    /// configured endpoints, not those from redirects or the agency's pool.
+    /// Endpoints without TLS that receive credentials; `None` means all. If any endpoint uses TLS, credentials go only
+    /// to the configured plaintext endpoints, not to ones learnt from redirects or the agency's pool.
     pub(super) fn plaintext_auth(&self) -> Option<Vec<Endpoint>> {
         let (secure, plain): (Vec<_>, Vec<_>) = self.endpoints.iter().cloned().partition(Endpoint::is_tls);
         (!secure.is_empty()).then_some(plain)

@@ -208,7 +208,8 @@ fn loses_contents(old: &Value, new: &Value) -> bool {
 
 /// The precondition that a node has this value.
 fn unchanged(node: Option<&Value>) -> Json {
-    // The agency compares without hidden keys, as a query returns them, and treats a missing key as equal to `{}`.
+    // The agency ignores hidden keys when it compares, just as a query omits them. It treats a missing key as equal to
+    // `{}`.
     match node.map(|node| Store::from_value(node.clone()).read(&["/"])) {
         None => json!({ "oldEmpty": true }),
         Some(Value::Object(keys)) if keys.is_empty() => json!({ "old": {}, "oldEmpty": false }),

@@ -12,8 +12,8 @@ use super::write::{INQUIRE_PATH, WRITE_PATH};
 use super::{ClientAuth, ClientError, Result};
 use crate::http::{Endpoint, HttpError, Response};
 
-/// Maximum nesting of arrays and objects in responses, which fits into the stack of any thread. Agents accept values of
-/// up to 200 levels at paths of any length.
+/// Maximum nesting of arrays and objects in responses. This depth fits into the stack of any thread. Agents accept
+/// values of up to 200 levels at paths of any length.
 pub const MAX_RESPONSE_DEPTH: usize = 500;
 
 /// Maximum size of a body that is parsed as an error object.

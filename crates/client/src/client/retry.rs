@@ -13,7 +13,7 @@ use super::{AgencyClient, ClientError, Result, Runtime, classify, velocypack};
 use crate::http::{Endpoint, HttpError, Request, Response};
 use agencysh_control::Stop;
 
-/// Minimum timeout of one attempt, unless less is left of the operation.
+/// Minimum timeout of one attempt, unless the operation has less time left.
 pub(super) const MIN_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Maximum time for one agent to accept a connection: others may be faster.

@@ -3,8 +3,8 @@
 //! In Docker and Kubernetes, these endpoints are forwarded ports. The addresses in the agency's pool, and thus those in
 //! redirects, are unreachable. Often only a coordinator is exposed.
 //!
-//! An endpoint counts as a forwarded port if the agent behind it does not respond, with the same id, at its own address
-//! in the pool. No other address of the pool is tried in that case, and the other agents are known only from the
+//! An endpoint counts as a forwarded port unless its agent also responds, with the same id, at the address listed in
+//! the pool. For a forwarded port, no other pool address is tried, and the other agents are known only from the
 //! leader's `lastAcked`. A coordinator has no agency API, but it returns the agency's state, from which reads are
 //! answered.
 
@@ -37,7 +37,7 @@ const ELECTION_TIMEOUT: Duration = Duration::from_secs(2);
 /// A follower that lacks committed entries, and has acknowledged nothing for this long, is out of contact.
 const MAX_ACKNOWLEDGEMENT_SECONDS: f64 = 5.0;
 
-/// Where tree and log can be read.
+/// Where the tree and the log can be read.
 #[derive(Clone, Debug)]
 pub enum Route {
     /// At the leading agent.
@@ -171,7 +171,7 @@ impl AgencyClient {
         })
     }
 
-    /// The agents that the given endpoints lead to if those are forwarded ports, as ids with URLs.
+    /// If the given endpoints are forwarded ports, returns the id and URL of the agent behind each.
     pub fn forwarded_agents(&self) -> Result<Vec<(String, String)>> {
         let contacts = self.forwarded_contacts(&self.first_contact()?)?;
         Ok(contacts
@@ -273,7 +273,7 @@ impl AgencyClient {
             AgentState::reported((*id).clone(), endpoint, leader.clone(), problem)
         });
 
-        // The coordinator has the tree from a leader; a report without one is incomplete.
+        // The coordinator got the tree from a leader, so a report that names no leader is incomplete.
         let states = if leader.is_some() { states.collect() } else { Vec::new() };
         Ok(Agents::indirect(states, leader))
     }
@@ -393,7 +393,7 @@ fn lost_contact(leader: &Contact, follower: &str) -> Option<String> {
         .then(|| format!("it has not acknowledged the leader's entries for {seconds:.0} s"))
 }
 
-/// Explains why the copy of an agent is shown instead of the leader's tree.
+/// Explains why an agent's own copy of the tree is shown instead of the leader's.
 fn leader_gap(agents: &Agents, copy: &Contact) -> Gap {
     let shown = format!(
         "this is the copy of {}, which may be stale",

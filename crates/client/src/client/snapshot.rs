@@ -30,7 +30,7 @@ impl AgencyClient {
         self.recorded.as_deref()
     }
 
-    /// As [`AgencyClient::read`], as a value whose copies share their memory.
+    /// As [`AgencyClient::read`], but returns a value whose copies share their memory.
     ///
     /// # Errors
     /// [`ClientError`](super::ClientError).

@@ -144,7 +144,7 @@ impl AgencyClient {
     /// Returns whether the agent at `endpoint` confirms that it leads. The others may not know yet that it has stopped.
     ///
     /// # Errors
-    /// The agent must not receive the credentials. Any other failure counts as `false`.
+    /// Fails if sending the credentials to this agent is not allowed. Any other failure counts as `false`.
     fn is_leader(&self, endpoint: &Endpoint, id: &str, timeout: Duration) -> Result<bool> {
         match self.fetch_config(endpoint, timeout) {
             Err(error @ ClientError::Http(HttpError::PlaintextAuth { .. })) => Err(error),

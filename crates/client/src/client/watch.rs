@@ -103,8 +103,8 @@ impl AgencyClient {
 
     /// Calls `changed` with the current value at `path` and after each change, until it breaks or the timeout passes.
     ///
-    /// Changes in quick succession may be reported as one. Returns whether `changed` broke. With a timeout of zero it
-    /// is called once.
+    /// Changes in quick succession may be reported as one. Returns whether `changed` ended the watch. With a timeout of
+    /// zero, `changed` is called once.
     ///
     /// # Errors
     /// Errors of `changed`, and [`ClientError`].

@@ -1,4 +1,4 @@
-//! Writes. Every transaction has a client id, so that its outcome can be inquired after a lost response.
+//! Writes. Every transaction has a client id, so that the client can look up its outcome if the response is lost.
 
 use agencysh_agency::store::transaction::is_reserved_path;
 use agencysh_agency::{Object, OperationError, Store};
@@ -19,9 +19,10 @@ const MIN_CHUNK_SIZE: usize = 25;
 impl AgencyClient {
     /// Sends transactions in one request and returns their outcomes.
     ///
-    /// Each transaction is applied at most once, and none after a later one. After a lost response the client inquires;
-    /// it sends a transaction again only if the first request cannot apply any more, as in a later term.
-    /// A client id given by the caller may have been used before, but not by a request that is still under way.
+    /// Each transaction is applied at most once, and none after a later one. If a response is lost, the client asks the
+    /// agency what was applied. It resends a transaction only if the first request can no longer be applied, for
+    /// example because the term has changed. A client id given by the caller may have been used before, but not by a
+    /// request that is still under way.
     ///
     /// # Errors
     /// After [`UnknownOutcome`](ClientError::UnknownOutcome) or [`Stopped`](ClientError::Stopped), a transaction may
@@ -97,7 +98,8 @@ impl AgencyClient {
         Ok((response.status, results(&response, items.len())?))
     }
 
-    /// Runs reads and writes on the leader's transient store; booleans for writes, trees for reads.
+    /// Runs reads and writes on the leader's transient store. Returns a boolean for each write and a tree for each
+    /// read.
     ///
     /// # Errors
     /// [`ClientError`].
@@ -145,8 +147,8 @@ fn new_client_id(runtime: Runtime<'_>) -> String {
     )
 }
 
-/// Rejects a transaction at which an agent would abandon the request. ArangoDB then keeps the transactions before it in
-/// the tree that it checks preconditions on, without logging them (agency-protocol.md §3.2).
+/// Rejects a transaction at which an agent would abandon the request. ArangoDB then never logs the preceding
+/// transactions, but keeps their effects in the tree that it uses to check preconditions (agency-protocol.md §3.2).
 fn check_syntax(transaction: &Transaction) -> Result<()> {
     for (path, operation) in transaction.operations() {
         let alone = Object::from_iter([(path.as_str().into(), operation.clone().into())]);
@@ -233,7 +235,7 @@ pub struct WriteOutcome {
 }
 
 impl WriteOutcome {
-    /// Outcome of the transaction at `position`; the common status explains an index of 0.
+    /// Outcome of the transaction at `position`. If its index is 0, the status of the whole request gives the reason.
     pub fn outcome(&self, position: usize) -> Outcome {
         match (self.results.get(position), self.status) {
             (Some(&index), _) if index > 0 => Outcome::Applied { index },

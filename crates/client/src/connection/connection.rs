@@ -104,9 +104,9 @@ impl Connection {
 
     /// Sends a request and returns the response, whatever its status.
     ///
-    /// If the request needs a login that fails, this is the response to the login. There are no retries: a pooled
-    /// socket is checked right before use and replaced if the server has closed it; later the request may have been
-    /// executed.
+    /// If the request needs a login that fails, this is the response to the login. There are no retries, because a
+    /// request that was sent may have been executed. Instead, a pooled socket is checked right before use, and replaced
+    /// if the server has closed it.
     ///
     /// # Errors
     /// [`ConnectionError`].
@@ -120,7 +120,7 @@ impl Connection {
         let start = control.environment().now();
         let remaining = || settings.timeout.saturating_sub(control.environment().since(start));
 
-        // a header of the caller replaces the credentials of the connection
+        // a header set by the caller replaces the connection's credentials
         let given = if request.headers.iter().any(|(name, _)| name == "authorization") {
             None
         } else {
@@ -174,7 +174,7 @@ impl Connection {
         Ok(ServerDetails::from(&response))
     }
 
-    /// Adds the database of the connection to a path without one.
+    /// Adds the connection's database to a path that names no database.
     fn full_path(&self, path: &str) -> String {
         let slash = if path.starts_with('/') { "" } else { "/" };
         let path = format!("{slash}{path}");

@@ -13,7 +13,7 @@ use super::settings::SharedConnectionSettings;
 use crate::ClientAuth;
 use agencysh_control::RunControl;
 
-/// Timeout of the check of a new connection.
+/// Timeout for checking a new connection.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The connections of a run by handle; at most one is current.

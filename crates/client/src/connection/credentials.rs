@@ -16,7 +16,7 @@ use crate::http::{Auth, Endpoint, HttpError};
 /// Login endpoint of coordinators and single servers.
 pub(super) const LOGIN_PATH: &str = "/_open/auth";
 
-/// Tokens that expire earlier are renewed before a request.
+/// A token with less than this time left is renewed before a request.
 const RENEW_BEFORE: Duration = Duration::from_secs(300);
 
 /// The credentials that resulted from the last login: the server's token, or user and password.

@@ -7,7 +7,7 @@ use std::time::Duration;
 pub struct SharedConnectionSettings {
     /// Timeout of one request, with a login if required.
     pub timeout: Duration,
-    /// Timeout of connecting.
+    /// Connect timeout.
     pub connect_timeout: Duration,
     /// True if bodies are JSON instead of VelocyPack.
     pub force_json: bool,

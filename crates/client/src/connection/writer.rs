@@ -1,7 +1,7 @@
 //! A client that inserts documents in the background, and records the outcome of each write.
 //!
-//! Its loop is one asynchronous function. A simulation runs that as a task, so that a seed repeats it; in real time it
-//! has a thread, on which requests and sleeps block.
+//! Its loop is one asynchronous function. A simulation runs the loop as a task, so that a seed reproduces it. In real
+//! time, the loop has its own thread, on which requests and sleeps block.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -29,7 +29,7 @@ pub struct WriterOptions<'a> {
     pub database: &'a str,
     /// Name of the collection, which must be sharded by `_key`.
     pub collection: &'a str,
-    /// Minimum time from the start of one write to that of the next.
+    /// Minimum time between the starts of two consecutive writes.
     pub interval: Duration,
     /// Timeout of one write.
     pub timeout: Duration,

@@ -71,7 +71,7 @@ impl Endpoint {
     /// Parses `SCHEME://HOST:PORT` or `HOST:PORT`. Schemes are `http`, `https`, `tcp`, `ssl` and `unix`, optionally
     /// with prefix `http+` or `h2+`; the protocol is always HTTP/1.1.
     ///
-    /// The default port is 8529. A path after it is the prefix of all requests; one trailing `/` is ignored.
+    /// The default port is 8529. A path after the address is the prefix of all requests; one trailing `/` is ignored.
     ///
     /// # Errors
     /// [`EndpointError`].

@@ -17,7 +17,7 @@ pub enum HttpPhase {
     Read,
 }
 
-/// Errors of HTTP requests without a response.
+/// Why an HTTP request got no response.
 ///
 /// [`HttpError::may_have_arrived`] returns whether the server may have executed it.
 #[derive(Debug, thiserror::Error)]
@@ -33,7 +33,7 @@ pub enum HttpError {
     /// The client may not contact this server; nothing was sent.
     #[error("connections to '{endpoint}' are not allowed")]
     HostNotAllowed { endpoint: String },
-    /// Credentials or a body for a server with TLS would go to one without; nothing was sent.
+    /// Credentials or a body meant for a TLS server would go to a server without TLS; nothing was sent.
     #[error("credentials and bodies for an https:// server are not sent to '{endpoint}', which has no TLS")]
     PlaintextAuth { endpoint: String },
     /// The run is simulated, and this is not one of its servers. Nothing was sent.

@@ -34,7 +34,7 @@ pub struct Request {
     pub auth: Option<Auth>,
     /// Timeout of the whole request; default: the client's.
     pub timeout: Option<Duration>,
-    /// Timeout of connecting; default: that of the whole request.
+    /// Connect timeout; defaults to the timeout of the whole request.
     pub connect_timeout: Option<Duration>,
     /// Maximum number of redirects (301, 302, 307); 0 returns the redirect itself.
     pub max_redirects: u32,
@@ -43,7 +43,7 @@ pub struct Request {
 }
 
 impl Request {
-    /// A request without headers and body that does not follow redirects.
+    /// Creates a request with no headers and no body. It does not follow redirects.
     pub fn new(method: impl Into<String>, url: impl Into<String>) -> Self {
         Self {
             method: method.into(),
@@ -70,7 +70,7 @@ impl Request {
         self
     }
 
-    /// Returns whether it has a header with this name, in any case.
+    /// Returns whether it has a header with this name, ignoring case.
     pub fn has_header(&self, name: &str) -> bool {
         self.headers.iter().any(|(known, _)| known.eq_ignore_ascii_case(name))
     }
@@ -87,7 +87,7 @@ impl Request {
         self
     }
 
-    /// Sets the timeout of connecting.
+    /// Sets the connect timeout.
     pub fn connect_timeout(mut self, timeout: Duration) -> Self {
         self.connect_timeout = Some(timeout);
         self

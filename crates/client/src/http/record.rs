@@ -1,4 +1,5 @@
-//! The record of a request that a listener receives. Headers, query and body are left out, as they may hold secrets.
+//! The record that a listener receives for each request. Headers, query and body are left out, as they may hold
+//! secrets.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::OnceLock;

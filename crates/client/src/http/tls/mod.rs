@@ -28,7 +28,7 @@ pub struct TlsOptions {
     pub insecure: bool,
     /// PEM file with the certificates to trust instead of the public authorities: other CAs, or the servers' own.
     pub ca_file: Option<PathBuf>,
-    /// PEM file with the certificate for servers that ask for one, and its chain.
+    /// PEM file with the client certificate and its chain, for servers that ask for one.
     pub client_cert: Option<PathBuf>,
     /// PEM file with the private key of `client_cert`, unless that file contains it.
     pub client_key: Option<PathBuf>,

@@ -74,7 +74,7 @@ impl Transport for TlsTransport {
     }
 }
 
-/// In TLS 1.3, the rejection of a client arrives in place of the first response. After any other error of TLS, the
+/// In TLS 1.3, the rejection of a client arrives in place of the first response. After any other TLS error, the
 /// server may have executed the request, so it must not look like a failed handshake.
 fn read_error(error: std::io::Error) -> ureq::Error {
     match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {

@@ -18,7 +18,7 @@ use crate::http::{HttpError, PemError};
 
 /// Trusts a certificate that is signed by a trusted authority or is *pinned*, that is, listed in the CA file.
 ///
-/// rustls alone refuses most self-signed certificates, because OpenSSL marks them as those of an authority.
+/// rustls alone refuses most self-signed certificates, because OpenSSL marks them as CA certificates.
 #[derive(Debug)]
 pub(super) struct ServerVerifier {
     accepts_any: bool,
