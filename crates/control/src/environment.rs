@@ -1,4 +1,4 @@
-//! The environment of a run: the clock, the randomness and the network of the system, or those of a simulation.
+//! The environment of a run: its clock, randomness and network, which are either real or simulated.
 
 use std::any::Any;
 use std::panic::resume_unwind;
@@ -25,13 +25,13 @@ pub trait Simulation: Any + Send + Sync {
     fn sleep(&self, duration: Duration, control: &RunControl);
 }
 
-/// A seed for a new simulation, which is short enough to be typed.
+/// A seed for a new simulation. The seed is short enough to type.
 pub fn random_seed() -> u64 {
     rand::random_range(0..1_000_000)
 }
 
-/// Clock, randomness and network of a run; by default those of the system. Every [`RunControl`] has one, and all waits
-/// and requests of that run take place in it.
+/// The clock, randomness and network of a run. By default, the operating system provides them. Every [`RunControl`] has
+/// one, and all waits and requests of that run take place in it.
 #[derive(Clone, Default, derive_more::Debug)]
 #[debug("Environment(seed: {:?})", self.simulation().map(|simulation| simulation.seed()))]
 pub struct Environment(Option<Simulated>);

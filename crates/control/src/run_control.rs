@@ -14,7 +14,7 @@ use agencysh_os::{POLL_INTERVAL, lock};
 
 use crate::Environment;
 
-/// Maximum time between two calls of the hook of [`RunControl::set_wait_hook`].
+/// Maximum time between two calls to the hook set with [`RunControl::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Longer sleeps consist of several waits, because timers have a limited range.
@@ -40,8 +40,8 @@ pub enum Stop {
     /// The run has kept growing after it reached its memory limit; scripts cannot catch this.
     #[error("out of memory: the run has exceeded its limit of {max} bytes")]
     TooMuchMemory { max: u64 },
-    /// The deadline that the script set for itself has passed; scripts can catch this. `reason` is that of
-    /// `time::deadline_reason`.
+    /// The deadline that the script set for itself has passed; scripts can catch this. `reason` is what
+    /// `time::deadline_reason` returns.
     #[error("{reason}")]
     ScriptDeadline { reason: String },
 }
@@ -191,7 +191,7 @@ impl RunControl {
         self.inner.max_operations.get_or_init(|| max);
     }
 
-    /// Ends all runs that start from now on by this system time at the latest. A second limit is ignored. This is meant
+    /// Sets the latest real time at which any future run must end. A second limit is ignored. This is meant
     /// for simulations, whose waits take no real time, so it does not shorten a wait.
     pub fn limit_real_time(&self, end: Instant) {
         self.inner.real_limit.get_or_init(|| end);
@@ -207,7 +207,8 @@ impl RunControl {
         self.measure_memory(MemoryMeter::measure);
     }
 
-    /// Bytes that count towards the memory limit; at least the limit while an excess is to be reported.
+    /// Bytes that count towards the memory limit. After the limit is exceeded, the result stays at or above the limit
+    /// until the excess has been reported.
     pub fn memory_in_use(&self) -> u64 {
         self.inner.memory.get().map_or(0, MemoryMeter::in_use)
     }
@@ -223,7 +224,7 @@ impl RunControl {
         }
     }
 
-    /// Counts one operation and returns their number; stops the run above the limit.
+    /// Counts one operation and returns the total. Stops the run if the total exceeds the limit.
     pub fn count_operation(&self) -> u64 {
         // one thread of a run computes at a time: no need for an atomic addition
         let operations = self.inner.operations.load(Ordering::Relaxed) + 1;
@@ -236,7 +237,7 @@ impl RunControl {
         operations
     }
 
-    /// Calls the hook of [`RunControl::set_wait_hook`], if there is one.
+    /// Calls the hook set with [`RunControl::set_wait_hook`], if there is one.
     pub fn run_wait_hook(&self) {
         if let Some(hook) = self.inner.wait_hook.get() {
             hook();
@@ -454,11 +455,11 @@ impl RunControl {
         }
     }
 
-    /// Runs work that does not check this control on its own thread. After the deadline or an interrupt, the thread is
-    /// detached and its result is dropped.
+    /// Runs `work` on its own thread; meant for work that does not check this control. After the deadline or an
+    /// interrupt, the thread is detached and its result is dropped.
     ///
     /// # Errors
-    /// The reason for detaching it.
+    /// The reason why the thread was detached.
     ///
     /// # Panics
     /// If `work` panics.
