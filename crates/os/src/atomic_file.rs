@@ -65,7 +65,7 @@ impl StagedFile {
         self.0.as_file_mut()
     }
 
-    /// Replaces `target`, and waits until that is on disk. Returns the file, which is open for further writes.
+    /// Replaces `target`, and waits until the change is on disk. Returns the file, which is open for further writes.
     pub fn commit(mut self, target: &Path) -> io::Result<File> {
         self.file().sync_all()?;
         let file = self.0.persist(target)?;
@@ -76,7 +76,7 @@ impl StagedFile {
     /// Like [`Self::commit`], but uses and returns the first of `targets` that does not exist, not even as a link.
     ///
     /// # Errors
-    /// `AlreadyExists` if all of them do.
+    /// `AlreadyExists` if all targets exist.
     pub fn commit_new(mut self, targets: impl IntoIterator<Item = PathBuf>) -> io::Result<PathBuf> {
         self.file().sync_all()?;
         for target in targets {
@@ -100,7 +100,7 @@ impl StagedFile {
     }
 }
 
-/// Creates or replaces a file of the user, which keeps its mode and owner.
+/// Creates or replaces one of the user's files. An existing file keeps its mode and owner.
 ///
 /// # Errors
 /// Also fails if the path is a symbolic link, is not a regular file, or is write-protected.
@@ -110,7 +110,7 @@ pub fn replace(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
     staged.commit(path).map(drop)
 }
 
-/// Creates a file of the user.
+/// Creates a file for the user.
 ///
 /// # Errors
 /// `AlreadyExists` if the path exists, even as a broken link.

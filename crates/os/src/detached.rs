@@ -17,7 +17,7 @@ pub fn spawn_detached(name: &str, work: impl FnOnce() + Send + 'static) -> io::R
     spawn_detached_with(Builder::new().name(name.to_owned()), work)
 }
 
-/// As [`spawn_detached`], with other settings of the thread.
+/// As [`spawn_detached`], with custom thread settings.
 ///
 /// # Errors
 /// The thread cannot be started.

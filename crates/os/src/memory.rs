@@ -19,7 +19,8 @@ const MEASURE_INTERVAL: Duration = Duration::from_millis(2);
 /// Used if the operating system does not report its page size.
 const DEFAULT_PAGE_BYTES: u64 = 4096;
 
-/// Page faults of a run before the resident size is read, which is much slower than counting them.
+/// Number of page faults in a run between readings of the resident size. Reading it is much slower than counting
+/// faults.
 const FAULTS_BETWEEN_READINGS: u64 = 16;
 
 #[cfg(target_os = "linux")]
@@ -63,7 +64,7 @@ impl MemoryMeter {
         lock(&self.account).start_run();
     }
 
-    /// Like [`Self::measure`], unless this thread has just done that.
+    /// Like [`Self::measure`], but does nothing if this thread has just measured.
     pub fn measure_if_due(&self) -> Result<(), u64> {
         let now = Instant::now();
         if MEASURED_AT.get().is_some_and(|last| now - last < MEASURE_INTERVAL) {
@@ -83,7 +84,8 @@ impl MemoryMeter {
         Reading::now(account.page_bytes).map_or(Ok(()), |reading| account.add(reading))
     }
 
-    /// Bytes that the host holds; at least the limit while an excess is unreported.
+    /// Bytes that the host holds. After the limit is exceeded, the result stays at or above the limit until the excess
+    /// has been reported.
     pub fn in_use(&self) -> u64 {
         let account = lock(&self.account);
         if account.has_unreported_excess {
@@ -197,7 +199,7 @@ impl MemoryAccount {
             return Ok(());
         }
 
-        // an excess is reported once, as an error that the script can catch; going far beyond it ends the run
+        // an excess is reported once, as an error that the script can catch; going far beyond the limit ends the run
         self.has_unreported_excess |= self.exceeded_at.is_none();
         let exceeded_at = *self.exceeded_at.get_or_insert(self.touched);
         let has_ignored_error = self.touched.saturating_sub(exceeded_at) > self.limit / 4;
@@ -210,7 +212,7 @@ impl MemoryAccount {
     fn is_exceeded(&self, growth: u64) -> bool {
         // the allocator may keep memory that an earlier run has freed, which must not fail a modest run
         let is_over_limit = self.held > self.limit && self.held - self.held_before_run > self.limit / 4;
-        // several runs grow at once, or the memory that others return hides the growth of this one
+        // several runs grow at once, or memory freed by other runs hides this run's growth
         let fills_process = growth / 2 > self.limit && self.touched > self.limit / 4;
         is_over_limit || fills_process
     }
