@@ -31,7 +31,7 @@ pub fn as_integer(value: &Dynamic) -> Option<INT> {
     is_whole.then_some(number as INT)
 }
 
-/// Converts seconds to a duration; negative numbers and NaN to zero.
+/// Converts seconds to a duration. Negative numbers and NaN become zero.
 ///
 /// # Errors
 /// `argument.type` for anything but a number.
@@ -39,7 +39,7 @@ pub fn seconds(value: &Dynamic, subject: &str) -> Result<Duration> {
     Ok(duration(number(value, subject)?))
 }
 
-/// Converts seconds to a duration; negative numbers and NaN to zero, infinity to about 2000 years.
+/// Converts seconds to a duration. Negative numbers and NaN become zero, and infinity becomes about 2000 years.
 pub fn duration(seconds: FLOAT) -> Duration {
     if seconds.is_nan() || seconds <= 0.0 {
         return Duration::ZERO;

@@ -111,7 +111,7 @@ pub(super) fn register(module: &mut Module) {
     }
 }
 
-/// Registers the functions whose last arguments are strings or characters; `T` is the type of the first of them.
+/// Registers the functions whose last arguments are strings or characters. The first such argument has the type `T`.
 fn register_text_functions<T: Variant + Clone + Display>(module: &mut Module) {
     changing("pad").set_into_module(module, |ctx: Call, text: &mut Text, length: INT, with: T| {
         pad_text(&ctx, text, length, &with.to_string())

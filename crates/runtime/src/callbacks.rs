@@ -30,7 +30,7 @@ struct Callback<'a, const N: usize> {
     /// The name of the array function that calls the callback, for stack traces.
     caller: &'static str,
     pointer: &'a FnPtr,
-    /// The number of its arguments, if it is a closure of the calling file with a parameter for the element.
+    /// The callback's argument count, if it is a closure from the calling file and has a parameter for the element.
     /// For any other function, Rhai tries the forms in turn.
     arity: Option<usize>,
 }

@@ -94,7 +94,7 @@ impl NativeContext {
         self.written.store(0, Ordering::Relaxed);
     }
 
-    /// Counts bytes of output and log messages. Returns false and stops the run above the limit.
+    /// Counts bytes of output and log messages. If they exceed the limit, stops the run and returns false.
     pub fn count_output(&self, bytes: usize) -> bool {
         let Some(max) = self.limits.output else { return true };
         let before = self.written.fetch_add(bytes as u64, Ordering::Relaxed);
@@ -156,7 +156,7 @@ pub struct NativeContextBuilder {
     pub pretty: bool,
     /// Receives the output; `None` discards it.
     pub output: Option<OutputSink>,
-    /// Receives notes, lines without newline; `None` discards them.
+    /// Receives notes, each as one line without a newline; `None` discards them.
     pub notes: Option<OutputSink>,
     /// Resource limits.
     pub limits: Limits,

@@ -43,7 +43,7 @@ pub fn from_json(value: Value) -> Dynamic {
     }
 }
 
-/// Converts a script value to JSON; NaN and infinities become null, blobs arrays of numbers.
+/// Converts a script value to JSON. NaN and infinities become null, and blobs become arrays of numbers.
 ///
 /// # Errors
 /// `argument.invalid` for functions and custom types.
@@ -51,7 +51,7 @@ pub fn to_json(value: &Dynamic) -> Result<Value> {
     to_json_within(value, MAX_DEPTH)
 }
 
-/// Serializes a value as [`to_json`] converts it, but without a copy of it.
+/// Serializes a value to the same JSON as [`to_json`], but without copying the value.
 pub struct AsJson<'a> {
     value: &'a Dynamic,
     levels: usize,

@@ -13,7 +13,7 @@ use crate::tree::{expand_trees, of_tree};
 /// Maximum depth of the arrays and maps that handles are converted to.
 const MAX_PLAIN_DEPTH: usize = 250;
 
-/// The top level of the data behind a handle. Its values can be handles again, also enclosing ones.
+/// The top level of the data behind a handle. Its values can be handles too, even handles that enclose this data.
 pub enum HandleContent {
     /// No data: what JSON calls null, and Rhai `()`.
     Null,

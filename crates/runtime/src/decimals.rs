@@ -6,7 +6,7 @@ const TIE_DIGITS: usize = 30;
 /// JavaScript's `toFixed` switches to exponential notation at this magnitude.
 const MIN_EXPONENTIAL: f64 = 1e21;
 
-/// Formats a finite number with a fixed number of decimals; up to 100 decimals, ties are rounded away from zero.
+/// Formats a finite number with a fixed number of decimals. For up to 100 decimals, ties are rounded away from zero.
 pub fn fixed(number: f64, digits: usize) -> String {
     match u8::try_from(digits) {
         Ok(digits @ ..=100) if number.abs() < MIN_EXPONENTIAL => {

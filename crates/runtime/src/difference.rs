@@ -22,7 +22,7 @@ pub const LONG_VALUE_CHARS: usize = 80;
 /// Characters of a long string that are shown before and after its first difference.
 const CONTEXT_CHARS: usize = 30;
 
-/// Decides whether an actual and an expected value are equal, unless both are arrays or both are maps.
+/// Decides whether an actual and an expected value are equal, if they are not compared part by part.
 pub type Equality<'a> = &'a mut dyn FnMut(&Dynamic, &Dynamic) -> bool;
 
 /// Formats a value on one line, omitting the middle if it is longer than `max_chars` characters.

@@ -132,7 +132,7 @@ impl Fallback {
 
     /// Calls the function if all arguments fit their parameters.
     fn check_and_call(&self, call: Option<Call>, arguments: &mut [&mut Dynamic]) -> EngineResult<Dynamic> {
-        // Rhai gives a pure function copies, also of the first argument
+        // Rhai passes a pure function copies of all its arguments, even the first
         let values: Vec<Dynamic> = arguments
             .iter_mut()
             .map(|argument| to_argument(argument.take()))
@@ -159,7 +159,7 @@ impl Fallback {
             .with_context("argument", i64::try_from(number).unwrap_or_default())
     }
 
-    /// Calls the function with all parameters; converts floats without fraction for integers.
+    /// Calls the function with all parameters. A whole float is converted if the parameter is an integer.
     fn call(&self, context: Option<Call>, mut values: Vec<Dynamic>) -> EngineResult<Dynamic> {
         for (expected, value) in self.types.iter().zip(values.iter_mut()) {
             if *expected == TypeId::of::<i64>()

@@ -66,7 +66,7 @@ impl EngineError {
     }
 }
 
-/// The error of the engine inside of a map of `errors::normalize`.
+/// The engine error inside a map returned by `errors::normalize`.
 fn wrapped_error(map: &rhai::Map) -> Option<Dynamic> {
     map.get("context")?.read_lock::<rhai::Map>()?.get("engine").cloned()
 }

@@ -217,7 +217,7 @@ pub fn call<T>(
     }
 }
 
-/// Sets the position of an error to that of the call if it has none. Rhai omits it for functions in a namespace.
+/// Gives an error the call's position if the error has none. Rhai omits the position for functions in a namespace.
 #[cold]
 pub fn at_call(mut error: Box<EvalAltResult>, call: &Call) -> Box<EvalAltResult> {
     if error.position().is_none() {

@@ -32,8 +32,8 @@ pub struct Limits {
     pub call_depth: usize,
     /// Bytes of output and log messages per run.
     pub output: Option<u64>,
-    /// Bytes of memory that the scripts of a host take, wherever they hold them; measured on Linux only. By default a
-    /// quarter of the available memory, at most 4 GiB; 0 means unlimited.
+    /// Total bytes of memory used by a host's scripts; measured on Linux only. The default is a quarter of the
+    /// available memory, at most 4 GiB; 0 means unlimited.
     #[serde(deserialize_with = "memory_or_default")]
     pub memory: u64,
 }

@@ -46,7 +46,7 @@ pub fn pretty(value: &Dynamic) -> String {
     .text(value)
 }
 
-/// Formats a value until the run's deadline.
+/// Formats a value, giving up if the run's deadline passes.
 ///
 /// # Errors
 /// The run's deadline passes.

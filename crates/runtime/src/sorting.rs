@@ -1,6 +1,6 @@
-//! Replaces Rhai's functions that compare elements with a function of the script.
+//! Replaces the Rhai functions that use a script callback to compare elements.
 //!
-//! Rhai's versions ignore errors in that function, and treat a float result as "equal" (docs/upstream.md). Ours also
+//! Rhai's versions ignore errors in the callback, and treat a float result as "equal" (docs/upstream.md). Ours also
 //! accept a function with one parameter, which returns the key to sort by.
 
 use std::cmp::Ordering;

@@ -114,7 +114,7 @@ mod functions {
         Ok(joined.into())
     }
 
-    /// Returns the elements with those of inner arrays in their place, one level deep.
+    /// Returns the array with each inner array replaced by its elements, one level deep.
     ///
     /// # Example
     ///
@@ -126,7 +126,7 @@ mod functions {
         flattened(&ctx, array, 1)
     }
 
-    /// Returns the elements with those of inner arrays in their place, down to the given number of levels.
+    /// Returns the array with each inner array replaced by its elements, down to the given number of levels.
     ///
     /// # Example
     ///
@@ -161,7 +161,7 @@ mod functions {
         text.trim().into()
     }
 
-    /// Returns the string with all occurrences of another one replaced; `replace` changes the string itself.
+    /// Returns the string with all occurrences of a substring replaced; `replace` changes the string itself.
     ///
     /// # Example
     ///
@@ -225,7 +225,7 @@ mod functions {
         Ok(text.repeat(times).into())
     }
 
-    /// Returns the string with blanks before it, up to a length in characters.
+    /// Returns the string padded at the start with blanks, up to a length in characters.
     ///
     /// # Example
     ///
@@ -237,7 +237,7 @@ mod functions {
         pad_start_with(ctx, text, length, " ")
     }
 
-    /// Returns the string with a repeated other one before it, up to a length in characters.
+    /// Returns the string padded at the start with copies of another string, up to a length in characters.
     ///
     /// # Example
     ///
@@ -249,7 +249,7 @@ mod functions {
         Ok(padding(&ctx, "pad_start", text, length, with)? + text)
     }
 
-    /// Returns the string with blanks after it, up to a length in characters; `pad` changes the string itself.
+    /// Returns the string padded at the end with blanks, up to a length in characters; `pad` works in place.
     ///
     /// # Example
     ///
@@ -261,7 +261,7 @@ mod functions {
         pad_end_with(ctx, text, length, " ")
     }
 
-    /// Returns the string with a repeated other one after it, up to a length in characters; `pad` changes it in place.
+    /// Returns the string padded at the end with another string, up to a length in characters; `pad` works in place.
     ///
     /// # Example
     ///
@@ -273,7 +273,7 @@ mod functions {
         Ok(format!("{text}{}", padding(&ctx, "pad_end", text, length, with)?))
     }
 
-    /// Returns the integer itself, as floats have this function, too.
+    /// Returns the integer unchanged, so that the function works for both integers and floats.
     #[rhai_fn(name = "floor", name = "ceiling", name = "round")]
     pub fn rounded(number: INT) -> INT {
         number

@@ -227,7 +227,7 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("to_json", |map: Map| map_to_json(map.into()));
 }
 
-/// Replaces Rhai's `to_json`, which would write the name of the type for a tree or a large integer.
+/// Replaces Rhai's `to_json`, which would write only the type name when it meets a tree or a large integer.
 fn map_to_json(map: Dynamic) -> EngineResult<String> {
     let mut map = expand_trees(map);
     let mut has_large_integer = false;
@@ -281,7 +281,7 @@ fn add_method(
     });
 }
 
-/// Adds the functions of both kinds of trees; `copy` is the name of the one that converts a tree.
+/// Adds the functions common to both kinds of trees. `copy` names the function that converts a tree.
 fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
     add_method(module, tree, copy, 0, move |ctx, value, _| {
         call(ctx, copy, |run| script_value(run, &value))

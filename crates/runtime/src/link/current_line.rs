@@ -80,7 +80,7 @@ impl CurrentLine {
         engine.register_custom_syntax_with_state_raw(AT_LINE, |_, _, _| Ok(None), false, at_line);
     }
 
-    /// Returns a function of the file `source` in the form that sets the line, or unchanged if it is not tracked.
+    /// Rewrites a function from the file `source` to set the current line. An untracked function stays unchanged.
     pub(super) fn tracked(
         &self,
         engine: &Engine,

@@ -19,7 +19,7 @@ pub(super) const ENTER: &str = "enter__file";
 /// The name of the library variable that holds the number of its file. It is not a valid identifier in scripts.
 pub(super) const FILE_NUMBER: &str = "file$";
 
-/// Separates the name of a function from the number of its file, in the name of a gateway for pointers.
+/// In the name of a gateway for pointers, separates the function name from the file number.
 const IN_FILE: &str = "__in_file_";
 
 /// Returns the name of a function as written in its file, given a gateway name from a pointer or stack trace.
@@ -76,14 +76,14 @@ pub struct File {
 struct Environment {
     /// Its imports and constants; `None` before its first statement.
     state: Option<GlobalRuntimeState>,
-    /// A stack with the block-level imports that were in scope at each call that has left the file and not returned.
+    /// A stack with an entry for each unfinished call into another file: the block-level imports in scope at that call.
     block_imports: Vec<Imports>,
     /// Frames of finished calls, kept for reuse: creating one takes longer than running most functions.
     #[expect(clippy::vec_box, reason = "frames are large, and move twice for each call")]
     idle_frames: Vec<Box<Frame>>,
 }
 
-/// A copy of the state of a file with a function cache, for one call at a time.
+/// A copy of a file's state, plus a function cache. Only one call uses it at a time.
 pub(super) struct Frame {
     global: GlobalRuntimeState,
     caches: Caches,
@@ -246,7 +246,7 @@ impl File {
             .collect()
     }
 
-    /// Runs a call into another file. If that calls back a closure of this file, the closure sees `imports`.
+    /// Runs a call into another file. If the callee calls a closure from this file, the closure sees `imports`.
     pub(super) fn with_block_imports<T>(&self, imports: Imports, call: impl FnOnce() -> T) -> T {
         if imports.is_empty() {
             return call();
@@ -268,7 +268,7 @@ impl File {
         gateways: Shared<Module>,
         caller: &mut EvalContext,
     ) -> EngineResult<Dynamic> {
-        // the function takes the place of its gateway in the depth of calls; `call_fn_raw` adds two levels
+        // the function runs at its gateway's call depth; `call_fn_raw` adds two levels
         let frame = self.frame(gateways, caller.call_level().saturating_sub(2));
         let (Some((function, _)), Some(frame)) = (self.functions.get(function), frame) else {
             return Err(format!("'{ENTER}' is a reserved word").into());

@@ -1,4 +1,4 @@
-//! Calls of linked functions by built-in functions, which need no gateway.
+//! Lets built-in functions call linked functions directly, without a gateway.
 
 use std::sync::Arc;
 
@@ -20,9 +20,9 @@ pub struct LinkedFunction<'a> {
 }
 
 impl<'a> LinkedFunction<'a> {
-    /// Finds the overload for a number of arguments: the first one that takes them all, else the largest.
+    /// Finds the first overload that takes all the arguments, or else the overload with the most parameters.
     ///
-    /// Returns `None` if the caller is not linked, or `pointer` is not one to a function of a linked file.
+    /// Returns `None` if the caller is not linked, or if `pointer` does not point to a function in a linked file.
     pub fn find(call: &NativeCallContext, pointer: &'a FnPtr, arguments: usize) -> Option<Self> {
         let caller = file_number(call.global_runtime_state())?;
         let resolver = NativeContext::resolver_of(call)?;

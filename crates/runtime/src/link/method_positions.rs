@@ -1,8 +1,8 @@
 //! The position of a call that ends in `Engine::on_missing_function`, as most methods of `js` objects do.
 //!
-//! Rhai tells that callback no position, and adds none to its errors (docs/upstream.md). But it also calls it after a
-//! registered function has failed. So a file gets a function for each method that it calls. That function notes its
-//! position, and then fails as if it were missing.
+//! Rhai passes no position to that callback, and adds no position to its errors (docs/upstream.md). However, the
+//! callback also runs after a registered function has failed. So a file gets a function for each method that it calls.
+//! That function records the call's position, and then fails as if it were missing.
 
 use std::any::TypeId;
 use std::cell::Cell;
@@ -21,7 +21,7 @@ thread_local! {
     static POSITION: Cell<Position> = const { Cell::new(Position::NONE) };
 }
 
-/// The name of a method, and its number of parameters with the receiver.
+/// A method's name and parameter count, including the receiver.
 type Method = (String, usize);
 
 /// Returns the position of the call, if known. `Engine::on_missing_function` must call this before anything else.

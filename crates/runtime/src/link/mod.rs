@@ -1,9 +1,9 @@
-//! Lexical scope across modules: a name means what it means in the file in which it is written.
+//! Lexical scope across modules: each name is resolved in the file that contains it.
 //!
 //! Rhai looks up functions, imports and `global::` constants where code is *called*, and caches functions by name
-//! across modules (docs/upstream.md). So no file ever runs in the state of another one. The functions that a module
-//! exports, and the closures and function pointers that leave a file, are *gateways*: functions with the same
-//! parameters whose body switches to the state of their file, and calls the real function there.
+//! across modules (docs/upstream.md). The linker therefore never lets a file run in another file's state. The functions
+//! that a module exports, and the closures and function pointers that leave a file, are *gateways*. A gateway has the
+//! same parameters as the real function; it switches to the state of that function's file and calls the function there.
 //!
 //! In a linked file, Rhai's stack of libraries is always: the functions of the file, the gateways of all files, and
 //! the functions of the file again. Rhai takes closures from the first entry, and searches names from the last.
@@ -83,7 +83,7 @@ impl Files {
             .extend(file.overloads.keys().map(|name| (name.clone(), file.number)));
     }
 
-    /// Makes `script` the running script. The gateways are built anew, without those of the former one.
+    /// Makes `script` the running script. The gateways are rebuilt, leaving out the previous script's gateways.
     fn replace_script(&mut self, script: &Arc<File>) {
         self.script = Some(Arc::clone(script));
 
@@ -143,7 +143,7 @@ enum Event {
 }
 
 impl Linker {
-    /// Creates a linker whose files keep `current_line` up to date, once that is enabled.
+    /// Creates a linker whose files keep `current_line` up to date once line tracking is enabled.
     pub fn new(current_line: Arc<CurrentLine>) -> Self {
         Self {
             current_line,
@@ -171,8 +171,8 @@ impl Linker {
         engine.register_custom_syntax_with_state_raw(RECORD, |_, _, _| Ok(None), false, record);
     }
 
-    /// Links a script that [`Self::prepare`] has returned. It begins with the constants of its scope as `global::`
-    /// constants.
+    /// Links a script that [`Self::prepare`] has returned. When the script starts, the constants in its scope become
+    /// `global::` constants.
     pub fn link_script(&self, engine: &Engine, ast: &AST) -> EngineResult<AST> {
         let file = Arc::new(File::new(engine, SCRIPT, ast, self, false)?);
         Ok(with_records(ast, &file, Imports::new()))
@@ -224,7 +224,7 @@ impl Linker {
 
     /// Returns the exports of a module for an import, pruned to the levels of sub-modules that some file refers to.
     ///
-    /// Rhai indexes every path through all sub-modules, which takes exponential time in the layers of a program.
+    /// Rhai indexes every path through all sub-modules, which takes time exponential in the depth of the imports.
     pub fn view(&self, exports: &Shared<Module>) -> Shared<Module> {
         let nesting = self.nesting.load(Ordering::Relaxed);
         let files = lock(&self.files);
@@ -444,7 +444,7 @@ pub(crate) fn register_functions(module: &mut Module) {
         pointer.map_or_else(|| FnPtr::new(name), Ok)
     });
 
-    // scripts see the name of a function, not that of its gateway
+    // scripts see the function's name, not the gateway's
     for formatter in ["to_string", "to_debug", "debug"] {
         module.set_native_fn(formatter, |pointer: FnPtr| {
             Ok(format!("Fn({})", written_name(pointer.fn_name())))

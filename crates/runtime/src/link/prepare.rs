@@ -88,8 +88,8 @@ impl Linker {
             ast = self.with_renamed_pointers(|| parse(text))?;
         }
 
-        // Rhai names a closure after its text and position. If another file has the same one at the same position,
-        // only a shift by a column tells them apart.
+        // Rhai names a closure after its text and position. If another file has the same closure at the same position,
+        // the only way to get distinct names is to shift one closure by a column.
         let mut shifted = text.to_owned();
         for _ in 0..MAX_ATTEMPTS {
             let mut places = self.ambiguous_closures(&ast, name);

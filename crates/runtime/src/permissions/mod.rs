@@ -1,7 +1,7 @@
-//! Permissions of scripts beyond computing and requests to their target.
+//! What scripts may do besides computing and sending requests to their target.
 //!
-//! Built-in functions check them with methods of [`NativeContext`] such as [`NativeContext::check_connect`]. The error
-//! has number 11 and says how to grant the permission.
+//! Built-in functions check permissions with methods of [`NativeContext`] such as [`NativeContext::check_connect`]. The
+//! error has number 11 and says how to grant the permission.
 //!
 //! A function asks for a resource, not for a permission. For example, `permitted_path` returns the path to use, with
 //! links and `..` resolved if there are root directories, and `hosts` returns the allowed servers, which the HTTP
@@ -42,7 +42,7 @@ pub enum Permission {
     Ports,
     /// Reading and changing environment variables.
     Environment,
-    /// Starting, monitoring and signalling programs and servers of clusters.
+    /// Starting, monitoring and signalling programs and cluster servers.
     Processes,
     /// Writing to an agency, directly or through DB-servers and coordinators.
     AgencyWrites,
@@ -122,7 +122,7 @@ struct Denial {
     hint: &'static str,
 }
 
-/// Permissions of scripts beyond computing and requests to their target.
+/// What scripts may do besides computing and sending requests to their target.
 ///
 /// ```
 /// use agencysh_runtime::Permissions;
@@ -235,7 +235,7 @@ impl Permissions {
         Ok(self)
     }
 
-    /// Restricts access to this environment variable; call it again for more.
+    /// Restricts environment access to this one variable; call it again to allow more.
     ///
     /// A trailing `*` stands for all variables with this prefix.
     #[must_use]
@@ -298,8 +298,8 @@ impl NativeContext {
         Ok(PermittedPath::new(usable))
     }
 
-    /// Like [`Self::permitted_path`] for a file that the host has named, such as the log of a server. It needs no
-    /// permission, unless scripts could have replaced it, or a directory above it, by a link.
+    /// Like [`Self::permitted_path`] for a file that the host has named, such as a server's log. No permission is
+    /// needed, unless scripts could have replaced the file or one of its parent directories with a link.
     ///
     /// # Errors
     /// Number 11 for a link to a file that the run may not read.
@@ -310,7 +310,7 @@ impl NativeContext {
         Ok(PermittedPath::new(path.to_owned()))
     }
 
-    /// Returns a context that can only check permissions, for values that need to do so after the current call.
+    /// Returns a context that can only check permissions, for values that make such checks after the current call.
     pub fn with_same_permissions(&self) -> Arc<Self> {
         let temporary = self.extension::<TempDirectory>();
         Self::builder()

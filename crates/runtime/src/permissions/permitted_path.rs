@@ -1,4 +1,4 @@
-//! The only way to open, list or change files for a script: `clippy.toml` disallows the others.
+//! The only way to open, list or change files on behalf of a script: `clippy.toml` disallows all other ways.
 
 #![allow(clippy::disallowed_methods, reason = "each path has passed the check of permissions")]
 

@@ -35,7 +35,7 @@ impl Permissions {
             return real.clone();
         }
 
-        // Pinning only matters with restricted file access. Other scripts cannot create links, or may read anything.
+        // Only restricted file access needs pinning: otherwise scripts cannot create links, or may read anything.
         let real = real_path(path);
         if self.files.is_some() {
             pinned.insert(absolute(path), real.clone());
@@ -48,8 +48,8 @@ impl Permissions {
         [script, parent_folder(script)].map(|path| self.pin(path))
     }
 
-    /// Pins the scripts found by searching the `named` files and directories. A link among them was not named
-    /// explicitly, so it does not grant access to a target outside its own directory.
+    /// Pins the scripts found by searching the `named` files and directories. If such a script is a link, it was not
+    /// named explicitly, so it grants no access to a target outside the directory that contains the link.
     pub fn pin_found_scripts(&self, named: &[PathBuf], found: &[PathBuf]) {
         let searched: Vec<PathBuf> = named.iter().map(|path| self.pin(path)).collect();
         let Some(substitute) = searched.first() else { return };
@@ -76,14 +76,14 @@ impl Permissions {
         }
     }
 
-    /// Pins a path to `real`, which is permitted anyway, so that it cannot later be pinned to the target of a link.
+    /// Pins `path` to `real`, which is permitted anyway, so that `path` cannot later be pinned to a link's target.
     fn pin_as(&self, path: &Path, real: PathBuf) {
         lock(&self.pinned.0).entry(absolute(path)).or_insert(real);
     }
 }
 
 impl NativeContext {
-    /// Checks that a script may be read: it is where it was pinned, or the run has file access to where it leads now.
+    /// Checks that a script may be read: it must resolve to its pinned location, or to a file that the run may access.
     ///
     /// # Errors
     /// Number 11.
@@ -92,7 +92,7 @@ impl NativeContext {
         self.check_source_path(script, self.permissions.pin_script(script))
     }
 
-    /// Allows a source file at or below one of the `pinned` paths, and where the run has file access.
+    /// Allows a source file if it is at or below one of the `pinned` paths, or if the run has file access to it.
     pub(crate) fn check_source_path(
         &self,
         file: &Path,

@@ -94,7 +94,7 @@ impl Sub for JqValue {
     }
 }
 
-/// Adds members, and merges objects that are in both.
+/// Adds the members of `more` to `members`. If both have an object under the same key, the objects are merged.
 fn merge(members: &mut Object, more: &Object) {
     for (key, new) in more.iter().take_while(|_| budget::count_step()) {
         match (members.get_mut(key), new) {

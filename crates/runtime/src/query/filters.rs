@@ -36,7 +36,7 @@ def rindex($i): indices($i)[-1];
 def @json: tojson;
 "#;
 
-/// Returns the filters of jaq, with our own in place of some.
+/// Returns jaq's filters, some of which are replaced by our own.
 pub(super) fn native_filters<D>() -> impl Iterator<Item = Fun<D>>
 where
     D: for<'a> DataT<V<'a> = JqValue>,
@@ -49,7 +49,7 @@ where
     theirs.chain(own.into_iter().map(run)).chain([check_filter()])
 }
 
-/// Returns a filter that passes its input through, or halts the program in a way that it cannot catch.
+/// Returns a filter that either passes its input through or halts the program. The program cannot catch the halt.
 fn check_filter<D: for<'a> DataT<V<'a> = JqValue>>() -> Fun<D> {
     fn checked<'a, T: 'a>(input: T) -> ValXs<'a, T, JqValue> {
         box_once(if budget::count_step() {
@@ -70,8 +70,8 @@ fn check_filter<D: for<'a> DataT<V<'a> = JqValue>>() -> Fun<D> {
     (CHECK_FILTER, v(0), filter)
 }
 
-/// Filters that jaq leaves to its value type, and replacements for those that write to the log, run long without a
-/// check, or (`matches` and its like) fail when a later group matches further left.
+/// Filters that jaq leaves to its value type, plus replacements for some of jaq's filters. The replaced filters write
+/// to the log, run long without a budget check, or (like `matches`) fail when a later group matches further left.
 fn own_filters<D: for<'a> DataT<V<'a> = JqValue>>() -> Box<[Filter<RunPtr<D>>]> {
     Box::new([
         // `debug` and `stderr` pass their input on

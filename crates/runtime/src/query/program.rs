@@ -91,7 +91,7 @@ fn to_result(value: &Json, is_tree: bool) -> NativeResult<Dynamic> {
     })
 }
 
-/// Returns jaq's definitions and our own. In jaq's, only inner definitions can recurse forever and need a check.
+/// Returns jaq's definitions and our own. Among jaq's, only nested definitions can recurse forever and so need a check.
 fn definitions<'s>() -> Vec<Def<&'s str>> {
     let mut definitions: Vec<Def<&str>> = jaq_core::defs().chain(jaq_std::defs()).collect();
     for definition in &mut definitions {

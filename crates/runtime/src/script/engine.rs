@@ -52,7 +52,7 @@ impl ReplInput {
     }
 }
 
-/// Builds an engine without functions, which has all settings that matter for parsing.
+/// Builds an engine that has all the settings that matter for parsing, but no functions.
 pub(super) fn for_parsing(context: &Arc<NativeContext>, linker: &Arc<Linker>, repl_input: ReplInput) -> Engine {
     let mut engine = Engine::new_raw();
     apply_limits(&mut engine, &context.limits);
@@ -97,8 +97,8 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
 
 /// Applies the limits that the engine checks itself: all but operations and output.
 fn apply_limits(engine: &mut Engine, limits: &Limits) {
-    // Leave a margin: our check should trigger first, as its error has a trace, but it only runs when a variable is
-    // used.
+    // Leave a margin. Our check should trigger first because its error has a trace, but the check runs only when a
+    // variable is used.
     let call_depth = limits.call_depth.min(MAX_CALL_DEPTH) + CALL_DEPTH_MARGIN;
 
     engine

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::stdlib::SOURCE_PREFIX;
 use crate::{ErrorName, NativeError};
 
-/// Kind of the error after the script's own deadline, which the script can catch.
+/// The error kind for an expired script deadline. The script can catch this error.
 const SCRIPT_DEADLINE: &str = "deadline.script";
 
 /// A position in a script.
@@ -145,7 +145,7 @@ impl ScriptError {
 
     /// Returns `deadline`, `interrupted` or `limit` if that ended the run.
     ///
-    /// It is `deadline` also if the script's own deadline has passed.
+    /// The result is also `deadline` if the script's own deadline has passed.
     pub fn stop_name(&self) -> Option<&'static str> {
         match &self.stop {
             Some(Stop::Deadline | Stop::ScriptDeadline { .. }) => Some("deadline"),
@@ -301,7 +301,8 @@ impl ScriptError {
 
     /// Formats the error on several lines.
     ///
-    /// They have kind and message, the source line with a caret below the column, causes, stack trace, context, hint.
+    /// The report has the kind and message, the source line with a caret below the column, the causes, the stack trace,
+    /// the context and the hint.
     pub fn report(&self) -> String {
         let mut text = format!("{}: {}", self.kind, self.message);
         if let Some(number) = self.error_num {

@@ -63,9 +63,9 @@ impl ExitRequest {
     }
 }
 
-/// Ends the run with an error: no further operation of the script runs, also none in a `catch` block.
+/// Ends the run with an error: no further operation of the script runs, not even in a `catch` block.
 ///
-/// The caller has to return the result. It is an ordinary error, because Rhai collects a stack trace only for those.
+/// The caller has to return the result. It is an ordinary error, because Rhai collects no stack trace for other kinds.
 pub fn abort(call: &Call, kind: &str, message: &str) -> Box<EvalAltResult> {
     let position = call.call_position();
     if let Ok(run) = NativeContext::of(call) {

@@ -91,7 +91,7 @@ impl Interpreter {
 ///
 /// Its functions can then be called without running it.
 ///
-/// `scope` has the variables of its last run. Constants that it lacks are kept if their values are literals.
+/// `scope` has the variables from the script's last run. A constant missing from `scope` is kept if it is a literal.
 pub fn without_top_level_code(ast: &AST, scope: &Scope<'_>) -> AST {
     let kept = ast
         .statements()

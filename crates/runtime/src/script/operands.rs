@@ -1,9 +1,9 @@
 //! Lets a failed `assert(a > b)` know the values of `a` and `b`.
 //!
-//! A function only gets the result of its argument, and Rhai does not let us change the syntax tree of a function. So a
-//! script with comparisons in the conditions of assertions is parsed a second time, with a custom operator of the same
-//! precedence for each of them, which applies Rhai's operator and notes the operands if the comparison fails. Positions
-//! stay as they are, and each operand is evaluated once, in the same order.
+//! A function only gets the result of its argument, and Rhai does not let us change the syntax tree of a function. So
+//! if a script's assertions contain comparisons, it is parsed a second time, with each of these comparisons replaced by
+//! a custom operator of the same precedence. The custom operator applies Rhai's operator and notes the operands if the
+//! comparison fails. Positions stay as they are, and each operand is evaluated once, in the same order.
 //!
 //! Rhai passes a variable by reference only as the first argument. In `key in map`, the two tokens therefore change
 //! places, so that the map is not copied.
@@ -42,8 +42,8 @@ struct Usage {
 impl Usage {
     /// Name of the custom operator that stands for `operator`.
     ///
-    /// Rhai calls one whose name is an identifier as a function, with a reference to its first operand. For any other
-    /// name it evaluates both operands from left to right, as for its own operators.
+    /// If the name is an identifier, Rhai calls the operator as a function and passes the first operand by reference.
+    /// For any other name, Rhai evaluates both operands from left to right, as it does for its own operators.
     fn custom_name(self, operator: &Token) -> String {
         let (symbol, expected) = (operator.literal_syntax(), self.expected);
         if self.is_swapped {
@@ -97,7 +97,7 @@ struct Note {
 pub struct Operands {
     /// The tokens to replace, while a script is parsed the second time.
     replaced: Mutex<HashMap<Position, Replacement>>,
-    /// Pairs of the position of a replaced token and the position of its assertion.
+    /// Pairs of positions: a replaced token, and the assertion that contains it.
     places: Mutex<HashSet<(Position, Position)>>,
     /// The failed comparisons since the last assertion.
     notes: Mutex<Vec<Note>>,
@@ -119,7 +119,7 @@ impl Operands {
     fn note(&self, call: &Call, comparison: Comparison) {
         let (source, position) = (call.call_source().map(str::to_owned), call.call_position());
         let mut notes = lock(&self.notes);
-        // A condition is evaluated from left to right, so any other notes are left over from a different one.
+        // A condition is evaluated from left to right, so any other notes are left over from a different condition.
         notes.retain(|note| note.source == source && note.position < position);
         notes.push(Note {
             source,
@@ -254,7 +254,7 @@ fn assertions(ast: &AST) -> Vec<(Position, Vec<(Position, Replacement)>)> {
     places
 }
 
-/// Returns the replacements for the comparisons that `&&`, `||` and `!` join to a condition.
+/// Returns the replacements for the comparisons in a condition, looking inside `&&`, `||` and `!`.
 fn replacements(condition: &Expr, expected: bool, has_own_contains: bool) -> Vec<(Position, Replacement)> {
     let (call, position) = match condition {
         Expr::And(parts, _) | Expr::Or(parts, _) => {

@@ -35,7 +35,7 @@ pub struct ModuleSearch {
     pub folders: Vec<PathBuf>,
     /// Namespaces of built-in functions, which need no import.
     pub namespaces: Vec<&'static str>,
-    /// Called with each file where a module is searched, before it is read.
+    /// Called for each candidate file of a module, before the file is read.
     pub on_import: Option<ImportHook>,
     /// If set, JavaScript files can be imported as well.
     pub translator: Option<Arc<dyn Translator>>,
@@ -47,7 +47,7 @@ pub struct AssertModule(pub OnceLock<Shared<Module>>);
 
 /// The modules of a host, loaded on their first import.
 ///
-/// A file that has changed since is reloaded.
+/// A file that has changed since it was loaded is reloaded.
 pub struct Resolver {
     /// Keeps the names of the script and of each module apart.
     pub linker: Arc<Linker>,
@@ -170,7 +170,7 @@ impl Resolver {
         Ok((module.name, text))
     }
 
-    /// Checks an import of `importer` for cycles, recursively.
+    /// Recursively checks one of `importer`'s imports for cycles.
     /// `imports` returns the top-level imports in the text of a module.
     ///
     /// Ignores modules that cannot be found or read.
@@ -277,8 +277,8 @@ impl Resolver {
         }
     }
 
-    /// Returns the translation of a JavaScript file that is `script`, or one of its modules; `None` for other files,
-    /// and without a translator.
+    /// Translates a JavaScript file, which is either `script` or one of its modules. Returns `None` if the file has no
+    /// JavaScript extension or there is no translator.
     ///
     /// # Errors
     /// The file cannot be read, or is not JavaScript.
@@ -361,7 +361,7 @@ impl Resolver {
         exports
     }
 
-    /// Returns the exports of a module, which is loaded unless it is unchanged since its last import.
+    /// Returns a module's exports. Loads the module first if it is new or has changed since its last import.
     fn exports(
         &self,
         engine: &Engine,

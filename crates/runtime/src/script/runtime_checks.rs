@@ -1,7 +1,7 @@
 //! Deadlines, interrupts and limits while a script computes.
 //!
-//! Rhai's callback for operations can only end the run. Errors that `try` can catch, for the script's own deadline, the
-//! depth of calls and memory, are raised when a variable is used next.
+//! Rhai's callback for operations can only end the run. Exceeding the script's own deadline, the call depth or the
+//! memory limit gives an error that `try` can catch, so that error is raised at the next use of a variable.
 
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -34,7 +34,7 @@ const TICK_CLOCK: ClockId = ClockId::CLOCK_MONOTONIC_COARSE;
 #[cfg(not(target_os = "linux"))]
 const TICK_CLOCK: ClockId = ClockId::CLOCK_MONOTONIC;
 
-/// A single string may use the memory limit divided by this. Strings are checked once the script uses twice that.
+/// One string may use the memory limit divided by this. Strings are checked once the script uses twice that amount.
 const STRING_MEMORY_DIVISOR: u64 = 8;
 
 /// The clock is read once in this many operations. A reading takes about a third as long as a short operation.
@@ -128,7 +128,7 @@ impl RuntimeChecks {
     }
 
     /// Advances virtual time during computation, or else a loop that polls the clock would never end. Time only
-    /// advances if it has stood still since the last call, which keeps the delays of a script that also waits exact.
+    /// advances if it has stood still since the last call, so delays stay exact in a script that also waits.
     #[cold]
     fn pass_virtual_time(&self) -> Result<(), Stop> {
         let Some(simulation) = self.control.environment().simulation() else {
@@ -206,7 +206,7 @@ impl RuntimeChecks {
         Ok(())
     }
 
-    /// Returns the processor time used in the grace period, which the first call after the deadline starts.
+    /// Returns the processor time used in the grace period. The period starts at the first call after the deadline.
     ///
     /// `None` before the deadline.
     fn used_grace(&self) -> Option<Duration> {

@@ -99,7 +99,7 @@ impl Sources {
         }
     }
 
-    /// Returns the location with the source line of a position in the source called `name`.
+    /// Converts a position in the source called `name` to a location, which includes the text of the line.
     pub fn location(&self, name: &str, position: Position) -> Option<Location> {
         let line = position.line()?;
         let text = lock(&self.texts).get(name).map(|source| Arc::clone(&source.text));
@@ -124,7 +124,7 @@ impl Sources {
         lock(&self.texts).get(name).map(|source| Arc::clone(&source.text))
     }
 
-    /// Returns the name and text of the inputs before `name`, if that is REPL input.
+    /// If `name` is a REPL input, returns the name and text of each earlier input.
     pub fn earlier_repl_inputs(&self, name: &str) -> Vec<(String, Arc<str>)> {
         let repl_inputs = lock(&self.repl_inputs);
         let count = repl_inputs.iter().position(|input| input == name).unwrap_or_default();

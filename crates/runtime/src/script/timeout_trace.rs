@@ -26,7 +26,7 @@ pub struct TimeoutTrace {
     call: Mutex<Option<WaitingCall>>,
 }
 
-/// The call of a built-in function that the deadline has ended.
+/// A call to a built-in function that was cut short by the deadline.
 #[derive(Debug, Clone)]
 pub struct WaitingCall {
     /// Name of the function, such as `time::sleep`.

@@ -40,8 +40,8 @@ impl TranslatedScript {
         source_line.map_or(1, |line| (*line).max(1))
     }
 
-    /// Returns the location of a line of the JavaScript in the file `name`. Columns are not known, so it is the
-    /// beginning of the code in that line.
+    /// Returns the location of a JavaScript line in the file `name`. Columns are not known, so the location points to
+    /// the beginning of the code in that line.
     pub fn source_location(&self, name: &str, line: usize) -> Location {
         let text = self.source.lines().nth(line.saturating_sub(1)).unwrap_or_default();
         let indentation = text.chars().take_while(|letter| letter.is_whitespace()).count();
