@@ -1,6 +1,6 @@
 //! JavaScript that is typed or given on the command line: an *entry*.
 //!
-//! Unlike a file, an entry has a value, which is that of its last statement. In a session it also shares its variables
+//! Unlike a file, an entry has a value: the value of its last statement. In a session it also shares its variables
 //! with the entries before and after it. Both are expressed by edits of the JavaScript, so that the later passes see an
 //! ordinary file.
 
@@ -19,7 +19,7 @@ impl SessionNames {
     }
 }
 
-/// Reports variables that would have to be renamed in Rhai, so that later entries could not find them.
+/// Reports variables that would have to be renamed in Rhai, since later entries could not find them.
 pub(crate) fn renamed_variables(source: &Source, scopes: &Scopes<'_>) -> Vec<Finding> {
     let bindings = scopes.bindings.iter().enumerate();
     let shared = bindings.filter(|(id, _)| scopes.session.is_some() && scopes.is_top_level(*id));
@@ -33,7 +33,7 @@ pub(crate) fn renamed_variables(source: &Source, scopes: &Scopes<'_>) -> Vec<Fin
         .collect()
 }
 
-/// Returns an entry as a file that returns its value, and that declares the variables which it shares.
+/// Rewrites an entry as a file that returns the entry's value and declares the variables shared with the session.
 pub(crate) fn as_file(text: &str, session: Option<&SessionNames>) -> Result<Source, TranslateError> {
     let mut source = Source::parse(text)?;
     if session.is_some() {
@@ -103,7 +103,7 @@ fn as_written(text: &str) -> Program {
     })
 }
 
-/// Declares the variables of the session that the entry uses, and those that it creates by an assignment.
+/// Declares the session variables that the entry uses, and the variables that it creates by assigning to them.
 fn declarations(program: &Program, session: &SessionNames) -> Vec<Edit> {
     let scopes = Scopes::of(program);
     let mentioned = scopes
@@ -145,7 +145,7 @@ fn assigned_name(stmt: &Stmt) -> Option<&Name> {
     }
 }
 
-/// Returns whether a statement may have a value. A call of `forEach` has none, and can become a loop as a statement.
+/// Returns whether a statement may have a value. A `forEach` call has none, which leaves it free to become a loop.
 fn has_value(stmt: &Stmt) -> bool {
     let StmtKind::Expr(expr) = &stmt.kind else { return false };
     !matches!(&expr.kind, ExprKind::Call { callee, .. } if matches!(callee.member(), Some((_, "forEach"))))

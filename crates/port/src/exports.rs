@@ -12,7 +12,7 @@ use crate::scopes::{BindingId, FILE, Scopes};
 use crate::source::{Edit, Source};
 use crate::syntax::{Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, Stmt, StmtKind};
 
-/// The function of a file that is loaded, and not required: `internal.load` runs it each time.
+/// The function that wraps a file which is loaded rather than required. Each `internal.load` runs this function.
 pub(crate) const LOAD_FUNCTION: &str = "run";
 
 #[derive(Debug, Clone)]
@@ -24,7 +24,7 @@ pub(crate) enum Exports {
 }
 
 impl Exports {
-    /// The names under which a declaration of the top level is exported.
+    /// The names under which a top-level declaration is exported.
     pub(crate) fn names_of<'e>(&'e self, local: &'e str) -> impl Iterator<Item = &'e str> {
         let declared = match self {
             Self::Declared(names) => Some(names),
@@ -42,7 +42,7 @@ impl Exports {
     }
 }
 
-/// How a module is required back by its own dependencies, possibly before it has finished loading.
+/// Whether a module's own dependencies require it in turn, possibly before it has finished loading.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cycle {
     None,
@@ -191,7 +191,7 @@ impl<'a> Rewriter<'a> {
                 self.unused_name(name)
             };
             if constant.is_none() {
-                // The parser drops parentheses, so any around the value are part of the replaced text.
+                // The parser drops parentheses, so parentheses around the value are part of the replaced text.
                 let before = Span {
                     start: end,
                     end: value.span.start,
@@ -210,7 +210,7 @@ impl<'a> Rewriter<'a> {
         Some(())
     }
 
-    /// `exports.f` becomes `f`. `None` if the file uses the objects in any other way.
+    /// `exports.f` becomes `f`. `None` if the file uses `exports` or `module` in any other way.
     fn rename_reads(&mut self, functions: &HashSet<&str>) -> Option<()> {
         let uses = ["exports", "module"]
             .into_iter()

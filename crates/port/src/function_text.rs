@@ -30,7 +30,7 @@ pub(crate) fn keep(program: &mut Program, text: &str) {
     });
 }
 
-/// Maps the offset of each name that always refers to the same function to the span of that function.
+/// For each name that always refers to the same function, maps the name's offset to the function's span.
 fn named_functions(scopes: &Scopes<'_>) -> HashMap<usize, Span> {
     let mut named = HashMap::new();
     for (id, binding) in scopes.bindings.iter().enumerate() {
@@ -41,7 +41,7 @@ fn named_functions(scopes: &Scopes<'_>) -> HashMap<usize, Span> {
     named
 }
 
-/// The expressions that are given to `register` of the module `tasks`, directly or by way of a variable.
+/// The expressions that are passed to `tasks.register`, directly or through a variable.
 fn registered_tasks(scopes: &Scopes<'_>) -> HashSet<Span> {
     let mut tasks = HashSet::new();
     for call in scopes.all_calls() {

@@ -27,10 +27,10 @@ pub(crate) struct Interface {
     pub(crate) members: BTreeMap<String, Member>,
     /// The function that runs when the module itself is called.
     pub(crate) call: Option<Function>,
-    /// The function that returns all other members by their name.
+    /// The function that looks up any other member by name.
     pub(crate) other_members: Option<Function>,
     pub(crate) is_library: bool,
-    /// Whether the members of the module object are in declaration order, and that differs from the original order.
+    /// Whether the module object lists its members in declaration order, while the original has a different order.
     pub(crate) is_reordered: bool,
 }
 
@@ -51,11 +51,11 @@ pub(crate) enum Member {
 pub(crate) struct Function {
     /// Its name in Rhai.
     pub(crate) name: String,
-    /// The numbers of parameters of its overloads.
+    /// The parameter count of each overload.
     pub(crate) counts: Vec<usize>,
     /// The last parameter is a list of all remaining arguments.
     pub(crate) has_rest: bool,
-    /// The type of the result in its documentation.
+    /// The result type, as given in the function's documentation.
     pub(crate) result: String,
 }
 

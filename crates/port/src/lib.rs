@@ -6,7 +6,7 @@
 //!    `function_text` keeps the source of functions that run in the server.
 //!    `entry` prepares code that is typed and not read from a file.
 //!    `shared_scope` lets a script and the files that it loads see each other's names.
-//! 2. `wrapper`, `specs`, `exports` and `suites` bring it into the shape of a Rhai file: declarations at the top level.
+//! 2. `wrapper`, `specs`, `exports` and `suites` give the file the shape that Rhai needs: top-level declarations.
 //! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
 //!    tells what other modules offer, those of arangosh included.
 //! 4. `emit` builds the tree of `rhai`, which prints it.
@@ -76,7 +76,7 @@ pub struct Entry<'a> {
     pub name: &'a str,
     /// The code. Its paths are relative to the working directory.
     pub text: &'a str,
-    /// The session that it continues, if any. Its variables and functions then become variables of that session.
+    /// The session that the entry continues, if any. The entry's variables and functions then become session variables.
     pub session: Option<&'a SessionNames>,
 }
 
@@ -91,7 +91,7 @@ pub struct SessionNames {
     pub modules: Vec<String>,
 }
 
-/// A file that was given to [`translate`], or that one of those needs.
+/// A file that was given to [`translate`], or a dependency of such a file.
 #[derive(Debug)]
 pub struct TranslatedFile {
     /// Its absolute path, without `.` and `..`.
@@ -145,12 +145,12 @@ pub enum TranslateError {
 /// The translator is recursive. This stack size is enough for the deepest nesting that the parser accepts.
 const STACK_BYTES: usize = 256 << 20;
 
-/// Translates files, and all files that they require or load; each of them once, the roots first.
+/// Translates the root files first, then all files that they require or load. Each file is translated once.
 pub fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
     on_large_stack(|| project::translate(roots, None, search, files))
 }
 
-/// Translates an entry, and after it all files that it requires or loads. The value of its script is that of its last
+/// Translates an entry, then all files that it requires or loads. The entry's script returns the value of its last
 /// statement.
 pub fn translate_entry(entry: Entry<'_>, search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
     on_large_stack(|| project::translate(&[entry.name.into()], Some(entry), search, files))

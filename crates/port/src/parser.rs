@@ -37,7 +37,7 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
     })
 }
 
-/// Collects the comments; finds errors and nesting that is too deep, without recursion.
+/// Collects the comments, and checks for syntax errors and excessive nesting. Does not recurse.
 fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<(), SyntaxError> {
     let mut cursor = root.walk();
     let mut depth = 0;

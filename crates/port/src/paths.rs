@@ -1,4 +1,4 @@
-//! Resolves the names that are known at translation: `Math.floor`, `fs.read`, `helper.waitFor`.
+//! Resolves the names that are known at translation time: `Math.floor`, `fs.read`, `helper.waitFor`.
 //!
 //! A variable that only stands for such a name is an *alias*, and has no translation of its own: after
 //! `const { time } = require('internal')`, `time` is `internal.time`.
@@ -13,7 +13,7 @@ use crate::syntax::{Expr, ExprKind};
 /// Maximum length of a chain of aliases. The limit breaks cycles such as `var a = b, b = a`.
 const MAX_ALIASES: usize = 16;
 
-/// The meaning of a name, or of a chain of members, that is known at translation.
+/// What a name or a chain of members refers to, if this is known at translation time.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Path {
     /// A name that the library `js` has, such as `Math`, `Math.floor` or `errors.ERROR_FAILED.code`.

@@ -1,8 +1,8 @@
 //! Decides what the declarations of a file become in Rhai, and what they are called.
 //!
-//! Functions of the top level become `fn`. These see no variables, only constants (`global::NAME`); so the variables
-//! that they share become members of one constant object. An inner function that needs nothing of the functions around
-//! it is lifted to the top level, and becomes a `fn` as well.
+//! Top-level functions become `fn`. A `fn` sees only the file's constants (`global::NAME`), not its variables, so
+//! shared variables become members of one constant object. An inner function that needs nothing from its enclosing
+//! functions is lifted to the top level, and becomes a `fn` as well.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 

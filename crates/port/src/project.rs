@@ -97,7 +97,7 @@ impl Graph {
         })
     }
 
-    /// Reads the files that have been added, and adds those that they need.
+    /// Reads the files that have been added, and adds their dependencies.
     fn discover(&mut self, finder: &Finder<'_>, entry: Option<Entry<'_>>) -> Vec<Result<Source, TranslateError>> {
         let mut sources = Vec::new();
         while let Some(path) = self.paths.get(sources.len()).cloned() {
@@ -255,7 +255,7 @@ impl Project<'_> {
         self.assigned_globals.extend(globals);
     }
 
-    /// The scopes of a file, with all that it knows about the others.
+    /// The scopes of a file, including what is known about the other files.
     fn scopes(&self, id: FileId) -> Option<(&Unit, Scopes<'_>)> {
         let unit = self.units[id].as_ref().ok()?;
         let mut scopes = Scopes::of(&unit.source.program).with_exports(&unit.exports);
@@ -270,7 +270,7 @@ impl Project<'_> {
         scopes.requires = requires.collect();
         scopes.assigned_members.clone_from(&self.assigned_members);
 
-        // objects from other files can have methods with the names of built-in ones
+        // objects from other files can have methods with the same names as built-in methods
         let needed = self.graph.needs[id]
             .iter()
             .filter_map(|needed| self.units[*needed].as_ref().ok());
@@ -304,7 +304,7 @@ impl Project<'_> {
         }
     }
 
-    /// The interface of a file that another one can import: imports must not form a cycle.
+    /// The interface of `file`, if `importer` can import it: imports must not form a cycle.
     fn importable(&self, importer: FileId, file: &FilePath) -> Option<Arc<Interface>> {
         let id = *self.graph.ids.get(file)?;
         if self.graph.reaches(id, importer) {

@@ -21,9 +21,9 @@ pub(crate) enum Required {
     Module(Module),
     /// `js::require` with this path.
     Object(String),
-    /// `js::require` with the argument as it is; all files of the directory that it names have been translated.
+    /// `js::require` with the argument unchanged. It points into a directory whose files have all been translated.
     Computed,
-    /// `js::require` with the argument as it is, about which nothing is known.
+    /// `js::require` with the argument unchanged. Nothing is known about its value.
     Unknown,
     Missing(String),
 }
@@ -60,7 +60,7 @@ pub(crate) struct Finder<'a> {
     pub(crate) files: &'a dyn Files,
 }
 
-/// The part at the start of a computed string that is known from constants.
+/// The beginning of a computed string, as far as constants determine it.
 #[derive(Default)]
 struct Prefix {
     text: String,
@@ -118,7 +118,8 @@ impl Finder<'_> {
         Some(Request { call, is_load, target })
     }
 
-    /// Resolves a name of which only a prefix is known, to all sources in the first matching directory that has any.
+    /// Resolves a name of which only a prefix is known. It may mean any source file in the first matching directory
+    /// that has source files.
     fn computed_target(&self, beginning: &str, folder: &FilePath) -> Target {
         let Some((known, _)) = beginning.rsplit_once('/') else {
             return Target::Unknown;
@@ -170,7 +171,7 @@ impl Finder<'_> {
             .find(|file| self.files.is_file(file) && file.extension().is_none_or(|extension| extension != "json"))
     }
 
-    /// The module of the standard library that replaces a file of the module path.
+    /// The standard library module that replaces a file on the module path.
     fn library_at(&self, file: &FilePath) -> Option<Module> {
         let file = without_js(file);
         self.module_folders().find_map(
@@ -255,7 +256,7 @@ impl<'a> Request<'a> {
         })
     }
 
-    /// Returns whether the call runs once, as a statement of the file or the value of one of its declarations.
+    /// Returns whether the call runs once, as a top-level statement or as the value in a top-level declaration.
     pub(crate) fn is_top_level(&self, scopes: &Scopes<'a>) -> bool {
         let mut expr = self.call;
         while let Some(member) = scopes.member_of(expr) {
@@ -279,7 +280,7 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
     let name = module_folder
         .and_then(|base| file.strip_prefix(base).ok())
         .map(|name| name.to_string_lossy());
-    // a name that the standard library has would import its module, not this file
+    // if the standard library has a module of this name, the import would load that module instead of this file
     if let Some(name) = name.filter(|name| stdlib::module_source(name).is_none()) {
         return name.into_owned();
     }

@@ -1,7 +1,7 @@
 //! A script and the files that `internal.load` runs have one global scope.
 //!
-//! Each name stays a variable of the file that declares it. If another file uses it, it also becomes an accessor of the
-//! global object, where that file looks for the names that it does not declare.
+//! Each name stays a variable of the file that declares it. If another file uses the name, the global object also gets
+//! an accessor for it, because files look up undeclared names in that object.
 
 use std::collections::{BTreeSet, HashSet};
 

@@ -34,7 +34,7 @@ impl Source {
         }
     }
 
-    /// Returns the file with some parts replaced, which must not overlap. All other code stays on its line.
+    /// Returns the file with `edits` applied. The edits must not overlap. All other code stays on its line.
     pub(crate) fn edited(&self, mut edits: Vec<Edit>) -> Result<Self, TranslateError> {
         edits.sort_by_key(|(span, _)| (span.start, span.end));
 

@@ -21,7 +21,7 @@ pub(crate) const PHASE_NAMES: [&str; 2] = ["getOptions", "runSetup"];
 
 /// A suite whose members have become functions of the file.
 pub(crate) struct Suite {
-    /// Maps each function name to the name of the test in arangosh, where that cannot be derived from it.
+    /// Maps each function name to the test's name in arangosh, unless the one can be derived from the other.
     pub(crate) functions: BTreeMap<String, Option<String>>,
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn is_called_by_runner(name: &str) -> bool {
     name.starts_with("test_") || name == "cluster" || HOOKS.iter().any(|(_, hook)| *hook == name)
 }
 
-/// Replaces the suite of a file by its statements and a function for each member.
+/// Replaces a file's suite with the suite's statements and one function for each member.
 ///
 /// `None` if the file has no suite, or several, or one whose tests are not listed in an object literal.
 pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
@@ -185,7 +185,7 @@ fn run_tests(stmt: &Stmt) -> Stmt {
     stmt
 }
 
-/// The function of a member of a suite: its name, the name of the test if it differs, and its declaration.
+/// Turns a suite member into a function. Returns its name, the test's name if different, and the declaration.
 fn member_function(member: Property) -> Option<(String, Option<String>, Stmt)> {
     let Property::Value {
         key: Key::Name(key),

@@ -105,7 +105,7 @@ pub(crate) enum StmtKind {
     Labeled(String, Box<Stmt>),
     Block(Vec<Stmt>),
     Empty,
-    /// Syntax without a translation, with its name.
+    /// Syntax that has no translation; the string names the construct.
     Unsupported(&'static str),
 }
 

@@ -34,7 +34,7 @@ pub(crate) fn unwrap(program: &mut Program) {
     program.body.splice(at..=at, body);
 }
 
-/// Returns the body of a function that `stmt` calls without arguments, if it can replace the call unchanged.
+/// Returns the body of a function that `stmt` calls without arguments, if the unchanged body can replace the call.
 fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
     let StmtKind::Expr(Expr {
         kind: ExprKind::Call { callee, args, .. },

@@ -77,7 +77,7 @@ impl<'a> Emitter<'a> {
             });
         }
 
-        // Rhai would call the setters of all members on the way
+        // Rhai would call the setter of every member along the target's path
         let has_accessor = target.link().is_some_and(|(object, _)| self.has_effects(object));
         let is_direct =
             !has_accessor && !self.target_depends_on(target, value) && !self.assignment_races(target, value);
@@ -91,7 +91,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// The arguments in `a.list = a.list.concat(…)`, if their evaluation changes nothing.
+    /// Returns the arguments in `a.list = a.list.concat(…)`, if evaluating them has no side effects.
     fn appended(&self, target: &Expr, value: &'a Expr) -> Option<&'a [Expr]> {
         let ExprKind::Call { callee, args, .. } = &value.kind else {
             return None;
@@ -282,7 +282,7 @@ impl<'a> Emitter<'a> {
         self.store(target, place, new)
     }
 
-    /// Assigns a value, and returns an expression for it that calls no getter.
+    /// Assigns a value, and returns an expression that yields this value without calling a getter.
     fn store(&mut self, target: &Expr, place: rhai::Expr, value: rhai::Expr) -> rhai::Expr {
         if !self.is_accessor(target) {
             self.push_assign(place.clone(), value);

@@ -88,7 +88,7 @@ impl<'a> Emitter<'a> {
         value
     }
 
-    /// A call that adapts the arguments to the parameters of any function.
+    /// Emits a call that works for any function, by adapting the arguments to the function's parameters.
     pub(super) fn invoke(&mut self, function: rhai::Expr, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         if needs_list(args) {
             return js("apply", [function, rhai::Expr::Unit, self.argument_list(call, args)]);

@@ -1,7 +1,7 @@
 //! Variables that closures capture. Rhai differs from JavaScript in three ways:
 //!
-//! * it locks such a variable during a method call or an assignment to a member, and while the closure in it runs:
-//!   any use is a "data race" then, even to pass on a closure that has captured it;
+//! * it locks such a variable during a method call or an assignment to a member, and while a closure stored in the
+//!   variable runs; any use of a locked variable is a "data race", even passing on a closure that has captured it;
 //! * it reads a variable that is the first argument of a function after the other arguments;
 //! * all iterations of a `for` loop share one variable.
 
@@ -42,7 +42,7 @@ impl<'a> Emitter<'a> {
             return known;
         }
 
-        // Store a provisional answer to stop the recursion: whether a callback becomes a loop may depend on it.
+        // Store a provisional answer to stop the recursion: deciding if a callback becomes a loop may ask again.
         self.captured[id].set(Some(true));
         let binding = &self.scopes.bindings[id];
         let is_captured = binding.references.iter().any(|reference| {
@@ -108,7 +108,7 @@ impl<'a> Emitter<'a> {
             return false;
         }
 
-        // a write in another function happens here only if this code calls it
+        // a write in another function happens here only if this code calls that function
         self.writes(id).any(|write| {
             span.contains(write.at) || write.function != binding.function && self.may_call_user_of(id, span)
         })
@@ -204,7 +204,7 @@ impl<'a> Emitter<'a> {
             && !args.iter().any(|arg| self.may_hold_closure(arg, None))
     }
 
-    /// Returns whether the functions that a part of the source contains or calls may use a variable.
+    /// Returns whether a variable may be used by the functions that the code in `span` contains or calls.
     fn is_reached_from(&self, id: BindingId, span: Span) -> bool {
         let Access { functions, is_open } = self.access(id);
         let references = &self.scopes.bindings[id].references;
@@ -225,7 +225,7 @@ impl<'a> Emitter<'a> {
             .is_some_and(|function| span.contains(function.span.start))
     }
 
-    /// Follows the closures that capture a variable, and those that capture them in turn.
+    /// Follows the closures that capture a variable, then the closures that capture those closures, and so on.
     fn access(&self, variable: BindingId) -> Access {
         let mut access = Access::default();
         let mut pending = vec![variable];
@@ -268,7 +268,7 @@ impl<'a> Emitter<'a> {
             })
     }
 
-    /// Returns whether a call may run a function of this file, or of another one.
+    /// Returns whether a call may run a function defined in this file or in another file.
     pub(super) fn may_run_script(&self, call: &Expr) -> bool {
         let (ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args }) = &call.kind else {
             return false;

@@ -57,7 +57,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Takes a short comment that follows the code which ends at `end`, on the same line.
+    /// Takes a short trailing comment from the line on which the code ends. `end` is the offset of that end.
     pub(super) fn comment_after(&mut self, end: usize) -> Option<String> {
         let source = self.source;
         let comment = self.take_comment(|comment| {

@@ -57,7 +57,7 @@ impl<'a> Emitter<'a> {
         hoisting
     }
 
-    /// The name that a statement declares for a function which is hoisted: by JavaScript, or as a `fn`.
+    /// Returns the function that a statement declares, if JavaScript hoists it or it becomes a `fn`.
     fn function_declared_by(&self, stmt: &Stmt) -> Option<BindingId> {
         match &stmt.kind {
             StmtKind::Function(function) => self.scopes.binding_at(function.name.as_ref()?.span.start),
@@ -79,8 +79,8 @@ impl<'a> Emitter<'a> {
             .map(|(at, id)| if id.is_some() { body.len() } else { at })
             .collect();
 
-        // a function may run as early as any statement that names it; that may be another function, so repeat until
-        // nothing changes
+        // a function may run as early as any statement that names it; that statement may itself declare a function, so
+        // repeat until nothing changes
         let mut has_changed = true;
         while std::mem::take(&mut has_changed) {
             for (at, id) in functions.iter().enumerate() {
@@ -195,7 +195,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn declarator(&mut self, kind: DeclKind, declarator: &'a Declarator) {
         let id = self.variable_of(&declarator.pattern);
         let Some(init) = &declarator.init else {
-            // `var x;` leaves the value that `x` has
+            // `var x;` does not change the value of `x`
             if kind != DeclKind::Var
                 || id.is_some_and(|id| !self.out.declared.contains(&id) && !self.plan.state.contains(&id))
             {
@@ -301,7 +301,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Declares the object with the variables that functions share.
+    /// Declares the object that holds the variables shared by functions.
     pub(super) fn declare_state(&mut self) {
         let mut members = Items::default();
         for id in self.plan.state.iter().copied() {

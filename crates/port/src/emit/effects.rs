@@ -76,7 +76,7 @@ impl<'a> Emitter<'a> {
                 .any(|arg| self.has_effects(arg) || self.calls_back_with_effects(arg))
     }
 
-    /// Returns whether a member has the name of a getter or setter of the file.
+    /// Returns whether the file defines a getter or setter with this member's name.
     pub(super) fn is_accessor(&self, member: &Expr) -> bool {
         member
             .member()

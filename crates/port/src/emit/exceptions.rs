@@ -29,7 +29,7 @@ impl<'a> Emitter<'a> {
             this.braces(finalizer, *finalizer_span, Tail::Nothing);
         });
 
-        // Each closure returns the note of the jump that has left it, if any.
+        // If a jump leaves one of the closures, the closure returns the jump's note (a string that names its target).
         let mut jumps = frame.passing;
         let overrides = !cleanup_frame.passing.is_empty();
         if overrides {

@@ -51,7 +51,7 @@ fn advice_for_undeclared(name: &str) -> &'static str {
 }
 
 impl<'a> Emitter<'a> {
-    /// The value of an expression. Array and object literals become those of `js`, which are shared and not copied.
+    /// Translates an expression as a value. Array and object literals become `js` objects: shared, not copied.
     pub(super) fn value(&mut self, expr: &'a Expr) -> rhai::Expr {
         match &expr.kind {
             ExprKind::Array(_) | ExprKind::Object(_) if self.evaluated(expr).is_none() => {
@@ -145,7 +145,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// `this`; inside of closures the variable that holds it.
+    /// Translates `this`. Inside a closure, it becomes the variable that holds the outer `this`.
     pub(super) fn this(&mut self) -> rhai::Expr {
         let mut is_inner = false;
         for frame in self.at.frames.iter_mut().rev() {
@@ -237,7 +237,7 @@ impl<'a> Emitter<'a> {
         js("optional", keys.after([holder]))
     }
 
-    /// Returns whether a link has `?.`, and its object is neither tested already nor certain to exist.
+    /// Returns whether a link has `?.`, and its object may be missing and has not been tested yet.
     fn needs_nullish_test(&self, link: &Expr) -> bool {
         let Some((object, true)) = link.link() else {
             return false;

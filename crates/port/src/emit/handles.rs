@@ -1,6 +1,6 @@
 //! Checks the members of arangosh's objects, such as collections, servers and chai's expectations.
 //!
-//! Where the kind of a value is not known, a method that is missing ends the run when it is called.
+//! If the kind of a value is unknown, a missing method is not reported here; calling it ends the run.
 
 use super::Emitter;
 use crate::interface::Member;

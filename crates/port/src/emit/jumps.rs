@@ -1,6 +1,6 @@
 //! `break`, `continue` and `return`.
 //!
-//! Rhai's jumps leave one loop, and no closure. A jump that goes further is passed on: it leaves the innermost frame
+//! Rhai's jumps leave only one loop, and never a closure. A longer jump is passed on: it leaves the innermost frame
 //! with a *note*, a string that names its target, and the code after that frame checks the note and jumps again.
 
 use super::Emitter;
@@ -33,7 +33,7 @@ pub(super) enum FrameKind<'a> {
         is_arrow: bool,
         uses_self: bool,
     },
-    /// The closure around a block of `try … finally`. It returns the note of a jump, or a result in an array.
+    /// The closure around a block of `try … finally`. It returns a jump's note, or a result wrapped in an array.
     Protected,
     Loop(Round<'a>),
     /// A callback that has become the body of a loop.
@@ -56,7 +56,7 @@ pub(super) struct Round<'a> {
     pub(super) copies: Vec<BindingId>,
 }
 
-/// The construct in which a statement is the last one. A jump to the end of that construct needs no code.
+/// The construct that a statement ends. A jump to the end of that construct needs no code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tail {
     Nothing,
@@ -86,7 +86,7 @@ impl<'a> Emitter<'a> {
         (block, self.at.frames.remove(position))
     }
 
-    /// Adds a loop whose body is a frame, and passes on the jumps through it.
+    /// Adds a loop whose body is a frame, followed by code that resumes the jumps which pass through the loop.
     pub(super) fn push_loop(&mut self, kind: StmtKind, frame: Frame<'a>) {
         let Some(note) = frame.note else { return self.push(kind) };
         self.at.temporaries.push(note.clone());
@@ -229,7 +229,7 @@ impl<'a> Emitter<'a> {
         }
 
         let variable = self.at.frames[position].note.clone().unwrap_or_else(|| {
-            // Each nesting level needs its own variable, since inner loops also assign to those of outer loops.
+            // Each nesting level needs its own variable, since inner loops also assign to the outer loops' variables.
             let level = self.at.frames[..position]
                 .iter()
                 .filter(|frame| frame.passes_jumps())

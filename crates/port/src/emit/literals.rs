@@ -42,7 +42,7 @@ impl<'a> Emitter<'a> {
             && !self.is_only_compared(literal)
     }
 
-    /// Returns whether a literal is an operand of an assertion that ignores the order of keys, or a part of one.
+    /// Returns whether a literal is all or part of an operand in an assertion that ignores the order of keys.
     fn is_only_compared(&self, literal: &Expr) -> bool {
         let Parent::Expr(user) = self.scopes.parent(literal) else {
             return false;
@@ -116,7 +116,7 @@ impl<'a> Emitter<'a> {
         self.call_builtin("Object.assign", parts.into_iter().collect())
     }
 
-    /// A new list with the elements of others: `[a, ...b]`.
+    /// Builds a list that includes the elements of other lists: `[a, ...b]`.
     pub(super) fn spread_list(&mut self, items: &[&'a Expr]) -> rhai::Expr {
         let groups = items.chunk_by(|left, right| !left.is_spread() && !right.is_spread());
         let mut parts: Vec<rhai::Expr> = Vec::new();

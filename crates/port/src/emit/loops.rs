@@ -142,7 +142,7 @@ impl<'a> Emitter<'a> {
         );
     }
 
-    /// The head of a loop that gives each element of a list to a pattern.
+    /// The head of a loop that binds a pattern to each element of a list.
     pub(super) fn head(&mut self, list: rhai::Expr, (pattern, source): (&'a Pattern, &Expr), mode: Mode) -> Head {
         let (element, start) = self.loop_variable(pattern, &singular(source).unwrap_or("entry".to_owned()), mode);
         Head {
@@ -162,7 +162,7 @@ impl<'a> Emitter<'a> {
             .map(|id| self.variable_name(id))
             .unwrap_or_else(|| self.unused_name(wanted));
 
-        // all rounds of Rhai's loop have the same variable
+        // all iterations of a Rhai loop share one variable
         let is_copied = own.is_none_or(|id| self.outlives_round(id) || !self.scopes.bindings[id].is_constant());
         let start = self.block(|this| {
             if is_copied {
@@ -271,7 +271,7 @@ impl<'a> Emitter<'a> {
             .map(|test| self.condition(test))
             .filter(|test| *test != rhai::Expr::Bool(true));
         let (body, frame) = self.in_frame(FrameKind::Loop(round.clone()), labels, |this, position| {
-            // In JavaScript, each iteration has its own variables, which closures keep. Copy them to get the same.
+            // In JavaScript, each iteration has its own variables, which closures keep. Emulate this with copies.
             let outer_names = this.at.renamed.clone();
             for id in &round.copies {
                 let copy = this.unused_name(&format!("this_{}", this.plan.name(*id)));
@@ -305,7 +305,7 @@ impl<'a> Emitter<'a> {
         self.at.renamed = inner_names;
     }
 
-    /// Renames the variables of a loop body that would shadow those used by `code`, which is moved into the body.
+    /// `code` is moved into a loop body. Renames the body's variables that would shadow a variable used by `code`.
     fn rename_hiding_variables(&mut self, body: &Stmt, code: Span) {
         for id in self
             .scopes

@@ -3,7 +3,7 @@
 //! * statements: `statements`, `declarations`, `patterns`, `assignments`, `loops`, `callbacks`, `switch`,
 //!   `exceptions`, `jumps`
 //! * expressions: `expressions`, `operators`, `conditions`, `strings`, `literals`, `functions`, `classes`, `calls`
-//! * names of JavaScript, of arangosh and of other files: `modules`, `handles`
+//! * names defined by JavaScript, arangosh and other files: `modules`, `handles`
 //! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`
 //! * `comments`: comments, blank lines and line breaks
 
@@ -140,7 +140,7 @@ struct Output {
     undeclared_names: Vec<String>,
     /// The number of findings that have already been marked with a comment in the script.
     marked_findings: usize,
-    /// Number of comments of the source that have been taken.
+    /// How many of the source's comments have been consumed.
     taken_comments: usize,
     /// The alias of each imported module, by its path.
     aliases: BTreeMap<String, String>,
@@ -154,7 +154,7 @@ struct Output {
 #[derive(Default)]
 struct Place<'a> {
     line: Line,
-    /// The function of the source, which may have become the body of a loop.
+    /// The enclosing JavaScript function, which may have become the body of a loop.
     function: FunctionId,
     /// The enclosing constructs, innermost last.
     frames: Vec<Frame<'a>>,
@@ -164,7 +164,7 @@ struct Place<'a> {
     renamed: HashMap<BindingId, String>,
     /// Expressions whose values are in variables here.
     evaluated: Vec<(&'a Expr, rhai::Expr)>,
-    /// The parent of the class around the code.
+    /// The superclass of the enclosing class.
     parent_class: Option<&'a Expr>,
     /// Whether the enclosing function may be hoisted above other declarations.
     is_movable: bool,
@@ -290,7 +290,7 @@ impl Emitter<'_> {
         });
     }
 
-    /// Reports a construct without a translation; returns the call that ends the run there.
+    /// Reports a construct that has no translation; returns the call that ends the run there.
     fn unsupported(&mut self, span: Span, construct: &str, advice: &str) -> rhai::Expr {
         self.report(span, construct, advice);
         js(

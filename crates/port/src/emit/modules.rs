@@ -34,7 +34,7 @@ impl<'a> Emitter<'a> {
 
         let mut alias = rhai_name(declared.or(global).unwrap_or(module.name()));
         let aliases = &mut self.out.aliases;
-        // An import must not hide the namespaces that the translation itself calls, or those of a session.
+        // An import must not hide a session's namespaces, or the namespaces that the translation itself calls.
         let of_session = self.scopes.session.map_or(&[][..], |session| &session.modules);
         while ["js", "errors"].contains(&alias.as_str())
             || aliases.values().chain(of_session).any(|taken| *taken == alias)
@@ -69,7 +69,7 @@ impl<'a> Emitter<'a> {
         std::ptr::eq(call, expr)
     }
 
-    /// Inserts the imports of arangosh's modules, and the state, after the comments that head the file.
+    /// Inserts the imports of arangosh's modules and the file's state object after the header comments.
     pub(super) fn insert_imports(&mut self, script: &mut Block, heading: usize) {
         let aliases = std::mem::take(&mut self.out.aliases);
         let mut imports = self.block(|this| {
@@ -82,7 +82,7 @@ impl<'a> Emitter<'a> {
         });
         let state = self.block(Self::declare_state);
 
-        // user modules may be among the first statements: the state follows them
+        // the first statements may import user modules: the state object goes after these imports
         let end_of_imports = skip_while(script, heading, |kind| {
             matches!(kind, StmtKind::Import { .. } | StmtKind::Blank)
         });
@@ -153,7 +153,7 @@ impl<'a> Emitter<'a> {
         self.unsupported(span, &format!("{}.{name}", module.name()), &advice)
     }
 
-    /// The result of `typeof` where a path has no value.
+    /// The result of `typeof` for a path that cannot be used as a value.
     pub(super) fn type_of_path(&self, expr: &Expr) -> Option<rhai::Expr> {
         matches!(self.scopes.path(expr)?, Path::Require | Path::Load).then(|| rhai::Expr::string("function"))
     }
@@ -267,7 +267,7 @@ impl<'a> Emitter<'a> {
             _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
             _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
-            // Assertions and `Math` ignore extra arguments. For other functions, they may be parameters that we lack.
+            // Assertions and `Math` ignore extra arguments. Other functions may have parameters that our versions lack.
             Some(Builtin::Function { arguments, .. })
                 if args.len() > *arguments.end()
                     && *arguments.end() < MAX_ARGUMENTS

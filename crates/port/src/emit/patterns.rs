@@ -53,7 +53,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Declares the names in a pattern that are not aliases. Returns false if it must be destructured at run time.
+    /// Declares a pattern's names, except aliases. Returns false if the pattern must be destructured at run time.
     fn destructure_path(&mut self, pattern: &'a Pattern, path: &Path, value: &'a Expr) -> bool {
         match pattern {
             Pattern::Name(name) => {
@@ -113,7 +113,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// An expression from which all parts of a pattern can be read: the value itself, or a variable with it.
+    /// An expression from which all parts of a pattern can be read: the value itself, or a variable that holds it.
     fn holder(&mut self, pattern: &Pattern, wanted: &str, value: rhai::Expr, is_constant: bool) -> rhai::Expr {
         let reads = match pattern {
             Pattern::Object { entries, rest } => entries.len() + usize::from(rest.is_some()),

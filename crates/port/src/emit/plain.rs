@@ -66,7 +66,7 @@ impl<'a> Emitter<'a> {
         matches!(literal.kind, ExprKind::Array(_)) && self.is_plain(literal)
     }
 
-    /// The variable that a literal initializes, if it keeps its value and only the code of one function sees it.
+    /// The variable that a literal initializes, if the variable is never reassigned and only one function sees it.
     fn only_variable(&self, literal: &Expr) -> Option<BindingId> {
         let Parent::Declarator(Declarator {
             pattern: Pattern::Name(name),

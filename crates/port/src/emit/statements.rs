@@ -56,7 +56,7 @@ impl<'a> Emitter<'a> {
         self.out.block.extend(ordered.into_iter().flat_map(|(_, part)| part));
     }
 
-    /// Takes each `fn` out of the translation of an inner statement: Rhai has them only at the top level.
+    /// Takes each `fn` out of a translated inner statement: Rhai allows `fn` only at the top level.
     fn lift_functions(&mut self, code: &mut Block) {
         if !code.iter().any(|stmt| fn_name(stmt).is_some()) {
             return;
@@ -73,7 +73,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// The statements between braces, with the comments before the closing one.
+    /// The statements between braces, including any comments before the closing brace.
     pub(super) fn braces(&mut self, body: &'a [Stmt], span: Span, tail: Tail) {
         self.statements(body, tail);
         self.comments_before(span.end);

@@ -6,7 +6,7 @@ use crate::rhai::{self, is_verbatim, js};
 use crate::syntax::{Expr, ExprKind, Part};
 use crate::types::Kinds;
 
-/// Maximum source length of a concatenation that becomes a template string, since that cannot be wrapped.
+/// Maximum source length of a concatenation that becomes a template string; template strings cannot be wrapped.
 const MAX_TEMPLATE_BYTES: usize = 70;
 
 struct Piece {

@@ -1,4 +1,4 @@
-//! `switch`. Rhai's does not fall through, so a case is followed by copies of those that it falls into.
+//! `switch`. Cases do not fall through in Rhai, so each case is followed by copies of the cases that it falls into.
 
 use std::collections::HashSet;
 
@@ -88,7 +88,7 @@ impl<'a> Emitter<'a> {
             branches.push(std::mem::take(&mut next));
         }
 
-        // from the last case backwards, so that a copy includes the cases that it falls into itself
+        // go backwards from the last case, so that each copied case already includes the cases that it falls into
         for at in (1..branches.len()).rev() {
             if branches[at - 1].falls_through {
                 let following = branches[at].body.clone();

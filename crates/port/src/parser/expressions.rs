@@ -214,8 +214,8 @@ impl Reader<'_> {
             .collect()
     }
 
-    /// The text that an escape sequence stands for. The halves of a surrogate pair are two nodes, but one character,
-    /// which is returned for the first.
+    /// The text that an escape sequence stands for. A surrogate pair has two nodes but encodes one character, which is
+    /// returned for the first node.
     fn escape_sequence(&self, node: Node<'_>) -> String {
         let unit = |node: Option<Node<'_>>| {
             let escape = node.filter(|node| node.kind() == "escape_sequence")?;
@@ -297,7 +297,7 @@ impl Reader<'_> {
     }
 }
 
-/// The operator of an expression; its kind is a static word of the grammar.
+/// The operator of an expression. The grammar uses the operator's text as the node kind, which is a static string.
 fn operator(node: Node<'_>) -> &'static str {
     node.child_by_field_name("operator")
         .map_or("", |operator| operator.kind())

@@ -109,7 +109,7 @@ pub(crate) enum Expr {
     RawStr(String),
     /// Strings are written as text, all else in `${…}`.
     Template(Vec<Expr>),
-    /// A variable, also of a module: `global::limit`.
+    /// A variable, possibly qualified with a module: `global::limit`.
     Name(String),
     Array(Items),
     Map(Items),
@@ -169,7 +169,7 @@ pub(crate) struct Items {
 pub(crate) struct Item {
     pub(crate) key: Option<String>,
     pub(crate) value: Expr,
-    /// The line of the JavaScript, if the item is the first on it.
+    /// The JavaScript line number, if the item is the first on its line.
     pub(crate) starts_line: Option<Line>,
     pub(crate) follows_blank: bool,
     pub(crate) comments_before: Vec<String>,

@@ -1,4 +1,4 @@
-//! Prints the tree. Lines break where the original's do, and where they would be too long.
+//! Prints the tree. Keeps the line breaks of the original, and also breaks lines that would be too long.
 //!
 //! To learn whether something fits, it is printed with a *probe*: a printer that breaks only where it must, and stops
 //! at the end of its first line.
@@ -238,7 +238,8 @@ impl Printer {
         self.write(";")
     }
 
-    /// Prints a keyword and the expression before a block, in parentheses if its own brace could start that block.
+    /// Prints a keyword and the expression before a block. The expression gets parentheses if one of its braces could
+    /// be mistaken for the start of the block.
     fn head(&mut self, keyword: &str, value: &Expr) -> Printed {
         self.write(keyword)?;
         self.expr(value, OPEN + 1)
@@ -680,7 +681,8 @@ fn last_bracket(items: &Items) -> Option<&Items> {
     }
 }
 
-/// For the arguments `#{ … }, ["key"]`, returns the members of the map, which break first, and the width of the rest.
+/// For the arguments `#{ … }, ["key"]`, returns the map's members and the width of the rest. The map is the first to be
+/// broken into lines.
 fn map_before_keys(args: &Items) -> Option<(&Items, usize)> {
     let [map, keys] = args.items.as_slice() else {
         return None;

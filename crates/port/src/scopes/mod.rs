@@ -1,7 +1,7 @@
 //! Scope analysis: declarations and uses of names by function.
 //!
-//! This file has the result, `builder` computes it. A binding also records what it requires or exports, so those
-//! modules and this one refer to each other.
+//! This file defines the result, and `builder` computes it. A binding also records what it requires or exports, so this
+//! module and the modules that handle requires and exports refer to each other.
 
 mod builder;
 
@@ -139,7 +139,7 @@ pub(crate) struct Scopes<'a> {
     pub(crate) globals: HashMap<String, Vec<Reference<'a>>>,
     /// The members that the file assigns to or deletes.
     pub(crate) written_members: Vec<&'a Expr>,
-    /// Calls of `require` and `internal.load` for files.
+    /// The calls of `require` and `internal.load` that refer to files.
     pub(crate) requires: HashMap<Span, Required>,
     /// Members of modules that this or another file assigns to.
     pub(crate) assigned_members: Vec<Path>,
@@ -147,15 +147,15 @@ pub(crate) struct Scopes<'a> {
     pub(crate) thrown: Vec<&'a Expr>,
     /// The statements of the file itself.
     statements: &'a [Stmt],
-    /// Names of members that hold functions of the file, or of a file that it requires.
+    /// Names of the members that hold a function, in this file or in a file that it requires.
     pub(crate) methods: HashSet<String>,
     /// Names of members that have a getter or a setter.
     pub(crate) accessors: HashSet<String>,
-    /// Names of the file that other files can use.
+    /// The names declared in this file that other files can use.
     exported: HashSet<String>,
     /// All calls, including `new` expressions, in source order.
     call_sites: Vec<&'a Expr>,
-    /// The session that the code continues, if it is an entry of one.
+    /// The session that the code continues, if the code is a session entry.
     pub(crate) session: Option<&'a SessionNames>,
 }
 
@@ -175,7 +175,7 @@ impl<'a> Scopes<'a> {
         }
     }
 
-    /// Shares the variables of the top level with the other entries of a session, which may assign anything to them.
+    /// Shares the top-level variables with the other entries of a session, which may assign anything to them.
     pub(crate) fn join_session(&mut self, session: &'a SessionNames) {
         self.session = Some(session);
         for id in 0..self.bindings.len() {
@@ -193,7 +193,7 @@ impl<'a> Scopes<'a> {
                 .is_some_and(|session| session.has_variable(&self.bindings[id].name))
     }
 
-    /// Returns the name in an expression that refers to a `fn` of the session.
+    /// If an expression names a `fn` of the session, returns that name.
     pub(crate) fn session_function<'e>(&self, expr: &'e Expr) -> Option<&'e str> {
         let functions = &self.session?.functions;
         self.global_name(expr)
@@ -206,7 +206,7 @@ impl<'a> Scopes<'a> {
         binding.function == FILE && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
     }
 
-    /// Returns whether a part of the source is a statement of the file itself, or a part of one of its declarations.
+    /// Returns whether `span` is a top-level statement, or part of a top-level declaration.
     pub(crate) fn is_top_level_code(&self, span: Span) -> bool {
         self.statements.iter().any(|stmt| match &stmt.kind {
             StmtKind::Declare(_, declarators) => declarators.iter().any(|declarator| declarator.span == span),
@@ -219,7 +219,7 @@ impl<'a> Scopes<'a> {
         self.is_top_level(id) && self.exported.contains(&self.bindings[id].name)
     }
 
-    /// Returns the name in an expression that is an undeclared identifier.
+    /// If an expression is an undeclared identifier, returns its name.
     pub(crate) fn global_name<'e>(&self, expr: &'e Expr) -> Option<&'e str> {
         expr.name().filter(|_| self.binding_of(expr).is_none())
     }
@@ -307,7 +307,7 @@ impl<'a> Scopes<'a> {
         self.by_offset.get(&offset).copied()
     }
 
-    /// Returns the declarations of a function in a part of the source.
+    /// Returns the names that a function declares within a part of the source.
     pub(crate) fn declared_in(
         &self,
         function: FunctionId,
@@ -360,7 +360,7 @@ impl<'a> Scopes<'a> {
         }
     }
 
-    /// The function that an expression is, or that a variable always refers to.
+    /// Resolves a function expression, or a variable that always refers to the same function, to that function.
     pub(crate) fn function_in<'e>(&'e self, expr: &'e Expr) -> Option<&'e Function> {
         expr.function().or_else(|| self.function_of(self.binding_of(expr)?))
     }
@@ -417,7 +417,7 @@ impl<'a> Scopes<'a> {
         }
     }
 
-    /// The name of a function that is declared or assigned to a constant.
+    /// The binding that names a function: its own declaration, or the variable that it initializes.
     pub(crate) fn name_of(&self, function: &Function) -> Option<BindingId> {
         let info = self.info(function);
         match (info.expr, &function.name) {

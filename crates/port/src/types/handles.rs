@@ -100,7 +100,7 @@ impl Types<'_> {
     }
 }
 
-/// The kind that a signature gives as its result: `collection`, or `[collection]` for a list.
+/// The result kind in a function's signature: `collection`, or `[collection]` for a list.
 fn result_of(function: &Function) -> Option<Kind> {
     let element = function
         .main_result()

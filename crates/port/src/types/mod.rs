@@ -1,7 +1,7 @@
 //! Type inference within a file. Nothing is known about members of objects and about values from other files.
 //!
-//! `kinds` has the types, `results` those of calls and well-known names; this file infers the others. `handles` and
-//! `status_codes` follow the values that come from arangosh's API.
+//! `kinds` defines the types, `results` gives the types of calls and well-known names, and this file infers the rest.
+//! `handles` and `status_codes` follow the values that come from arangosh's API.
 
 mod handles;
 mod kinds;
@@ -24,7 +24,7 @@ pub(crate) struct Types<'a> {
     results: Vec<Type>,
 }
 
-/// If types still change after so many iterations, none of them is certain.
+/// If types still change after this many iterations, none of them is certain.
 const MAX_ITERATIONS: usize = 50;
 
 /// Methods whose callback gets an element and its index.

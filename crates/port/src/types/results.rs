@@ -114,7 +114,7 @@ impl Types<'_> {
     }
 }
 
-/// The type of the result that the signature of a function in Rhai promises.
+/// The result type that a Rhai function's signature promises.
 fn documented_type(function: &Function) -> Type {
     match function.result.as_str() {
         "()" => Type::of(Kinds::UNDEFINED),

@@ -58,7 +58,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
     scopes
 }
 
-/// Returns whether a variable is used outside of the block of its declaration, or before it in the same function.
+/// Returns whether a variable is used outside its declaring block, or before its declaration in the same function.
 fn is_used_early(binding: &Binding<'_>) -> bool {
     binding.references.iter().any(|reference| {
         !binding.block.contains(reference.at) || reference.function == binding.function && reference.at < binding.at
