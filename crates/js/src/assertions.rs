@@ -1,6 +1,6 @@
 //! jsunity's assertions. They compare exactly as the originals do, so a test that passes in arangosh passes here.
 //!
-//! They and those of chai report differences as the namespace `assert` does.
+//! These assertions and chai's report differences in the same way as the `assert` namespace.
 
 use std::collections::HashMap;
 
@@ -175,12 +175,12 @@ fn compare(
 
 #[natives("js")]
 pub mod natives {
-    /// Throws unless two values have the same keys and values, as strings.
+    /// Throws unless two values have the same keys and values when compared as strings.
     ///
     /// `js::assert_equal(expected?: any, actual?: any, message?: any) -> ()`
     ///
-    /// As in jsunity, neither types nor nesting count: 1 equals "1", and an empty list an empty object. `js::is_equal`
-    /// is exact.
+    /// As in jsunity, neither types nor nesting count: 1 equals "1", and an empty list equals an empty object.
+    /// `js::is_equal` is exact.
     /// Errors: `assert.equal` with both values, after `message`.
     /// arangosh equivalent: `assertEqual(expected, actual, message)`.
     ///
@@ -419,7 +419,7 @@ pub mod natives {
         )
     }
 
-    /// Throws unless a value has a type.
+    /// Throws unless a value has the given type.
     ///
     /// `js::assert_type_of(type?: any, value?: any, message?: any) -> ()`
     ///
@@ -440,7 +440,7 @@ pub mod natives {
         )
     }
 
-    /// Throws if a value has a type.
+    /// Throws if a value has the given type.
     ///
     /// `js::assert_not_type_of(type?: any, value?: any, message?: any) -> ()`
     ///
@@ -461,7 +461,7 @@ pub mod natives {
         )
     }
 
-    /// Throws unless a value is an object of a class.
+    /// Throws unless a value is an instance of the given class.
     ///
     /// `js::assert_instance_of(class?: any, value?: any, message?: any) -> ()`
     ///
@@ -482,7 +482,7 @@ pub mod natives {
         )
     }
 
-    /// Throws if a value is an object of a class.
+    /// Throws if a value is an instance of the given class.
     ///
     /// `js::assert_not_instance_of(class?: any, value?: any, message?: any) -> ()`
     ///
@@ -507,7 +507,7 @@ pub mod natives {
     ///
     /// `js::assert_exception(action?: any, message?: any) -> ()`
     ///
-    /// Errors: `assert.exception` if the function returns, or is none.
+    /// Errors: `assert.exception` if `action` returns normally or is not a function.
     /// arangosh equivalent: `assertException(action, message)`.
     ///
     /// ```rhai
@@ -525,7 +525,7 @@ pub mod natives {
         }
     }
 
-    /// Returns the text of a failed assertion of chai, with abbreviated values.
+    /// Returns the message for a failed chai assertion, with abbreviated values.
     ///
     /// `js::expectation_text(subject: any, claim: string, operands: array) -> string`
     ///

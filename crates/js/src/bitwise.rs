@@ -12,7 +12,7 @@ fn combine<T: Into<INT>>(ctx: &Call, a: &Dynamic, b: &Dynamic, operation: fn(i32
 
 #[natives("js")]
 pub mod natives {
-    /// Returns the bits that are set in both of two integers of 32 bits.
+    /// Returns the bitwise AND of two 32-bit integers.
     ///
     /// `js::bit_and(a: any, b: any) -> integer`
     ///
@@ -25,7 +25,7 @@ pub mod natives {
         combine(ctx, &a, &b, |a, b| a & b)
     }
 
-    /// Returns the bits that are set in any of two integers of 32 bits.
+    /// Returns the bitwise OR of two 32-bit integers.
     ///
     /// `js::bit_or(a: any, b: any) -> integer`
     ///
@@ -39,7 +39,7 @@ pub mod natives {
         combine(ctx, &a, &b, |a, b| a | b)
     }
 
-    /// Returns the bits in which two integers of 32 bits differ.
+    /// Returns the bitwise XOR of two 32-bit integers.
     ///
     /// `js::bit_xor(a: any, b: any) -> integer`
     ///
@@ -52,7 +52,7 @@ pub mod natives {
         combine(ctx, &a, &b, |a, b| a ^ b)
     }
 
-    /// Inverts the bits of an integer of 32 bits.
+    /// Inverts the bits of a 32-bit integer.
     ///
     /// `js::bit_not(value: any) -> integer`
     ///
@@ -65,7 +65,7 @@ pub mod natives {
         Ok((!to_int32(ctx, &value)?).into())
     }
 
-    /// Shifts an integer of 32 bits to the left.
+    /// Shifts a 32-bit integer to the left.
     ///
     /// `js::shift_left(a: any, b: any) -> integer`
     ///
@@ -79,7 +79,7 @@ pub mod natives {
         combine(ctx, &a, &b, |a, b| a.wrapping_shl(b.cast_unsigned()))
     }
 
-    /// Shifts an integer of 32 bits to the right; it keeps its sign.
+    /// Shifts a 32-bit integer to the right, keeping its sign.
     ///
     /// `js::shift_right(a: any, b: any) -> integer`
     ///
@@ -92,7 +92,7 @@ pub mod natives {
         combine(ctx, &a, &b, |a, b| a.wrapping_shr(b.cast_unsigned()))
     }
 
-    /// Shifts an unsigned integer of 32 bits to the right.
+    /// Shifts an unsigned 32-bit integer to the right.
     ///
     /// `js::shift_right_unsigned(a: any, b: any) -> integer`
     ///
@@ -105,7 +105,7 @@ pub mod natives {
         combine(ctx, &a, &b, |a, b| a.cast_unsigned().wrapping_shr(b.cast_unsigned()))
     }
 
-    /// Multiplies two signed integers of 32 bits; the product wraps around.
+    /// Multiplies two signed 32-bit integers; the product wraps around.
     ///
     /// `js::imul(a: any, b: any) -> integer`
     ///

@@ -153,7 +153,7 @@ pub(crate) fn call(ctx: &Call, buffer: &JsObject, name: &str, args: &[Dynamic]) 
 
 #[natives("js")]
 pub mod natives {
-    /// Creates a buffer from a string, from a list of bytes, or as a copy of another one.
+    /// Creates a buffer from a string, from a list of bytes, or as a copy of another buffer.
     ///
     /// `js::buffer(source: any, encoding?: string) -> Buffer`
     ///

@@ -166,7 +166,7 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     })
 }
 
-/// Gives a new object its fields, those of the oldest ancestor first, so that subclasses override them.
+/// Gives a new object its fields, starting with the base class, so that subclasses override inherited fields.
 fn initialize_fields(ctx: &Call, class: &Arc<Class>, instance: &JsObject) -> Result<()> {
     let ancestors: Vec<_> = class.ancestors().collect();
     for class in ancestors.iter().rev() {
@@ -298,9 +298,9 @@ pub mod natives {
     ///
     /// `js::class(name: string, parent?: any, body: map | Object) -> function`
     ///
-    /// `body` has the `constructor`, methods, accessors (`"get name"`), `"static name"`, and fields, of which each
-    /// object gets a copy; a function called `"field name"` is called for each object. `parent` is a class or the name
-    /// of a built-in one, such as "Error".
+    /// `body` has the `constructor`, methods, accessors (`"get name"`), `"static name"`, and fields. Each object gets
+    /// its own copy of the fields; a function with the key `"field name"` computes that field for each object. `parent`
+    /// is a class or the name of a built-in class, such as "Error".
     /// arangosh equivalent: `class Name extends Parent { … }`.
     ///
     /// ```rhai
@@ -314,7 +314,7 @@ pub mod natives {
         }
     }
 
-    /// Creates a class from a function, which can also be called without `js::construct`.
+    /// Creates a class from a function; the class can also be called without `js::construct`.
     ///
     /// `js::constructor(name: string, function: function) -> function`
     ///
@@ -365,11 +365,11 @@ pub mod natives {
         Ok(JsObject::with_content(content).into())
     }
 
-    /// Makes an object inherit the properties of another one, and returns it.
+    /// Makes an object inherit the properties of `prototype`, and returns the object.
     ///
     /// `js::set_prototype(object: Object, prototype: any) -> Object`
     ///
-    /// Errors: `TypeError` unless `prototype` is an object or `js::NULL`, for a frozen object, and for a cycle.
+    /// Errors: `TypeError` if `prototype` is neither an object nor `js::NULL`, if the object is frozen, or for a cycle.
     /// arangosh equivalent: `Object.setPrototypeOf(object, prototype)`.
     ///
     /// ```rhai
@@ -415,7 +415,7 @@ pub mod natives {
     ///
     /// `js::construct(class: any, argument…: any) -> Object`
     ///
-    /// Errors: what the constructor throws; `TypeError` if `class` is none.
+    /// Errors: what the constructor throws; `TypeError` if `class` is not a class.
     /// arangosh equivalent: `new Class(argument)`.
     ///
     /// ```rhai
@@ -430,7 +430,7 @@ pub mod natives {
     ///
     /// `js::construct_with(class: any, arguments: any) -> Object`
     ///
-    /// Errors: what the constructor throws; `TypeError` if `class` is none.
+    /// Errors: what the constructor throws; `TypeError` if `class` is not a class.
     /// arangosh equivalent: `new Class(...arguments)`.
     ///
     /// ```rhai
@@ -446,7 +446,7 @@ pub mod natives {
     /// `js::call_super(parent: any, name: any, this: any, argument…: any) -> any`
     ///
     /// `name` is "constructor" for the constructor.
-    /// Errors: what the method throws; `TypeError` if there is none.
+    /// Errors: what the method throws; `TypeError` if there is no such method.
     /// arangosh equivalent: `super(argument)`, `super.name(argument)`.
     ///
     /// ```rhai
@@ -489,7 +489,7 @@ pub mod natives {
     ///
     /// `js::apply_super(parent: any, name: any, this: any, arguments: any) -> any`
     ///
-    /// Errors: what the method throws; `TypeError` if there is none.
+    /// Errors: what the method throws; `TypeError` if there is no such method.
     /// arangosh equivalent: `super(...arguments)`, `super.name(...arguments)`.
     ///
     /// ```rhai
@@ -501,7 +501,7 @@ pub mod natives {
         call_super(ctx, parent, name, this, Rest(elements_of(&args)))
     }
 
-    /// Returns whether a value is an object of a class, or of one that extends it.
+    /// Returns whether a value is an instance of the given class or of a subclass.
     ///
     /// `js::instance_of(value: any, class: any) -> boolean`
     ///

@@ -103,7 +103,7 @@ pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
 
 /// Keys and values of an array, object or string; keys of arrays and strings are integers.
 ///
-/// Elements that are added to an array during the iteration are not visited, nor are removed ones.
+/// The iteration skips elements that are added to or removed from an array while it runs.
 pub(crate) fn entries_of<'a>(
     ctx: &'a Call<'a>,
     collection: &Dynamic,

@@ -171,7 +171,8 @@ pub mod natives {
     ///
     /// `js::console_topic(topic: any, value…: any) -> ()`
     ///
-    /// `topic` is `name=level`, or a name for the level `info`. Unknown topics are `general`, unknown levels `info`.
+    /// `topic` is `name=level`, or just a name, which implies `info`. An unknown topic becomes `general`, and an
+    /// unknown level becomes `info`.
     /// The values are formatted as by `js::console_log`.
     /// arangosh equivalent: `console.topic("agency=info", value)`.
     ///

@@ -68,7 +68,7 @@ fn ordered_object(ctx: &Call, members: Dynamic, first_keys: Dynamic) -> Result {
 
 #[natives("js")]
 pub mod natives {
-    /// Creates an object, which all variables share that hold it.
+    /// Creates an object that is shared by all variables that hold it.
     ///
     /// `js::object(properties?: map, first_keys?: array) -> Object`
     ///
@@ -92,7 +92,7 @@ pub mod natives {
         }
     }
 
-    /// Creates a list, which all variables share that hold it.
+    /// Creates a list that is shared by all variables that hold it.
     ///
     /// `js::list(elements?: any) -> List`
     ///
@@ -113,11 +113,11 @@ pub mod natives {
         }
     }
 
-    /// Creates a list of the elements of a value, or of the results of a function for them.
+    /// Creates a list from the elements of a value, optionally mapping them with a function.
     ///
     /// `js::list_from(elements: any, callback?: function) -> List`
     ///
-    /// `elements` as for `js::list`, but other values have none. The function is called with element and index.
+    /// `elements` as for `js::list`, but other values count as empty. The function is called with element and index.
     /// Errors: `TypeError` for `js::NULL` and `()`.
     /// arangosh equivalent: `Array.from(elements, callback)`.
     ///
@@ -157,7 +157,7 @@ pub mod natives {
         to_js(elements.0.into())
     }
 
-    /// Creates a list with a number of elements, which are `()`.
+    /// Creates a list of the given length, filled with `()`.
     ///
     /// `js::list_of(length: number) -> List`
     ///
@@ -171,7 +171,7 @@ pub mod natives {
         array_of_length(ctx, &length).map(new_array)
     }
 
-    /// Returns the elements of a string, `Set` or `Map` as a list; a list is returned itself.
+    /// Returns the elements of a string, `Set` or `Map` as a list; a list is returned unchanged.
     ///
     /// `js::iterate(value: any) -> List`
     ///

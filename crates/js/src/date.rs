@@ -297,7 +297,7 @@ pub mod natives {
     /// `js::date(value…: any) -> Date`
     ///
     /// `value` is a number of milliseconds since 1970, a string or another date; by default, the date is the current
-    /// time. Several values are year, month (from 0), day, hour, minute, second and millisecond. All times are in UTC.
+    /// time. Several values give the year, month (from 0), day, hour, minute, second and millisecond. Times are in UTC.
     /// arangosh equivalent: `new Date(value)`.
     ///
     /// ```rhai

@@ -48,7 +48,7 @@ pub(crate) fn is_nan(value: &Dynamic) -> bool {
     value.as_float().is_ok_and(f64::is_nan)
 }
 
-/// Returns whether two functions have the same code, and closures the same captured variables.
+/// Returns whether two functions have the same code and, if they are closures, the same captured variables.
 pub(crate) fn is_same_function(a: &FnPtr, b: &FnPtr) -> bool {
     a.fn_name() == b.fn_name()
         && a.curry().len() == b.curry().len()

@@ -196,7 +196,7 @@ pub mod natives {
         let map = error.read_lock::<Map>().map(|map| map.clone()).unwrap_or_default();
         let text = |key: &str| map.get(key).and_then(|text| text.clone().into_string().ok());
 
-        // errors of Rhai have `error`, those of built-in functions have `kind`
+        // Rhai's errors have a member `error`; errors from built-in functions have `kind`
         let engine_error = text("error");
         let is_converted = map.contains_key("kind") || engine_error.is_some();
         let message = text("message").filter(|_| is_converted);

@@ -131,7 +131,7 @@ const MAX_PARAMETERS: usize = 24;
 
 /// The number of arguments that a script function takes; `None` for other functions.
 ///
-/// Of several overloads, it is the first that takes all `given` arguments, else the largest.
+/// Uses the first overload that takes all `given` arguments, or else the overload with the most parameters.
 fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> {
     let (name, captured) = (function.fn_name(), function.curry().len());
     // a closure has a parameter for each variable that it captures
@@ -216,7 +216,7 @@ pub mod natives {
     /// `js::invoke(function: any, argument…: any) -> any`
     ///
     /// Missing arguments are `()`, surplus ones are dropped.
-    /// Errors: what the function throws; `TypeError` if it is none.
+    /// Errors: what the function throws; `TypeError` if `function` is not a function.
     /// arangosh equivalent: `function(argument)`.
     ///
     /// ```rhai
@@ -231,7 +231,7 @@ pub mod natives {
     /// `js::call_on(this: any, function: any, argument…: any) -> any`
     ///
     /// Arguments as for `js::invoke`.
-    /// Errors: what the function throws; `TypeError` if it is none.
+    /// Errors: what the function throws; `TypeError` if `function` is not a function.
     /// arangosh equivalent: `function.call(this, argument)`.
     ///
     /// ```rhai
@@ -246,7 +246,7 @@ pub mod natives {
     /// `js::apply(function: any, this: any, arguments: any) -> any`
     ///
     /// Arguments as for `js::invoke`.
-    /// Errors: what the function throws; `TypeError` if it is none.
+    /// Errors: what the function throws; `TypeError` if `function` is not a function.
     /// arangosh equivalent: `function.apply(this, arguments)`, `function(...arguments)`.
     ///
     /// ```rhai
@@ -260,7 +260,7 @@ pub mod natives {
     ///
     /// `js::apply_method(object: any, name: any, arguments: any) -> any`
     ///
-    /// Errors: what the method throws; `TypeError` if there is none.
+    /// Errors: what the method throws; `TypeError` if there is no such method.
     /// arangosh equivalent: `object[name](...arguments)`.
     ///
     /// ```rhai
@@ -270,7 +270,7 @@ pub mod natives {
         call_method(ctx, &to_js(object), &to_string(ctx, &name)?, &elements_of(&args))
     }
 
-    /// Returns a function with a fixed `this` and first arguments.
+    /// Returns a function whose `this` and leading arguments are fixed.
     ///
     /// `js::bind(function: any, this: any, argument…: any) -> function`
     ///
@@ -292,7 +292,7 @@ pub mod natives {
     ///
     /// `js::variadic(fixed: integer, function: function) -> function`
     ///
-    /// `fixed` is the number of arguments before them.
+    /// `fixed` is the number of ordinary arguments before that list.
     /// arangosh equivalent: `(a, ...rest) => …`.
     ///
     /// ```rhai
@@ -310,11 +310,11 @@ pub mod natives {
         Ok(Function::Variadic { function, fixed }.into_value())
     }
 
-    /// Calls a function, then another one in any case.
+    /// Calls `action`, then calls `cleanup` even if `action` throws.
     ///
     /// `js::finally(action: function, cleanup: function) -> any`
     ///
-    /// Returns the result of the first one.
+    /// Returns the result of `action`.
     /// Errors: what the functions throw.
     /// arangosh equivalent: `try { … } finally { … }`.
     ///
@@ -329,7 +329,7 @@ pub mod natives {
         result
     }
 
-    /// Calls a function, then another one in any case, whose result can replace the outcome of the first.
+    /// Calls `action`, then always calls `cleanup`, whose result can replace the outcome of `action`.
     ///
     /// `js::overriding_finally(action: function, cleanup: function) -> any`
     ///

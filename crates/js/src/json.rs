@@ -254,7 +254,7 @@ pub mod natives {
     ///
     /// `replacer` is a list of the names of properties to write, or a function that is called with name and value and
     /// returns the value to write. `indent` is a number of spaces or a string for each level. Properties that are `()`
-    /// or functions are omitted, and for such a value the result is `()`. Objects can have a method `toJSON`.
+    /// or functions are omitted; if `value` itself is one of these, returns `()`. Objects can have a method `toJSON`.
     /// Errors: `TypeError` for an object that contains itself.
     /// arangosh equivalent: `JSON.stringify(value, replacer, indent)`.
     ///

@@ -4,7 +4,7 @@
 //!
 //! A function's result depends on its arguments only, and Rhai's own types keep their operators and functions.
 //!
-//! * `builtins`, `prototypes`, `native`: JavaScript's names for the functions and methods, and both as values
+//! * `builtins`, `prototypes`, `native`: functions and methods, by their JavaScript names and as values
 //! * `null`: `()` is `undefined`, and `null` is a value of its own
 //! * `object`, `ordered_map`, `object_registry`: objects, their properties, and the release of reference cycles
 //! * `convert`, `coercion`, `equality`, `deep`, `number`, `characters`: conversions, comparisons, copies

@@ -1,6 +1,6 @@
 //! `localeCompare` and `toLocaleString`.
 //!
-//! English is the only locale; others are an error, as are options without effect.
+//! English is the only locale. Any other locale is an error, and so is an option that would have no effect.
 
 use rhai::Dynamic;
 

@@ -17,7 +17,7 @@ use crate::{Call, Optional, Rest, Result};
 /// Floats have no more decimals than this.
 const MAX_DECIMALS: INT = 292;
 
-/// Rounds halves up, also below zero.
+/// Rounds halves up, even for negative numbers.
 fn round_half_up(number: f64) -> f64 {
     let floor = number.floor();
     if number - floor >= 0.5 { floor + 1.0 } else { floor }

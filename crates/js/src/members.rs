@@ -142,11 +142,11 @@ pub mod natives {
         Ok(value)
     }
 
-    /// Returns an object with the properties of a value, so that those which it lacks are `()`.
+    /// Converts a value to an object, so that reading a missing property gives `()`.
     ///
     /// `js::to_object(value: any) -> Object`
     ///
-    /// Objects and lists are returned as they are. A string has its characters and `length`, a number nothing.
+    /// Objects and lists are returned unchanged. A string has its characters and `length`; a number has no properties.
     /// Errors: `TypeError` for `js::NULL` and `()`.
     /// arangosh equivalent: the right side of `const { a } = value`.
     ///
@@ -171,7 +171,7 @@ pub mod natives {
     /// `js::set_member(object: any, key: any, value: any) -> any`
     ///
     /// Returns the value.
-    /// Errors: `TypeError` if `object` is none.
+    /// Errors: `TypeError` if `object` is not an object.
     /// arangosh equivalent: `object[key] = value`.
     ///
     /// ```rhai
@@ -224,7 +224,7 @@ pub mod natives {
     /// `js::in_object(key: any, object: any) -> boolean`
     ///
     /// The keys of a list are its indexes.
-    /// Errors: `TypeError` if `object` is none.
+    /// Errors: `TypeError` if `object` is not an object.
     /// arangosh equivalent: `key in object`.
     ///
     /// ```rhai
@@ -289,7 +289,7 @@ pub mod natives {
     ///
     /// `js::keys(value: any) -> List`
     ///
-    /// Those of a list are its indexes, as strings.
+    /// For a list, the names are its indexes, as strings.
     /// Errors: `TypeError` for `js::NULL` and `()`.
     /// arangosh equivalent: `Object.keys(value)`.
     ///
@@ -316,7 +316,7 @@ pub mod natives {
         list_of_names(enumerable_keys(&value))
     }
 
-    /// Returns an object that has the enumerable properties of a value as its own, also the inherited ones.
+    /// Copies the enumerable properties of a value, including inherited ones, to a new object.
     ///
     /// `js::to_plain_object(value: any) -> Object`
     ///
@@ -333,7 +333,7 @@ pub mod natives {
         Ok(new_object(properties))
     }
 
-    /// Returns the names of the own properties, also of those that are not enumerable.
+    /// Returns the names of the own properties, including non-enumerable ones.
     ///
     /// `js::property_names(value: any) -> List`
     ///
@@ -405,8 +405,8 @@ pub mod natives {
     ///
     /// `js::assign(target: any, source…: any) -> Object`
     ///
-    /// `js::NULL` and `()` have no properties. Returns the target; if it is a map, a changed copy.
-    /// Errors: `TypeError` if the target is no object.
+    /// `js::NULL` and `()` have no properties. Returns the target, or a changed copy if the target is a map.
+    /// Errors: `TypeError` if the target is not an object.
     /// arangosh equivalent: `Object.assign(target, ...sources)`, `{ ...a, ...b }`, `_.extend(target, ...sources)`.
     ///
     /// ```rhai
@@ -416,7 +416,7 @@ pub mod natives {
         collection::assign(ctx, target, &sources.0)
     }
 
-    /// Returns an object with the properties whose names are not given.
+    /// Returns an object with all properties except the named ones.
     ///
     /// `js::rest(value: any, name…: any) -> Object`
     ///
@@ -441,7 +441,7 @@ pub mod natives {
     ///
     /// `descriptor` has `value`, or `get` and `set`; and `enumerable`, which is false by default. All properties can be
     /// written and deleted.
-    /// Errors: `TypeError` if `object` is none, or frozen.
+    /// Errors: `TypeError` if `object` is frozen or is not an object.
     /// arangosh equivalent: `Object.defineProperty(object, key, descriptor)`.
     ///
     /// ```rhai
@@ -459,7 +459,7 @@ pub mod natives {
     ///
     /// `js::freeze(value: any) -> any`
     ///
-    /// A change is a `TypeError`, as in strict mode. The objects in it can still be changed.
+    /// Changing the value is a `TypeError`, as in strict mode. Objects nested in the value can still be changed.
     /// arangosh equivalent: `Object.freeze(value)`.
     ///
     /// ```rhai

@@ -122,7 +122,7 @@ pub(crate) fn register(engine: &mut Engine) {
         if name.starts_with(CLOSURE_PREFIX) {
             return Ok(None);
         }
-        // The engine also calls this hook after a registered function has failed, and that must not run twice.
+        // The engine also calls this hook after a registered function has failed; that function must not run twice.
         if is_registered(name, args.len()) {
             return Ok(None);
         }
@@ -131,7 +131,7 @@ pub(crate) fn register(engine: &mut Engine) {
         let ctx = Call::new_with_all_fields(context.engine(), name, None, global, Position::NONE);
         let args: Vec<Dynamic> = args.iter().map(|argument| argument.flatten_clone()).collect();
         match find_and_call(&ctx, receiver, name, &args) {
-            // The run is ending. Let the engine raise its own error, whose position the host reports with ours.
+            // The run is ending. Let the engine raise its own error: the host uses its position to report our error.
             Err(error) if error.position().is_none() && is_ending(&ctx) => Ok(None),
             Err(mut error) if error.position().is_none() => {
                 error.set_position(position);

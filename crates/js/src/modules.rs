@@ -254,12 +254,12 @@ pub mod natives {
     /// The module is found as by `import` in the calling file, and runs once, whether it is imported or required. A
     /// final `.js` is ignored, and a folder stands for its `index`.
     ///
-    /// The object is the same for each call. It has the public functions and the exported variables of the module; a
-    /// reserved word followed by `_` is the member without `_`. If the module has called `js::current_module()`, the
-    /// result is the `exports` of that instead.
+    /// Each call returns the same object, which has the module's public functions and exported variables. A name that
+    /// is a reserved word followed by `_` appears without the `_`. If the module has called `js::current_module()`, the
+    /// result is the `exports` property of its module object instead.
     ///
-    /// Modules can require each other: one that is still being loaded has its functions, and gets each variable when
-    /// it exports it.
+    /// Modules can require each other. While a module is still loading, its object already has the functions; each
+    /// variable appears as soon as the module exports it.
     ///
     /// In the modules of `arangosh/`, `get_NAME()` is the property NAME, `member(name)` gives all other properties, a
     /// last parameter `rest` gets the remaining arguments as a list, and a function with the name of the module makes
@@ -340,7 +340,7 @@ pub mod natives {
         Ok(globals.0.get_or_init(|| JsObject::new(Kind::Plain)).clone().into())
     }
 
-    /// Returns a member of `js::globals()` that has to exist.
+    /// Returns a member of `js::globals()`, and fails if it does not exist.
     ///
     /// `js::global_variable(name: string) -> any`
     ///

@@ -32,7 +32,7 @@ impl ObjectRegistry {
         limit: MIN_OBJECTS,
     };
 
-    /// Registers the objects that `run` creates on this thread. It must not panic.
+    /// Registers the objects that `run` creates on this thread. `run` must not panic.
     pub fn register_during<T>(self, run: impl FnOnce() -> T) -> (Self, T) {
         let outer = CREATED_OBJECTS.replace(self);
         let result = run();

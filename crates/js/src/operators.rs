@@ -375,12 +375,12 @@ pub mod natives {
         coercion::type_of(&value).into()
     }
 
-    /// Returns the value that a variable has now; lists and objects stay the same ones.
+    /// Returns the current value of a variable; lists and objects are not copied.
     ///
     /// `js::handle(value: any) -> any`
     ///
-    /// A method called on the result does not lock the variable, which a callback can therefore use. As the first
-    /// argument of a function, it is evaluated before the others; the variable itself would be read last.
+    /// Calling a method on the result does not lock the variable, so a callback can still use the variable. As a first
+    /// argument, `js::handle(x)` is evaluated before the other arguments, whereas a plain `x` would be read last.
     /// arangosh equivalent: `_.identity(value)`.
     ///
     /// ```rhai

@@ -292,7 +292,7 @@ fn computed(object: &JsObject, name: &str) -> Dynamic {
     })
 }
 
-/// `value in object`: whether an array has the element, or any other object the property.
+/// `value in object`: whether an array has the element, or whether any other object has the property.
 fn contains(ctx: &Call, object: &JsObject, value: &Dynamic) -> Result {
     if let Some(result) = invoke(ctx, object, "contains", std::slice::from_ref(value))? {
         return Ok(result);

@@ -1,4 +1,4 @@
-//! The names of the methods of JavaScript's classes, and these methods as values.
+//! The methods of JavaScript's classes: lists their names, and makes them usable as values.
 
 use rhai::Dynamic;
 
@@ -23,7 +23,7 @@ pub fn is_missing_method(name: &str) -> bool {
     MISSING.split_whitespace().any(|missing| missing == name)
 }
 
-/// The methods of a class, without those of all objects; separated by spaces.
+/// The method names of a class, separated by spaces. Omits the methods that all objects have.
 fn own_methods(class: &str) -> &'static str {
     match class {
         "Array" => {
@@ -62,7 +62,7 @@ pub(crate) struct Method {
 }
 
 impl Method {
-    /// The methods of a class, also the inherited ones.
+    /// The methods of a class, including inherited ones.
     pub(crate) fn all(class: &'static str) -> impl Iterator<Item = Self> {
         let names = own_methods(class).split_whitespace().chain(OBJECT.split_whitespace());
         names.map(move |name| Self { class, name })

@@ -218,7 +218,7 @@ pub(crate) fn replace(ctx: &Call, text: &str, pattern: &Dynamic, replacement: &D
     Ok(replaced.into())
 }
 
-/// Finds the first match of a regular expression or string; all of them with `all` or the flag `g`.
+/// Finds the first match of a regular expression or string, or all matches if `all` or the flag `g` is set.
 fn matches_to_replace(ctx: &Call, text: &str, pattern: &Dynamic, all: bool) -> Result<Vec<Match>> {
     let regex = RegExp::of(pattern);
     let is_global = regex.as_ref().is_some_and(|regex| regex.has_flag('g'));

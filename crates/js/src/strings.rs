@@ -42,7 +42,7 @@ pub mod natives {
     ///
     /// `js::trim(text: any) -> string`
     ///
-    /// For an object, it calls the method of that name.
+    /// If `text` is an object, its method `trim` is called.
     /// Errors: `TypeError` for a value without this method.
     /// arangosh equivalent: `text.trim()`.
     ///
@@ -57,9 +57,9 @@ pub mod natives {
     ///
     /// `js::replace(text: any, pattern: any, replacement: any) -> string`
     ///
-    /// `pattern` is a string or a regular expression, which with the flag "g" replaces all matches. In `replacement`,
-    /// `$1` is a capture group, `$&` the whole match; a function is called with match and groups and returns the
-    /// replacement. For an object, it calls the method of that name.
+    /// `pattern` is a string or a regular expression; with the flag "g", all matches are replaced. In `replacement`,
+    /// `$1` is a capture group and `$&` is the whole match. `replacement` can also be a function, which gets the match
+    /// and its groups and returns the new text. If `text` is an object, its method `replace` is called.
     /// Errors: what the function throws; `TypeError` for a value without this method.
     /// arangosh equivalent: `text.replace(pattern, replacement)`.
     ///
@@ -75,8 +75,8 @@ pub mod natives {
     ///
     /// `js::split(text: any, separator?: any, limit?: integer) -> List`
     ///
-    /// `separator` is a string or a regular expression; "" separates all characters. For an object, it calls the method
-    /// of that name.
+    /// `separator` is a string or a regular expression; "" separates all characters. If `text` is an object, its method
+    /// `split` is called.
     /// Errors: `TypeError` for a value without this method.
     /// arangosh equivalent: `text.split(separator, limit)`.
     ///
@@ -93,7 +93,7 @@ pub mod natives {
     /// `js::matches(text: any, pattern: any) -> any`
     ///
     /// The result is a list of the match and its groups, with `index` and `groups`; with the flag "g", a list of all
-    /// matches. For an object, it calls the method `match`.
+    /// matches. If `text` is an object, its method `match` is called.
     /// Errors: `TypeError` for a value without this method.
     /// arangosh equivalent: `text.match(pattern)`.
     ///
@@ -146,7 +146,7 @@ pub mod natives {
         Ok(utf8_percent_encode(&to_string(ctx, &text)?, URI).to_string())
     }
 
-    /// Replaces the escape sequences of a part of a URL.
+    /// Decodes the escape sequences in a URL component.
     ///
     /// `js::decode_uri_component(text: any) -> string`
     ///
@@ -160,7 +160,7 @@ pub mod natives {
         decode(ctx, &to_string(ctx, &text)?)
     }
 
-    /// Replaces the escape sequences of a URL, except those of characters that separate its parts.
+    /// Decodes the escape sequences in a URL, but leaves escaped separators as they are.
     ///
     /// `js::decode_uri(text: any) -> string`
     ///

@@ -171,11 +171,11 @@ pub mod natives {
         Ok(new_object(counts.collect()))
     }
 
-    /// Returns an object with the elements as properties, whose names an iteratee returns.
+    /// Returns an object that holds each element under the key that an iteratee returns for it.
     ///
     /// `js::key_by(collection: any, iteratee: any) -> Object`
     ///
-    /// `iteratee` as for `js::map`. The last one of several elements with the same name is used.
+    /// `iteratee` as for `js::map`. If several elements have the same key, the last one is used.
     /// arangosh equivalent: `_.keyBy(collection, iteratee)`.
     ///
     /// ```rhai

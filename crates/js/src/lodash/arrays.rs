@@ -194,7 +194,7 @@ pub mod natives {
         Ok(common)
     }
 
-    /// Returns the distinct elements that are in all lists, as a function compares them.
+    /// Returns the distinct elements that are in all lists, using a function to compare them.
     ///
     /// `js::intersection_with(list…: any) -> List`
     ///

@@ -84,7 +84,7 @@ pub mod natives {
         collection::map(ctx, &collection, &Iteratee::new(&iteratee))
     }
 
-    /// Returns the results of an iteratee for each element; those that are lists are concatenated.
+    /// Returns the results of an iteratee for each element, flattened by one level.
     ///
     /// `js::flat_map(collection: any, iteratee?: any) -> List`
     ///

@@ -109,7 +109,7 @@ pub mod natives {
     ///
     /// `js::set_path(object: any, path: any, value: any) -> any`
     ///
-    /// `path` as for `js::has`. Missing objects on the path are created, and lists for indexes.
+    /// `path` as for `js::has`. Missing parts of the path are created as objects, or as lists if an index follows.
     /// arangosh equivalent: `_.set(object, path, value)`.
     ///
     /// ```rhai
@@ -127,7 +127,7 @@ pub mod natives {
     ///
     /// `js::keys_of(value: any) -> List`
     ///
-    /// Unlike for `js::keys`, `js::NULL` and `()` have none.
+    /// Unlike `js::keys`, it returns an empty list for `js::NULL` and `()`.
     /// arangosh equivalent: `_.keys(value)`.
     ///
     /// ```rhai
@@ -142,7 +142,7 @@ pub mod natives {
     ///
     /// `js::values_of(value: any) -> List`
     ///
-    /// Unlike for `js::values`, `js::NULL` and `()` have none.
+    /// Unlike `js::values`, it returns an empty list for `js::NULL` and `()`.
     /// arangosh equivalent: `_.values(value)`, `_.toArray(value)`.
     ///
     /// ```rhai
@@ -157,7 +157,7 @@ pub mod natives {
     ///
     /// `js::entries_of(value: any) -> List`
     ///
-    /// Unlike for `js::entries`, `js::NULL` and `()` have none.
+    /// Unlike `js::entries`, it returns an empty list for `js::NULL` and `()`.
     /// arangosh equivalent: `_.toPairs(value)`, `_.entries(value)`.
     ///
     /// ```rhai
@@ -175,8 +175,8 @@ pub mod natives {
     ///
     /// `js::defaults(target: any, source…: any) -> Object`
     ///
-    /// The first source with a property is used. Returns the target.
-    /// Errors: `TypeError` if the target is no object.
+    /// Each property is taken from the first source that has it. Returns the target.
+    /// Errors: `TypeError` if the target is not an object.
     /// arangosh equivalent: `_.defaults(target, ...sources)`.
     ///
     /// ```rhai
@@ -200,7 +200,7 @@ pub mod natives {
     /// `js::merge(target: any, source…: any) -> Object`
     ///
     /// Returns the target.
-    /// Errors: `TypeError` if the target is no object; `RangeError` for more than 100 levels.
+    /// Errors: `TypeError` if the target is not an object; `RangeError` for more than 100 levels.
     /// arangosh equivalent: `_.merge(target, ...sources)`.
     ///
     /// ```rhai
@@ -263,7 +263,7 @@ pub mod natives {
     ///
     /// `js::is_empty(value: any) -> boolean`
     ///
-    /// This includes all numbers and booleans.
+    /// All numbers and booleans count as empty.
     /// arangosh equivalent: `_.isEmpty(value)`.
     ///
     /// ```rhai

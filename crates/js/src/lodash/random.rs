@@ -30,8 +30,8 @@ pub mod natives {
     ///
     /// `js::random_between(lower?: number, upper?: number, floating?: boolean) -> number`
     ///
-    /// The bounds are 0 and 1 by default; a single one is the upper one. The result has a fraction if a bound has one,
-    /// or the last argument is true.
+    /// The bounds are 0 and 1 by default; if only one is given, it is the upper bound. The result has a fraction if
+    /// either bound has a fraction, or if the last argument is true.
     /// arangosh equivalent: `_.random(lower, upper, floating)`.
     ///
     /// ```rhai

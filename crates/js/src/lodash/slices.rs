@@ -151,7 +151,7 @@ pub mod natives {
         Ok(new_array(elements))
     }
 
-    /// Returns the elements after the first ones.
+    /// Returns all elements except the first `count`.
     ///
     /// `js::drop(list: any, count?: number) -> List`
     ///
@@ -167,7 +167,7 @@ pub mod natives {
         Ok(new_array(elements.into_iter().skip(count).collect()))
     }
 
-    /// Returns the elements before the last ones.
+    /// Returns all elements except the last `count`.
     ///
     /// `js::drop_right(list: any, count?: number) -> List`
     ///
