@@ -128,7 +128,7 @@ fn file_id(name: &str) -> PathBuf {
     std::fs::canonicalize(name).unwrap_or_else(|_| name.into())
 }
 
-/// Returns the imports that are loaded with a module; those in its functions cannot form a cycle.
+/// Returns the imports that run when a module is loaded. Imports inside its functions cannot form a cycle.
 fn top_level_imports(text: &str) -> Vec<String> {
     let index = ScriptIndex::new(text.to_owned());
     let imports = index.imports().filter(|(_, offset)| !index.is_nested(*offset));

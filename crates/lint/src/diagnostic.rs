@@ -114,7 +114,7 @@ impl Source {
         }
     }
 
-    /// Returns the offset of a position of the engine; the end of the text if it has none.
+    /// Converts an engine position to an offset. An unknown position maps to the end of the text.
     pub(crate) fn offset(&self, position: Position) -> usize {
         match position.line() {
             Some(line) => self.index.offset_at(line, position.position().unwrap_or(1)),

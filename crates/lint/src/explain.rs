@@ -29,7 +29,7 @@ impl Linter<'_> {
     fn explain_as(&self, error: &EvalAltResult, script: &str, replacement: Option<ScriptError>) -> ScriptError {
         let (error, mut name, trace) = self.unwind(error, script);
 
-        // an error of the engine that a script has caught and thrown again
+        // an engine error that a script has caught and thrown again
         let rethrown = match error {
             EvalAltResult::ErrorRuntime(value, _) => EngineError::from_caught(value),
             _ => None,
@@ -133,7 +133,7 @@ fn function_at(source: &Source, offset: usize) -> Option<&str> {
     Some(&function.name)
 }
 
-/// Returns the innermost location outside the standard library, or the innermost one.
+/// Returns the innermost location outside the standard library. If there is none, returns the innermost location.
 fn user_location(innermost: Option<Location>, trace: &[Frame]) -> Option<Location> {
     let callers = trace.iter().rev().filter_map(|frame| frame.location.as_ref());
     let locations: Vec<&Location> = innermost.iter().chain(callers).collect();

@@ -1,6 +1,6 @@
 //! Methods of Rhai that change their receiver.
 
-/// Methods that return `()`: name, numbers of arguments, and the method that returns a changed copy instead.
+/// Methods that return `()`: the name, the argument counts, and the method that returns a changed copy instead.
 ///
 /// `set` is omitted, because agency handles have a `set` method with the same number of arguments.
 const WITHOUT_RESULT: &[(&str, &[usize], Option<&str>)] = &[
@@ -26,7 +26,7 @@ const WITHOUT_RESULT: &[(&str, &[usize], Option<&str>)] = &[
     ("truncate", &[1], None),
 ];
 
-/// Methods that return what they remove, with their numbers of arguments.
+/// Methods that return what they remove, each with its argument count.
 const REMOVING: &[(&str, usize)] = &[("drain", 1), ("pop", 0), ("remove", 1), ("retain", 1), ("shift", 0)];
 
 pub(crate) fn returns_unit(method: &str, arguments: usize) -> bool {

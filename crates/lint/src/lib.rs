@@ -2,10 +2,10 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `check`, `recovery` | checks of a whole script, also of one with syntax errors |
+//! | `check`, `recovery` | checks of a whole script, even if it has syntax errors |
 //! | `semantic` | the syntax tree with resolved variables, types and origins of values |
 //! | `rules` | a file for each rule |
-//! | `names` | what a script can call: functions of the host, its own, those of its modules |
+//! | `names` | what a script can call: its own functions, the host's, and functions from its modules |
 //! | `explain`, `hints` | errors of the engine with location, trace and advice |
 //! | `diagnostic` | findings, with their fixes as data |
 

@@ -13,7 +13,7 @@ use rhai::{Engine, FnNamespace, FuncInfo};
 use crate::Linter;
 use crate::diagnostic::Source;
 
-/// Functions that the engine treats specially, so that its metadata lacks them or some of their forms.
+/// Functions that the engine treats specially. Its metadata omits them, or lists only some of their forms.
 const KEYWORD_FUNCTIONS: &[&str] = &[
     "Fn",
     "call",
@@ -40,7 +40,7 @@ fn host_functions(engine: &Engine) -> HostFunctions {
     functions
 }
 
-/// Returns the global and the qualified name of a function, where it has them, and its parameter count.
+/// Returns a function's global name and qualified name, either of which may be missing, and its parameter count.
 fn names_and_arity(info: FuncInfo<'_>) -> Option<([Option<String>; 2], usize)> {
     let metadata = info.metadata;
     let name = &metadata.name;
@@ -83,7 +83,7 @@ pub(crate) struct Names<'a> {
     pub(crate) source: &'a Source,
     /// Imported modules that can be read, with their aliases.
     modules: Vec<(String, Source)>,
-    /// Parameters of the functions of the script and, as `alias::name`, of its modules.
+    /// The parameter lists of each script function. Functions from imported modules have the key `alias::name`.
     scripted: BTreeMap<String, Vec<Vec<String>>>,
 }
 
@@ -180,13 +180,13 @@ impl<'a> Names<'a> {
             .chain(KEYWORD_FUNCTIONS.iter().copied())
     }
 
-    /// Returns the numbers of arguments in parentheses that a function takes; `None` if they are not known.
+    /// Returns the argument counts that a function accepts, not counting a receiver; `None` if they are not known.
     pub(crate) fn arities(&self, name: &str, is_method: bool) -> Option<BTreeSet<usize>> {
         if KEYWORD_FUNCTIONS.contains(&name) {
             return None;
         }
 
-        // functions of scripts get their receiver as `this`, the others as their first argument
+        // script functions get their receiver as `this`; other functions get it as their first argument
         let of_host = self.host_function(name).into_iter().flatten();
         let of_host = of_host.filter_map(|count| count.checked_sub(usize::from(is_method)));
         Some(self.scripted(name).iter().map(Vec::len).chain(of_host).collect())

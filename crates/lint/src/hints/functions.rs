@@ -132,7 +132,7 @@ fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 fn scripted_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     let (name, overloads) = (call.name, names.scripted(call.name));
 
-    // a function of a script gets the value before the dot as `this`, never as a parameter
+    // a script function gets the value before the dot as `this`, never as a parameter
     if call.is_method
         && let Some(parameters) = overloads
             .iter()
@@ -174,7 +174,7 @@ fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     });
     let mut signatures: Vec<&Signature> = docs.map(|doc| &doc.signature).collect();
 
-    // a name without a namespace never calls the function of a namespace
+    // an unqualified name never calls a function in a namespace
     signatures.retain(|signature| name.contains("::") || !signature.callee.contains("::"));
     if signatures.iter().any(|signature| is_method_of(signature, receiver)) {
         signatures.retain(|signature| is_method_of(signature, receiver));
@@ -207,7 +207,7 @@ fn similar_name(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     Some(Hint::did_you_mean(names.source.range_at(call.offset), near))
 }
 
-/// Explains a call of a closure with a wrong number of arguments; the engine counts the captured variables among them.
+/// Explains a closure call with the wrong number of arguments. The engine counts captured variables as arguments.
 fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>) -> Diagnostic {
     let diagnostic = names
         .source

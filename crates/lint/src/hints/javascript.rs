@@ -78,7 +78,7 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
     ),
 ];
 
-/// Methods and properties whose names differ by more than their case.
+/// Methods and properties whose JavaScript and Rhai names differ by more than their case.
 const MEMBERS: &[(&str, &str)] = &[
     ("every", "all"),
     ("findIndex", "index_of"),

@@ -1,7 +1,7 @@
 //! Messages and advice for the errors of the engine.
 //!
-//! This file selects by the kind of error: `syntax`, `variables`, `functions`, `values` or `thrown`. `javascript`
-//! recognizes habits from that language. The rules of `check` give the same advice for what they find before a run.
+//! This file dispatches by error kind to `syntax`, `variables`, `functions`, `values` or `thrown`. `javascript`
+//! recognizes JavaScript habits. The rules of `check` give the same advice for what they find before a run.
 
 pub(crate) mod functions;
 pub(crate) mod javascript;
@@ -81,7 +81,7 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
     diagnostic
 }
 
-/// Restores an error of which a `catch` block got only the message.
+/// Rebuilds an error from its message, which is all that a `catch` block received.
 pub(crate) fn from_message(message: String) -> EvalAltResult {
     match message.strip_prefix("Function not found: ") {
         Some(signature) => EvalAltResult::ErrorFunctionNotFound(signature.to_owned(), Position::NONE),

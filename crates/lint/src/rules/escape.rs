@@ -13,7 +13,7 @@ const SEQUENCES: &[(&str, &str)] = &[
     ("\\\"", "\""),
 ];
 
-/// Functions that interpret escape sequences themselves, besides those of `regex`.
+/// Functions outside `regex` that interpret escape sequences themselves.
 const INTERPRETERS: &[&str] = &["eval", "matches", "parse", "parse_json", "regex"];
 
 pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
@@ -56,7 +56,7 @@ pub(super) fn check(script: &Script<'_>) -> Vec<Diagnostic> {
     diagnostics
 }
 
-/// Returns the fixes for one part of a string, or none if other backslashes suggest that all are meant literally.
+/// Returns the fixes for one part of a string, or none if it seems to use all its backslashes literally.
 fn edits(token: &Token, text: &str) -> Vec<Edit> {
     let mut edits = Vec::new();
     for (offset, _) in token.text(text).match_indices('\\') {

@@ -95,7 +95,7 @@ fn is_deliberate(division: Node<'_>, dividend: Node<'_>, divisor: Node<'_>) -> b
     is_scaled || is_assignment || needs_integer(division, true) || has_remainder_by(divisor)
 }
 
-/// Returns whether the script also takes the remainder by a divisor: `seconds / 60` and `seconds % 60`.
+/// Returns whether the script also uses this divisor with `%`: `seconds / 60` and `seconds % 60`.
 fn has_remainder_by(divisor: Node<'_>) -> bool {
     let mut operations = divisor.script.nodes().filter_map(Node::binary);
     operations.any(|(operator, _, modulus)| operator == "%" && modulus.kind() == divisor.kind())

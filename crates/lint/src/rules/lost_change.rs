@@ -1,4 +1,4 @@
-//! `fn add(list) { list.push(1); }`: a parameter, a loop variable and a second variable hold copies.
+//! `fn add(list) { list.push(1); }`: parameters, loop variables and variables initialized from others hold copies.
 //!
 //! If nothing reads the copy after the change, the author presumably meant to change the original.
 

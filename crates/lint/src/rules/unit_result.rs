@@ -4,7 +4,7 @@ use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::in_place::{copying_method, returns_unit};
 use crate::semantic::{Kind, Node, Script};
 
-/// Methods that have a result for the lists of the library `js`, as in JavaScript.
+/// Methods that return a value when called on a `js` list, as they do in JavaScript.
 const JAVASCRIPT_METHODS: &[&str] = &["append", "push", "reverse", "sort", "splice"];
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {

@@ -1,4 +1,4 @@
-//! Calls of functions that do not exist, or not with this number of arguments.
+//! Calls to functions that do not exist, or that do not take this number of arguments.
 
 use std::collections::BTreeSet;
 

@@ -102,7 +102,7 @@ impl Lowering<'_, '_> {
         node
     }
 
-    /// Adds a function, or a closure with its position and the number of variables that it captures.
+    /// Adds a function or a closure. A closure comes with its position and the number of variables that it captures.
     fn function(&mut self, function: &Shared<ScriptFuncDef>, closure: Option<(Position, usize)>) -> NodeId {
         let (position, captured) = closure.unwrap_or((function.body.start_position(), 0));
         let outer = self.visible.len();

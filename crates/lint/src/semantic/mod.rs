@@ -95,7 +95,7 @@ struct NodeEntry {
     position: Position,
     parent: Option<NodeId>,
     children: Vec<NodeId>,
-    /// Nodes are numbered in post-order, so the descendants of a node have the ids from this one up to its own.
+    /// Nodes are numbered in post-order, so a node's descendants have the ids from this value up to the node's id.
     first_descendant: NodeId,
     /// The variables that it declares.
     variables: Vec<VariableId>,
@@ -114,7 +114,7 @@ pub(crate) struct Script<'a> {
     nodes: Vec<NodeEntry>,
     variables: Vec<VariableEntry>,
     functions: HashMap<Name, Vec<NodeId>>,
-    /// Calls by the function or closure that they call.
+    /// The calls to each function or closure.
     callers: HashMap<NodeId, Vec<NodeId>>,
     /// All names that may be keys of maps.
     keys: HashSet<Name>,
@@ -194,7 +194,7 @@ impl<'a> Node<'a> {
         self.entry().children.iter().map(move |id| self.at(*id))
     }
 
-    /// Returns the child with this number, which must be one that every node of this [`Kind`] has.
+    /// Returns the child at this index. Every node of this [`Kind`] must have such a child.
     pub(crate) fn child(self, number: usize) -> Self {
         self.at(self.entry().children[number])
     }
@@ -373,7 +373,7 @@ impl<'a> Variable<'a> {
         (*declaration.kind() == Kind::Let).then(|| declaration.child(0))
     }
 
-    /// Returns the value in its `let`, if nothing changes it.
+    /// Returns the value in the variable's `let`, if nothing changes the variable.
     pub(crate) fn only_value(self) -> Option<Node<'a>> {
         self.initial_value().filter(|_| self.changes().next().is_none())
     }

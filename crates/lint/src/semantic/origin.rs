@@ -1,7 +1,7 @@
 //! Where values come from.
 //!
 //! A parameter, or the result of a module's function, may be anything: a shared object of the library `js`, whose
-//! methods are JavaScript's, or a map with closures. Rules that hold only for Rhai's own values ask for their origin.
+//! methods are JavaScript's, or a map with closures. Rules that hold only for Rhai's own values check a value's origin.
 
 use super::{Change, Kind, Node, Type, Variable};
 
@@ -15,8 +15,8 @@ const ITERATING_METHODS: &[&str] = &["all", "drain", "filter", "find", "find_map
 const DELEGATING_METHODS: &[&str] = &["call", "find_map", "map", "reduce", "reduce_rev", "update", "zip"];
 
 impl Node<'_> {
-    /// Returns whether a value certainly comes from literals and built-in functions other than those of `js`. A `depth`
-    /// above 0 asks about its parts instead: with 1, about `value.key` and `value[index]`.
+    /// Returns whether a value certainly comes from literals and from built-in functions outside `js`. A `depth` above
+    /// 0 checks the value's parts instead: depth 1 means `value.key` and `value[index]`.
     pub(crate) fn is_plain(self, depth: usize) -> bool {
         Search { steps_left: MAX_STEPS }.is_plain(self, depth)
     }

@@ -129,7 +129,7 @@ impl Node<'_> {
         }
     }
 
-    /// Returns the type of the elements that a loop over this value or an integer index yields.
+    /// Returns the type of the elements obtained by looping over this value or indexing it with an integer.
     fn element_type(self) -> Option<Type> {
         match self.value_type() {
             Some(Type::Range) => return Some(Type::Integer),

@@ -32,7 +32,7 @@ impl Node<'_> {
         }
     }
 
-    /// Returns the expressions and statements whose value may become that of this block or `if`.
+    /// Returns the expressions and statements that may give this block or `if` its value.
     pub(crate) fn tails(self) -> Vec<Self> {
         match self.kind() {
             Kind::Block => self.children().next_back().map(Self::tails).unwrap_or_default(),
