@@ -139,7 +139,7 @@ impl Formatter<'_> {
     fn close_bracket(&mut self, close: Token) -> Result<Bracket, FormatError> {
         self.statements.pop();
         let open = self.brackets.pop().filter(|open| {
-            // the last character, as `#{` and `?[` open brackets, too
+            // use the last character, because `#{` and `?[` are opening brackets too
             let last = open.token.text(self.text).as_bytes().last();
             matches!(
                 (last, close.text(self.text)),
@@ -218,7 +218,7 @@ impl Formatter<'_> {
         }
     }
 
-    /// Copies the code up to the end of an interpolation, whose tokens are the next ones, and returns their number.
+    /// Copies the tokens up to the end of the current interpolation unchanged, and returns how many there were.
     fn interpolation(&mut self, tokens: &[Token]) -> Result<usize, FormatError> {
         let mut depth = 1;
         for (index, token) in tokens.iter().enumerate() {

@@ -111,7 +111,7 @@ pub struct ScriptIndex {
     pub comments: Vec<Token>,
     /// Indices in `code` of matching brackets.
     pub brackets: Vec<(usize, usize)>,
-    /// Commas between arguments, elements or members: indices in `code` of the open bracket and of the comma.
+    /// Commas between arguments, elements or members. Each pair has the open bracket's and the comma's index in `code`.
     commas: Vec<(usize, usize)>,
     /// Functions first, then all others in the order of the text.
     pub declarations: Vec<Declaration>,
@@ -151,7 +151,7 @@ impl ScriptIndex {
         start + letter.map_or(text.len(), |(offset, _)| offset)
     }
 
-    /// Offset and text of a line, counted from 0, without its end.
+    /// Returns the offset and text of a line, without the line break. Lines are counted from 0.
     pub fn line(&self, line: usize) -> (usize, &str) {
         let Some(&start) = self.lines.get(line) else {
             return (self.text.len(), "");
@@ -160,12 +160,12 @@ impl ScriptIndex {
         (start, text.trim_end_matches('\r'))
     }
 
-    /// Text of a token of `code`; empty after the last one.
+    /// Returns the text of a token in `code`, or an empty string if `at` is past the last token.
     pub fn token(&self, at: usize) -> &str {
         self.code.get(at).map_or("", |token| token.text(&self.text))
     }
 
-    /// Bytes of a token of `code`; the end of the text after the last one.
+    /// Returns the byte range of a token in `code`, or the end of the text if `at` is past the last token.
     pub fn token_range(&self, at: usize) -> Range<usize> {
         let end = self.text.len();
         self.code.get(at).map_or(end..end, |token| token.start..token.end)
@@ -212,7 +212,7 @@ impl ScriptIndex {
         self.declarations.iter().filter(|declaration| declaration.is_function())
     }
 
-    /// The functions of one name; they differ in their numbers of parameters.
+    /// The functions with this name; each has a different number of parameters.
     pub fn functions_named<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Declaration> {
         self.functions().filter(move |function| function.name == name)
     }
@@ -307,7 +307,7 @@ impl ScriptIndex {
             .count()
     }
 
-    /// Returns the function of the innermost unfinished call at an offset, and the number of arguments before it.
+    /// Returns the function of the innermost unfinished call at `offset`, and how many arguments precede `offset`.
     pub fn unfinished_call(&self, offset: usize) -> Option<(&NameUse, usize)> {
         let end = self.code.partition_point(|token| token.end <= offset);
         let mut depth = 0_usize;

@@ -7,7 +7,7 @@ pub enum TokenKind {
     Word,
     /// A number without sign.
     Number,
-    /// A string or character literal, or a part of one around an interpolation, with its quotes.
+    /// A string or character literal, including its quotes. Interpolations split a string into several such tokens.
     String,
     /// A comment, or the shebang line.
     Comment,
@@ -30,7 +30,7 @@ pub struct Token {
     pub start: usize,
     /// Offset after its last byte.
     pub end: usize,
-    /// False for a string without its end.
+    /// False for an unterminated string.
     pub is_closed: bool,
 }
 
@@ -161,7 +161,7 @@ fn next_token(rest: &str) -> Lexeme {
     Lexeme::complete(kind, length)
 }
 
-/// Returns the length of the characters at the beginning of a text that all pass a test.
+/// Returns the length of the longest prefix whose characters all satisfy `is_part`.
 fn prefix_length(rest: &str, is_part: fn(char) -> bool) -> usize {
     rest.find(|letter| !is_part(letter)).unwrap_or(rest.len())
 }
@@ -185,7 +185,7 @@ fn is_word(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
 }
 
-/// Returns the length of the line without its end.
+/// Returns the length of the line without its line break.
 fn line_length(rest: &str) -> usize {
     rest.find(['\r', '\n']).unwrap_or(rest.len())
 }

@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::{Declaration, DeclarationKind, NameUse, ScriptIndex, Target};
 use crate::tokens::{KEYWORDS, TokenKind};
 
-/// Adds declarations and names to an index that has its tokens.
+/// Adds declarations and names to an index that already has its tokens.
 pub(super) fn with_names(index: ScriptIndex) -> ScriptIndex {
     let mut scanner = Scanner {
         index,
@@ -48,7 +48,7 @@ struct PendingBlock {
 #[derive(Debug, Default)]
 struct Scanner {
     index: ScriptIndex,
-    /// Declarations of functions by the index of their `fn`.
+    /// Function declarations, keyed by the index of their `fn` token.
     functions: HashMap<usize, usize>,
     function_names: HashMap<String, usize>,
     /// Visible declarations by name, innermost last.
@@ -79,7 +79,7 @@ impl Scanner {
         self.index.token_range(at)
     }
 
-    /// Index of the name of the function at `fn`; in `fn int.twice()` a type precedes it.
+    /// Index of the function name that follows a `fn` keyword. In `fn int.twice()`, a type precedes the name.
     fn function_name(&self, keyword: usize) -> usize {
         if self.text(keyword + 2) == "." {
             keyword + 3
@@ -342,7 +342,7 @@ impl Scanner {
         (declarations, at)
     }
 
-    /// Declares a list of names for the next block, the body of `function` if there is one.
+    /// Declares a list of names for the next block. If `function` is given, that block is its body.
     /// Returns the index after the list.
     fn block_parameters(&mut self, first: usize, function: Option<usize>) -> usize {
         let depth = self.open.len();
@@ -404,7 +404,7 @@ impl Scanner {
                 let start = self.range(at).start;
                 let declared = &mut self.index.declarations[declaration];
                 declared.full_range.start = start;
-                // the value begins after the name and `=`; the end of the statement sets its end
+                // the value begins after the name and `=`; its end is filled in when the statement ends
                 declared.value = at + 3..at + 3;
                 self.pending.push((depth, declaration));
                 return at + 2;

@@ -1,4 +1,4 @@
-//! Extent and parts of statements, also of those with syntax errors.
+//! Finds the extent and parts of statements, even if they have syntax errors.
 
 use std::ops::Range;
 
@@ -6,7 +6,7 @@ use super::ScriptIndex;
 use crate::tokens::{Token, TokenKind};
 
 impl ScriptIndex {
-    /// Returns the byte range of the innermost statement at an offset, or with `is_outermost` of the top-level one.
+    /// Returns the byte range of the statement at an offset: the top-level one if `is_outermost`, else the innermost.
     pub fn statement_at(&self, offset: usize, is_outermost: bool) -> Range<usize> {
         let at = self.token_at(offset);
 
