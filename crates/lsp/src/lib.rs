@@ -2,7 +2,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `server`, `protocol`, `transport` | requests of the protocol, conversions to its structures, its transport |
+//! | `server`, `protocol`, `transport` | request handling, conversions to the protocol's types, message reading |
 //! | `capabilities` | what the server offers |
 //! | `workspace` | open documents and their modules |
 //! | `types` | evident types, even in unfinished scripts |

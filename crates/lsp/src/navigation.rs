@@ -122,7 +122,7 @@ impl Workspace {
     /// Range of the name at an offset if it can be renamed.
     ///
     /// # Errors
-    /// It is not declared by a script of the user.
+    /// The name is not declared in one of the user's scripts.
     pub(crate) fn prepare_rename(&self, document: &Document, offset: usize) -> Result<Range<usize>, RenameError> {
         let index = &document.index;
         let name = index.name_at(offset).ok_or(RenameError::NoName)?;
@@ -223,13 +223,13 @@ fn conflict(index: &ScriptIndex, ranges: &[Range<usize>], new_name: &str) -> Opt
         }
     }
 
-    // A reference to these targets that we did not rename is an existing name that now collides.
+    // If we did not rename a reference to these targets, it is an existing name that now collides.
     let mut uses = targets.into_iter().flat_map(|target| renamed.references(target));
     let collision = uses.find(|range| !starts.contains(&range.start))?;
     Some(renamed.position(collision.start).line as usize + 1)
 }
 
-/// Functions, and variables and constants of the file.
+/// The functions, and the top-level variables and constants.
 pub(crate) fn symbols(index: &ScriptIndex) -> Vec<DocumentSymbol> {
     let mut declarations: Vec<&Declaration> = index.declarations.iter().collect();
     declarations.sort_by_key(|declaration| declaration.full_range.start);
@@ -262,7 +262,7 @@ fn symbol(index: &ScriptIndex, declaration: &Declaration) -> Option<DocumentSymb
     })
 }
 
-/// Blocks, comments and imports of several lines.
+/// Blocks, comments and imports that span several lines.
 pub(crate) fn folding_ranges(index: &ScriptIndex) -> Vec<FoldingRange> {
     let mut folds = block_folds(index);
     folds.extend(joined_folds(

@@ -39,7 +39,7 @@ impl Reference {
             .filter(move |doc| doc.namespace == name && !doc.is_method)
     }
 
-    /// A function of a module of the standard library.
+    /// Looks up a function in a standard library module.
     pub(crate) fn library_function(&self, module: &str, name: &str) -> Option<&NativeDoc> {
         self.library
             .iter()

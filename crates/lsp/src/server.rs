@@ -28,7 +28,7 @@ use crate::workspace::{Document, Workspace, path_of};
 type RequestResult<T = Value> = Result<T, (ErrorCode, String)>;
 
 /// Serves an editor until it sends `exit` or closes the input.
-/// Returns whether it has requested the shutdown before, as the protocol demands.
+/// Returns whether the editor requested a shutdown first, as the protocol demands.
 pub fn serve(
     host: Arc<dyn ScriptHost>,
     input: impl BufRead + Send + 'static,

@@ -26,7 +26,7 @@ pub(crate) struct Document {
     pub(crate) index: Arc<ScriptIndex>,
 }
 
-/// URI and index of a script, and ranges in it.
+/// A script's URI, its index, and ranges in its text.
 pub(crate) type ScriptRanges = (String, Arc<ScriptIndex>, Vec<Range<usize>>);
 
 /// An imported module.
@@ -136,7 +136,7 @@ impl Workspace {
         uri_of(&file)
     }
 
-    /// References to a function or constant of a module in the scripts that import it.
+    /// Finds references to a module's function or constant in the scripts that import the module.
     pub(crate) fn references_to(&self, module: &str, item: &str) -> Vec<ScriptRanges> {
         let mut references = Vec::new();
         for document in self.scripts_with(&format!("::{item}")) {
