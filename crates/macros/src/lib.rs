@@ -23,16 +23,16 @@ use options::Options;
 /// }
 /// ```
 ///
-/// The first parameters can be `ctx: &Call` and `run: &Run`; the others are the arguments in scripts. If the
-/// first of these is `&mut`, the function is a method. It returns a `Result` with a `NativeError`, an `EngineResult`
-/// for errors of the engine, or a plain value. An `Option<&str>` is an optional string. Functions with `#[rhai_fn]` are
-/// exported unchanged.
+/// The first parameters can be `ctx: &Call` and `run: &Run`; scripts pass the others. If the first script parameter is
+/// `&mut`, the function is a method. A function returns a `Result` with a `NativeError`, an `EngineResult` for engine
+/// errors, or a plain value. An `Option<&str>` is an optional string. Functions with `#[rhai_fn]` are exported
+/// unchanged.
 ///
 /// A function with an option map has a parameter of the type `CallOptions`, and declares the keys as strings or as
 /// constant lists: `#[options(COMMON_OPTIONS, "overwrite")]`. With `#[required_options(…)]`, scripts cannot omit the
 /// map. Other keys are rejected before the function runs. The module's `DECLARED_OPTIONS` has all declarations.
 ///
-/// The functions can also be called from Rust. Those that the engine calls are in the inner module `exports`: they add
+/// The functions can also be called from Rust. The engine calls wrappers in the inner module `exports`, which add the
 /// function name and position to errors.
 #[proc_macro_attribute]
 pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {

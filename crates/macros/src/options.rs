@@ -59,7 +59,7 @@ fn is_required(attribute: &Attribute) -> bool {
     attribute.path().is_ident("required_options")
 }
 
-/// Position of the parameter `CallOptions` among those that a script writes between the parentheses.
+/// Position of the `CallOptions` parameter among the arguments that a script writes between the parentheses.
 fn options_position(function: &ItemFn) -> Option<usize> {
     let types = function.sig.inputs.iter().filter_map(|parameter| match parameter {
         FnArg::Typed(parameter) => Some(&*parameter.ty),
