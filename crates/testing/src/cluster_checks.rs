@@ -72,7 +72,8 @@ fn count_keys(agency: &AgencyClient, path: &str) -> Result<usize, ClientError> {
     })
 }
 
-/// The current state of agency and servers. `None` if the agency (or the frontend, if there is none) does not respond.
+/// The current state of the agency and servers. `None` if the agency does not respond, or if there is no agency and the
+/// frontend does not respond.
 pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
     let mut snapshot = match (host.probe_agency(PROBE_TIMEOUT), host.deployment()) {
         (Some(agency), _) => StateSnapshot::of_agency(&agency).ok()?,
@@ -116,7 +117,7 @@ pub(crate) fn take_snapshot(host: &TestHost) -> Option<StateSnapshot> {
     Some(snapshot)
 }
 
-/// The agency's tree without what servers write all the time; `None` if the agency does not respond.
+/// The agency's tree without the keys that servers update constantly; `None` if the agency does not respond.
 pub(crate) fn agency_tree(host: &TestHost) -> Option<Value> {
     let mut tree = host.probe_agency(PROBE_TIMEOUT)?.read(&["/"]).ok()?;
     let supervision = tree.pointer_mut(paths::SUPERVISION).and_then(Value::as_object_mut);

@@ -72,8 +72,8 @@ impl LogPosition {
     }
 }
 
-/// A note with both names of the servers in these events. They can differ, because the agency numbers servers as they
-/// register, and the runner numbers them as it starts them.
+/// A note that gives the agency's and the runner's name for the servers in these events. The names can differ: the
+/// agency numbers servers in order of registration, and the runner in start order.
 pub(crate) fn server_names(host: &TestHost, events: &[Event]) -> Option<String> {
     let cluster = host.cluster().filter(|_| !events.is_empty())?;
     let cluster = cluster.with_control(cluster.control().independent_after(LOG_TIMEOUT));

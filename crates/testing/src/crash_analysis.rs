@@ -1,4 +1,4 @@
-//! Puts the crashes, hangs and sanitizer reports of servers into failures.
+//! Turns server crashes, hangs and sanitizer reports into failures.
 
 use std::time::Duration;
 

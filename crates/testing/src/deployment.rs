@@ -43,7 +43,7 @@ impl TestHost {
         Ok(())
     }
 
-    /// The servers of the target, of which only the frontend may be within reach.
+    /// The target's servers. The frontend may be the only one that is reachable.
     pub(crate) fn deployment(&self) -> Option<Cluster> {
         match self.context().extension::<Discovery>().0.get() {
             Some(discovered) => Some(discovered.cluster.clone()),
@@ -58,7 +58,7 @@ impl TestHost {
             return self.own_cluster();
         };
 
-        // The endpoint of an agent says nothing about the others: it may be a forwarded port, or serve a dump.
+        // Reaching one agent says nothing about other servers: its endpoint may be a forwarded port, or serve a dump.
         let reaches_others = discovered.agency.is_some() && !discovered.is_at_agent;
         (reaches_others || discovered.cluster.backend().is_single()).then(|| discovered.cluster.clone())
     }

@@ -108,7 +108,7 @@ fn is_suite_to_run(path: &Path) -> bool {
     cfg!(feature = "javascript") && !is_replaced && is_ported_suite(path)
 }
 
-/// The JavaScript beside a script, `NAME.js` or `NAME.inc`, if it has changed after the script.
+/// The JavaScript file (`NAME.js` or `NAME.inc`) beside a script, if it is newer than the script.
 pub(crate) fn newer_original(script: &Path) -> Option<PathBuf> {
     let stem = has_extension(script, "rhai").then(|| script.with_extension(""))?;
     let original = if has_extension(&stem, "inc") {
@@ -157,7 +157,7 @@ fn text_of(path: &Path) -> Option<String> {
 ///
 /// This looks at the text only, so that a suite with a syntax error is found and fails.
 fn is_javascript_suite(source: &str) -> bool {
-    // without the lines of comments
+    // ignore comment lines
     let code: Vec<&str> = source
         .lines()
         .map(str::trim_start)

@@ -15,7 +15,7 @@ use crate::{TestResult, Timeline};
 /// Timeout for the state of the servers.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Maximum length of a file or test name within the name of a dump. Mocha titles can be whole sentences.
+/// Maximum length of a file name or test name within a dump's name. Mocha titles can be whole sentences.
 const MAX_NAME_CHARS: usize = 80;
 
 /// Takes the place of `zip` in the name of the dump.
@@ -36,7 +36,7 @@ fn plain_name(name: &str) -> String {
     words.join("_").chars().take(MAX_NAME_CHARS).collect()
 }
 
-/// Writes the dump and the timeline of a test in `file` to `folder`, and adds the paths or errors to its result.
+/// Writes a test's dump and timeline to `folder`, and adds their paths or any errors to the test's result.
 pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Duration, result: &mut TestResult) {
     let stem = dump_stem(file, &result.name);
     let mut timeline_file = folder.join(&stem).with_extension(TIMELINE_EXTENSION);

@@ -27,13 +27,13 @@ use crate::{
     cluster_checks, crash_analysis,
 };
 
-/// Skip reason of the tests after a failure with [`TestSettings::keep`].
+/// Why the remaining tests are skipped after a failure if [`TestSettings::keep`] is set.
 const CLUSTER_KEPT: &str = "the cluster is kept as it was at the failure";
 
 /// Skip reason of tests that [`Observer::should_run`] rejects.
 const NOT_REQUESTED: &str = "not requested";
 
-/// Skip reason of a file for arangosh that ends without tests.
+/// Why an arangosh file is skipped if it ends without running any tests.
 const NO_SUITE: &str = "the file runs no suite here";
 
 /// Skip reason of tests whose `jsunity.run` is not reached.
@@ -79,7 +79,7 @@ pub(crate) struct FileHost<'a> {
     pub(crate) last: Option<StateSnapshot>,
     /// The test after which each new object was found.
     first_seen: BTreeMap<String, String>,
-    /// Knows the crashes and the errors of sanitizers that have been reported.
+    /// Tracks which crashes and sanitizer errors have been reported.
     monitor: IncidentMonitor,
     /// Set once a crash has been reported.
     has_crashed: bool,
@@ -171,7 +171,7 @@ impl<'a> FileRun<'a> {
         Ok(self.added_tests(script, &host.suites))
     }
 
-    /// The selected tests of suites, without those that are functions of the file.
+    /// The selected tests in these suites, except tests that are functions of the file.
     fn added_tests(&self, script: &TestScript, suites: &[TestSuite]) -> Vec<String> {
         let names = suites.iter().flat_map(|suite| &suite.tests).map(|(name, _)| name);
         let added = names.filter(|name| !script.tests.contains(name));
@@ -233,7 +233,7 @@ impl<'a> FileRun<'a> {
         remaining.to_vec()
     }
 
-    /// Runs those `tests` that belong to the suite for which the file waits, and removes those that have ended.
+    /// Runs the `tests` in the suite that the file is waiting for, and removes the finished tests from the list.
     fn run_awaited_suite(&mut self, host: &mut FileHost<'a>, suite: usize, tests: &mut Vec<String>) -> SuiteCounts {
         let own: Vec<String> = tests
             .extract_if(.., |test| host.suite_of(test) == Some(suite))
@@ -249,7 +249,7 @@ impl<'a> FileRun<'a> {
         counts
     }
 
-    /// Skips and removes the `tests` whose suite the file has not run. Says so if it has no tests at all.
+    /// Skips and removes the `tests` whose suite the file has not run. Also reports a file that has no tests at all.
     fn skip_missing_tests(&mut self, host: &FileHost<'_>, tests: &mut Vec<String>) {
         let script = host.script;
         let missing: Vec<String> = tests.extract_if(.., |test| !host.has_test(test)).collect();
@@ -270,7 +270,7 @@ impl<'a> FileRun<'a> {
         }
     }
 
-    /// Ends the tests that have not run when a statement of the file fails, or skips the file.
+    /// Ends the remaining tests after a top-level statement has failed or has skipped the file.
     fn end_after_load(&mut self, host: &FileHost<'_>, tests: &[String], failure: &Failure) {
         match skip_reason(failure) {
             Some(reason) if self.result.tests.is_empty() => self.result.skip_reason = Some(reason),
@@ -451,7 +451,7 @@ impl<'a> FileRun<'a> {
         Ok(())
     }
 
-    /// Runs the phase `runSetup` if the file has it, with the restart after it.
+    /// If the file has the phase `runSetup`, runs it and performs the restart that follows it.
     fn run_setup(&mut self, mut host: FileHost<'a>) -> Result<FileHost<'a>, Box<Failure>> {
         if !host.script.phases.contains(&LoadPhase::RunSetup) {
             return Ok(host);
@@ -467,7 +467,7 @@ impl<'a> FileRun<'a> {
             return Err(host.host.failure(Phase::Load, *error, host.settings).into());
         }
 
-        // the data of this phase is meant to stay, and it may end with a crash
+        // the data written in this phase is meant to stay, and the phase may end with a crash
         host.before = cluster_checks::take_snapshot(&host.host);
         host.tree_before = None;
         host.monitor.ignore_past(&host.host.clusters());
@@ -556,7 +556,7 @@ impl<'a> FileRun<'a> {
     /// Undoes the faults of a failed test. Returns whether the host can be used for another one.
     fn recover(&self, host: &FileHost<'_>, result: &mut TestResult) -> bool {
         let is_shared = self.runner.hosts.shares_servers();
-        // a new host has a new cluster, unless that is shared
+        // a new host gets a new cluster, unless the cluster is shared
         if !is_shared && (result.timed_out() || host.has_crashed) {
             return false;
         }
@@ -612,8 +612,8 @@ impl<'a> FileRun<'a> {
         children.failures(&host.first_seen)
     }
 
-    /// Skips all tests if the script has requested it, or fails them. If the emulator may be the cause of either, they
-    /// are unsupported.
+    /// Skips all tests if the script has requested it, and fails them otherwise. If the emulator may have caused the
+    /// skip or failure, the tests count as unsupported instead.
     fn end_all(&mut self, tests: &[String], failure: &Failure) {
         if !self.unsupported.is_empty() {
             for name in tests {
@@ -679,7 +679,7 @@ impl<'a> FileRun<'a> {
     }
 }
 
-/// The run of tests with the same hooks.
+/// A run of tests that share the same hooks.
 struct SuiteRun<'r, 'a> {
     file: &'r mut FileRun<'a>,
     host: &'r mut FileHost<'a>,
@@ -741,7 +741,7 @@ impl sequence::Suite for SuiteRun<'_, '_> {
 }
 
 impl FileHost<'_> {
-    /// Runs the statements of the file. Whenever they wait for a suite, it is added and `run_suite` is called.
+    /// Runs the file's statements. Whenever they wait for a suite, adds that suite and calls `run_suite`.
     fn load(&mut self, mut run_suite: impl FnMut(&mut Self) -> Option<SuiteCounts>) -> Result<(), Box<Failure>> {
         let host = self.host.clone();
         let loaded = host.load(None, self.path, self.script, self.settings, |suite| {
@@ -793,7 +793,7 @@ impl FileHost<'_> {
         notes.collect()
     }
 
-    /// The suite with a test; `None` if the test is a function of the file.
+    /// The suite that contains a test; `None` if the test is a function of the file.
     fn suite_of(&self, test: &str) -> Option<usize> {
         self.suites
             .iter()
@@ -804,7 +804,7 @@ impl FileHost<'_> {
         self.suites.get(self.suite?)
     }
 
-    /// Failures for the crashes and the errors of sanitizers since the last call.
+    /// Returns a failure for each crash and sanitizer error since the last call.
     pub(crate) fn new_incidents(&mut self) -> Vec<Failure> {
         let interrupted = || self.host.is_cancelled() || self.settings.has_ended();
         let incidents = self.monitor.new_incidents(&self.host.clusters(), &interrupted);
@@ -829,7 +829,7 @@ fn cluster_failure(error: ScriptError) -> Box<Failure> {
     Box::new(Failure::new(Phase::Cluster, error))
 }
 
-/// Failure of a file `*_test.rhai` without tests: they are probably misspelt.
+/// The failure for a `*_test.rhai` file without tests, whose function names are probably misspelt.
 fn no_tests() -> Failure {
     let error = ScriptError::new("test.no_tests", "the file has no tests").with_hint(
         "tests are functions whose names begin with test_; `test::skip(\"why\");` outside of functions skips the file",

@@ -26,7 +26,7 @@ pub trait HostFactory: Sync {
     /// Options of `cluster::launch` for a file without `fn cluster()`, if any were configured.
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>>;
 
-    /// Returns whether the settings of this file allow unsupported tests, whatever those of the run say.
+    /// Returns whether this file's settings allow unsupported tests, regardless of the run's settings.
     fn allows_unsupported(&self, file: &Path) -> bool;
 
     /// Returns whether each file gets a single server instead of a cluster.
@@ -56,9 +56,9 @@ pub struct ServerRequest<'a> {
 /// Code for [`ScriptHost::run`].
 #[allow(missing_debug_implementations, reason = "it has a callback")]
 pub enum Code<'a> {
-    /// The statements of a file outside of functions, and its text from [`ScriptHost::compile`].
+    /// A file's top-level statements. The string is the file's text, as returned by [`ScriptHost::compile`].
     ///
-    /// The callback is called whenever they wait in `test::await_suite`, and returns their next timeout.
+    /// The callback runs whenever the statements wait in `test::await_suite`, and returns their next timeout.
     File(&'a Path, &'a str, &'a mut dyn FnMut() -> Duration),
     /// Statements that the runner supplies.
     Text(&'a str),
@@ -79,12 +79,12 @@ pub enum Completion {
     Exited(i64),
 }
 
-/// Runs the code of one test file. Its servers stop when it is dropped, unless there is another handle of them.
+/// Runs the code of one test file. Dropping the host stops its servers, unless another handle refers to them.
 pub trait ScriptHost {
     /// The state of its runs.
     fn context(&self) -> &Arc<NativeContext>;
 
-    /// Returns the Rhai of a file and its compiled form. Nothing runs, but its functions can be called afterwards.
+    /// Returns a file's Rhai source and compiled form. Nothing runs, but the file's functions can be called afterwards.
     ///
     /// # Errors
     /// The file cannot be read, translated or compiled.
@@ -102,7 +102,7 @@ pub trait ScriptHost {
     /// The servers do not start.
     fn agency(&self, timeout: Duration) -> HostResult<Option<AgencyClient>>;
 
-    /// A client for reads with this timeout, which the deadline of a run does not end.
+    /// A client for reads with this timeout. The deadline of a run does not apply to it.
     fn probe_agency(&self, timeout: Duration) -> Option<AgencyClient>;
 
     /// Adds location, stack trace and hint to an error of the script with this name.

@@ -1,4 +1,4 @@
-//! The protocols of ArangoDB's test runners: `getOptions`, `runSetup`, and those that we do not have.
+//! The protocols of ArangoDB's test runners: implements `getOptions` and `runSetup`, and detects unsupported ones.
 
 use std::path::Path;
 
@@ -55,7 +55,7 @@ const AUTHENTICATION: &str = "server.authentication";
 /// Options that already apply during `runSetup`, because a rolling restart cannot change them.
 const INITIAL_OPTIONS: [&str; 2] = [AUTHENTICATION, "database.password"];
 
-/// The secret for a file that turns authentication on without one. It protects nothing: `root` has no password.
+/// The secret for a file that turns on authentication but gives no secret. It protects nothing: `root` has no password.
 const DEFAULT_SECRET: &str = "agencysh-test";
 
 /// Fails if the path of a suite shows that it needs a protocol that we do not have.
@@ -73,7 +73,7 @@ pub(crate) fn check_path(path: &Path) -> HostResult<()> {
     protocol.map_or(Ok(()), |(_, name, steps)| Err(refusal(name, steps)))
 }
 
-/// Fails if a file that has run no suite defines a function `main` for that purpose, but never calls it.
+/// Fails if a file has run no suite, and defines a function `main` to run one but never calls it.
 pub(crate) fn check_entry_point(script: &TestScript) -> HostResult<()> {
     let index = ScriptIndex::new(script.text.clone());
     let is_declared = index.has_tokens(&["fn", "main"]) || index.has_tokens(&["main", "="]);
@@ -96,7 +96,7 @@ pub(crate) struct FileOptions {
     launch: Map<String, Value>,
     /// Names and values for the command line of all servers. A name may be repeated.
     arguments: Vec<(String, String)>,
-    /// The names as the file has them.
+    /// The option names as written in the file.
     pub(crate) names: Vec<String>,
 }
 
@@ -158,7 +158,7 @@ impl FileOptions {
         }
     }
 
-    /// The servers of a file at their first start. With `runSetup`, they get most options only at the restart.
+    /// The requirements for the servers' first start. With `runSetup`, most options apply only after the restart.
     pub(crate) fn requirements(&self, script: &TestScript) -> ClusterRequirements {
         let mut initial = self.arguments.clone();
         if script.phases.contains(&LoadPhase::RunSetup) {
@@ -206,7 +206,7 @@ pub(crate) fn run_setup(
     host.connect(settings.time_limit_from_now().for_host(&host.context().control))?;
     restart(&cluster, options, is_recovery).map_err(|error| failed_restart(with_causes(&error)))?;
 
-    // this only waits for the health of the servers: failure points from their options stay
+    // this only waits until the servers are healthy: failure points set by their options stay active
     let faults = cluster_checks::take_snapshot(host).unwrap_or_default().faults;
     healing::heal(host, &faults).map_err(|error| failed_restart(with_causes(&error)))?;
 

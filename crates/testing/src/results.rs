@@ -140,7 +140,7 @@ pub struct TestResult {
     pub name: String,
     /// The result.
     pub verdict: Verdict,
-    /// Failures in order; for a flaky test those of the last failed attempt.
+    /// The failures in order. For a flaky test, they come from the last failed attempt.
     pub failures: Vec<Failure>,
     /// Reason if it was skipped.
     pub skip_reason: Option<String>,
@@ -199,7 +199,7 @@ impl TestResult {
         }
     }
 
-    /// A sentence with what is [unsupported](Self::unsupported) and the remedy; `None` if there is nothing.
+    /// A sentence that says what is [unsupported](Self::unsupported) and what to do; `None` if nothing is unsupported.
     pub fn unsupported_message(&self) -> Option<String> {
         let features = self.unsupported.join(", ");
         (!features.is_empty())
@@ -248,9 +248,9 @@ pub struct FileResult {
     pub output: String,
     /// Additional information.
     pub notes: Vec<String>,
-    /// Its cluster, if it has failed with [`TestSettings::keep`](crate::TestSettings::keep).
+    /// The file's cluster, if the file failed and [`TestSettings::keep`](crate::TestSettings::keep) is set.
     pub kept: Option<KeptCluster>,
-    /// Duration of the start of its servers and of its statements outside of functions.
+    /// Time taken to start the file's servers and run its top-level statements.
     pub start: Duration,
     /// Duration of `set_up_all`.
     pub set_up_all: Duration,

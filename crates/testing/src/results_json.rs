@@ -88,7 +88,7 @@ impl Failure {
 
 impl Event<'_> {
     /// An object with `event` (`run_began`, `file_began`, `test_began`, `test_ended` or `file_ended`) and the members
-    /// of the event; those of a result are in the same object, with the number of tests as `tests` of a file.
+    /// of the event. A result's members are merged into the same object; for a file, `tests` is the number of tests.
     pub fn to_json(&self) -> Value {
         let (mut event, result) = match self {
             Self::RunBegan { files, tests } => {

@@ -294,7 +294,7 @@ impl<'a> Runner<'a> {
         file_tags::unmet_tag(path, is_single, features)
     }
 
-    /// Asks the running servers, or else servers that are started for this purpose, as for a suite at `path`.
+    /// Asks the servers for their features. If no servers are running, starts them as for a suite at `path`.
     fn ask_for_features(&self, path: &Path) -> Option<Features> {
         let request = ServerRequest {
             requirements: &ClusterRequirements::by_default(self.hosts.default_cluster(path), true),
@@ -335,7 +335,7 @@ impl<'a> Runner<'a> {
     }
 }
 
-/// Returns whether a result must not be replaced by that of the next seed.
+/// Returns whether a result is final, so that the next seed must not be tried.
 fn ends_search(result: &FileResult) -> bool {
     result.has_failed_once() || !result.succeeded()
 }

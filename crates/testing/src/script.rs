@@ -93,7 +93,7 @@ pub(crate) struct TestScript {
     pub(crate) adds_suites: bool,
     /// True for a suite of jsunity or mocha, or its translation.
     pub(crate) is_ported: bool,
-    /// True if its test functions run where it calls `jsunity::run_tests`, and not after its statements.
+    /// True if the test functions run when the file calls `jsunity::run_tests`, rather than after its last statement.
     pub(crate) runs_own_tests: bool,
     /// The phases that it asks for with `test::in_phase`.
     pub(crate) phases: Vec<LoadPhase>,
@@ -176,7 +176,7 @@ impl TestScript {
     }
 }
 
-/// Returns whether a script loads a module that is not in the standard library: that may add suites, too.
+/// Returns whether a script loads a module from outside the standard library. Such a module may add suites, too.
 fn imports_own_module(index: &ScriptIndex) -> bool {
     let mut paths = index.imports().chain(index.requires()).map(|(path, _)| path);
     paths.any(|path| stdlib::module_source(path.strip_prefix("stdlib/").unwrap_or(path)).is_none())

@@ -129,7 +129,7 @@ fn path_suffixes(path: &str) -> impl Iterator<Item = &str> {
 #[derive(Debug, Clone, Default)]
 pub struct Selection {
     /// Patterns for `file::test` or the test name alone; tests must match one of them, if there are any. A plain
-    /// word matches any part of the name of the test, or of the name of its file without the directories.
+    /// word matches any part of the test's name or of its file's name (without the directories).
     pub filters: Vec<Glob>,
     /// Only these tests, as `file::test`, or `file` for all tests of a file.
     pub only: Option<BTreeSet<String>>,
@@ -137,7 +137,7 @@ pub struct Selection {
     pub shard: Option<TestShard>,
     /// Selection by tags in file names.
     pub file_tags: FileTags,
-    /// Files that were named explicitly and not found in a directory.
+    /// Files that were named explicitly, rather than found by searching a directory.
     pub named: BTreeSet<PathBuf>,
 }
 

@@ -18,8 +18,8 @@ pub struct TestSettings {
     pub retries: u32,
     /// Number of runs of each file.
     pub rounds: u32,
-    /// Number of seeds with which each file on a simulated cluster runs, until it fails; at least one. Only the last of
-    /// these runs is reported.
+    /// How many seeds to try for each file on a simulated cluster; at least one. The first failure ends the search, and
+    /// only the last run is reported.
     pub seeds: u32,
     /// True if the start and the end of each test are written to the agency.
     pub marks: bool,
@@ -27,7 +27,7 @@ pub struct TestSettings {
     pub strict: bool,
     /// True if a run succeeds even with [unsupported](crate::Verdict::Unsupported) tests.
     pub allow_unsupported: bool,
-    /// Checks of remaining objects to skip; see [`ISOLATION_CHECKS`](super::ISOLATION_CHECKS).
+    /// The checks for leftover objects that are skipped; see [`ISOLATION_CHECKS`](super::ISOLATION_CHECKS).
     pub skipped_checks: Vec<String>,
     /// Directory for dumps of the agency after failed tests; `None` disables them.
     pub dumps: Option<PathBuf>,

@@ -61,7 +61,7 @@ impl FileHost<'_> {
         }
     }
 
-    /// Ends the faults that the last attempt has added, and notes it. Returns whether the cluster is healthy again.
+    /// Undoes the last attempt's faults, and adds a note to `result`. Returns whether the cluster is healthy again.
     pub(crate) fn heal(&self, result: &mut TestResult) -> bool {
         // without the earlier state, the test's faults cannot be distinguished from other faults
         if self.last.is_none() && self.host.cluster().is_some() {
@@ -182,7 +182,7 @@ impl FileHost<'_> {
         result.notes.extend(notes);
     }
 
-    /// Calls the hook of a phase if the file has it, with the name of the test if it takes one.
+    /// Calls the file's hook for a phase, if there is one. Passes the test's name if the hook has a parameter.
     pub(crate) fn call_hook(&self, phase: Phase, test: Option<&str>) -> (Option<Failure>, Duration) {
         let name = phase.name();
         if !self.has_hook(name) || self.omitted_hook(name).is_some() {
@@ -245,7 +245,7 @@ impl FileHost<'_> {
     }
 }
 
-/// The verdict after an attempt; `passed` if that had no failure.
+/// The verdict after an attempt. `passed` says that the attempt had no failure.
 fn verdict(result: &TestResult, passed: bool) -> Verdict {
     let of_attempt = if !result.unsupported.is_empty() {
         Verdict::Unsupported

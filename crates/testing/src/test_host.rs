@@ -36,9 +36,9 @@ impl Deref for TestHost {
 }
 
 impl TestHost {
-    /// Runs the statements of the file outside of functions. Returns their value, and the suites that they add.
+    /// Runs the file's top-level statements. Returns their value, and the suites that they add.
     ///
-    /// `run_suite` gets each suite for which they wait. If it returns `None`, they end there, without an error.
+    /// `run_suite` gets each suite that the file waits for. If it returns `None`, the file ends without an error.
     pub(crate) fn load(
         &self,
         phase: Option<LoadPhase>,
@@ -86,11 +86,11 @@ impl TestHost {
         Ok(self.load(Some(phase), path, script, settings, |_| None)?.0)
     }
 
-    /// Runs code that must return normally; errors call it `name`.
+    /// Runs code that must return normally. Error messages refer to the code as `name`.
     pub(crate) fn call(&self, name: &str, code: Code<'_>, limit: TimeLimit) -> HostResult<Dynamic> {
         let context = self.context();
         context.extension::<TimeoutTrace>().begin_run();
-        // the wait of an earlier call must not appear in a timeout of this one
+        // if this call times out, the error must not show what an earlier call was waiting for
         self.test_registry().take_interrupted_wait();
 
         // a panic in an added function or a hook fails one test; the host remains usable
@@ -136,7 +136,7 @@ impl TestHost {
         self.adapt_hint(error)
     }
 
-    /// The failure for an error of a script; after a timeout, with what the servers are doing.
+    /// Converts a script error to a failure. After a timeout, the failure also shows what the servers are doing.
     pub(crate) fn failure(&self, phase: Phase, error: ScriptError, settings: &TestSettings) -> Failure {
         let mut failure = Failure::new(phase, error);
         let may_debug = self.context().require(Permission::Processes).is_ok();
@@ -166,7 +166,7 @@ impl TestHost {
         })
     }
 
-    /// The cluster of the target, and those that the file has launched.
+    /// The target's cluster, and the clusters that the file has launched.
     pub(crate) fn clusters(&self) -> Vec<Cluster> {
         self.context()
             .extension::<Clusters>()

@@ -117,7 +117,7 @@ fn file_tree(file: &FileResult, render: RenderError) -> Value {
         .find(|failure| failure.phase == Phase::Isolation);
     let Some(failure) = isolation else { return tree };
 
-    // the framework replaces all results of the file by such a failure
+    // in arangosh's framework, such a failure replaces all of the file's results
     let check = failure
         .error
         .context

@@ -1,6 +1,6 @@
 //! Reports for other programs, as text. The caller decides where they go.
 //!
-//! There is a file for each format: `junit`, `tap`, `jsonl`, `github`, and `legacy` for those of arangosh.
+//! There is a file for each format: `junit`, `tap`, `jsonl`, `github`, and `legacy` for arangosh's formats.
 
 pub mod github;
 pub mod jsonl;

@@ -132,7 +132,7 @@ fn original_line(sources: &Sources, line: &ScriptLine) -> Option<SourceLine> {
     Some(SourceLine::from(&sources.original_location(location)))
 }
 
-/// Describes a request that has ended at `end`. If its response is in `lost`, this moves it into the result.
+/// Describes a request that ended at `end`. If `lost` contains its response, the response is moved into the result.
 fn test_request(
     request: NotableRequest,
     end: SystemTime,

@@ -25,8 +25,8 @@ const MIN_COLLAPSED: usize = 3;
 const SLOW_REQUEST: Duration = Duration::from_millis(500);
 
 impl Timeline {
-    /// The lines that fit on a screen: repeats are collapsed, and of the rest the test's own entries and those nearest
-    /// to the failure are kept. If anything is missing, the last line says so.
+    /// The lines that fit on a screen. Repeats are collapsed; then the test's own entries and the entries nearest to
+    /// the failure take priority. If anything is left out, the last line says so.
     pub fn summary(&self) -> String {
         let rows = collapse(&self.entries);
         let shown = select(&rows);
