@@ -44,7 +44,7 @@ pub struct DumpProgress<'a> {
     pub received: &'a [u64],
 }
 
-/// Takes a dump of these agents with the connections and credentials of a client.
+/// Takes a dump of these agents, using a client's connections and credentials.
 ///
 /// `check` is called every few milliseconds; if it returns an error, the dump is cancelled. After
 /// [`DumpOptions::total_timeout`] the data received so far is kept. `more_secrets` are masked like the client's

@@ -24,7 +24,7 @@ pub struct RecordedEntry {
 const MAX_DEPTH: usize = 500;
 
 impl RecordedEntry {
-    /// The time of the entry; the first one of a log has none.
+    /// The time of the entry. A log's first entry has no time.
     pub fn time(&self) -> Option<SystemTime> {
         let millis = u64::try_from(self.millis?).ok().filter(|millis| *millis > 0)?;
         SystemTime::UNIX_EPOCH.checked_add(Duration::from_millis(millis))

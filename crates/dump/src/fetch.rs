@@ -222,7 +222,7 @@ impl Fetcher<'_> {
         };
 
         let is_valid = problem.is_none();
-        // text is kept to show what the agent sent, whereas JSON that lacks the member has produced no output
+        // a non-JSON body is kept to show what the agent sent; JSON without the member leaves nothing to keep
         if is_valid || !summary.is_json {
             let extension = if is_valid { "json" } else { "txt" };
             fetched.add_file(

@@ -1,8 +1,8 @@
 //! Dumps of an agency: the data of every agent that still responds, in one archive.
 //!
-//! [`dump_agency`] requests configuration, state with log, and tree from all agents in parallel. Each response streams
-//! through a filter that masks secrets into the archive; none is held in memory. Crashed, suspended and failing agents
-//! do not stop the dump: the manifest records their errors. [`Dump`] reads dumps and other recordings.
+//! [`dump_agency`] requests configuration, state (with log) and tree from all agents in parallel. Responses are not
+//! held in memory: they stream into the archive through a filter that masks secrets. Crashed, suspended and failing
+//! agents do not stop the dump: the manifest records their errors. [`Dump`] reads dumps and other recordings.
 //!
 //! * `options`: agents, destination, format, timeouts
 //! * `create`, `fetch`: request and store

@@ -382,7 +382,7 @@ impl Masker {
         self.is_secret_next = names::is_secret(name) || self.credentials_depth.is_some() && names::is_credential(name);
     }
 
-    /// Processes text that is not JSON, up to a possible partial secret; returns its length.
+    /// Processes non-JSON text, stopping where an incomplete secret may begin. Returns the number of bytes processed.
     fn process_text(&mut self, data: &[u8], secrets: &SecretMasker, is_end: bool) -> usize {
         // malformed JSON outside of the selected member is discarded, any other text is written
         if self.member.is_some() && !self.in_member && !self.open.is_empty() {
@@ -429,7 +429,7 @@ fn quoted(content: &[u8]) -> Vec<u8> {
     [b"\"", content, b"\""].concat()
 }
 
-/// Number of bytes before the closing quote; `None` if that is missing.
+/// Number of bytes before the closing quote; `None` if there is no closing quote.
 fn string_length(content: &[u8]) -> Result<Option<usize>, NotJson> {
     let mut at = 0;
     loop {

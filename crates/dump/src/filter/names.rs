@@ -22,12 +22,12 @@ pub(super) fn is_secret(name: &[u8]) -> bool {
     SECRET_NAME.is_match(name)
 }
 
-/// Returns whether a member holds the licence or users: the emulator's, or documents of ArangoDB's `_users`.
+/// Returns whether a member holds the licence, the emulator's users, or documents from ArangoDB's `_users`.
 pub(super) fn holds_credentials(name: &[u8]) -> bool {
     segments(name).any(|segment| matches!(segment, b".license" | b"Users" | b"authData"))
 }
 
-/// Returns whether a member is secret within the licence or a user. Elsewhere, it could be a database name.
+/// Returns whether a member of the licence or of a user is secret. Elsewhere, the same name could belong to a database.
 pub(super) fn is_credential(name: &[u8]) -> bool {
     segments(name)
         .next_back()

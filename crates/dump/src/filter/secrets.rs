@@ -39,7 +39,7 @@ impl SecretMasker {
         }
     }
 
-    /// Masks the credentials of a client, and more secrets.
+    /// Creates a masker for a client's credentials and the secrets in `more`.
     ///
     /// # Errors
     /// A token cannot be signed.
@@ -67,8 +67,8 @@ impl SecretMasker {
         self.json.is_match(json)
     }
 
-    /// Masks the secrets that begin before `end` in the content of a JSON string, or in another text. Returns the
-    /// masked text, `None` without secrets, and the length of the processed input, which is at least `end`.
+    /// Masks the secrets that begin before `end` in `text`, which is either plain text or the content of a JSON string.
+    /// Returns the masked text (`None` if no secret was found) and the number of bytes processed, at least `end`.
     pub(super) fn mask(&self, text: &[u8], end: usize, is_json: bool) -> (Option<Vec<u8>>, usize) {
         let finder = if is_json { &self.json } else { &self.text };
         let mut masked = Vec::new();
@@ -127,7 +127,7 @@ fn escape_non_ascii(text: &str, is_upper_case: bool) -> String {
     encoded.collect()
 }
 
-/// Returns whether `at` is within an escape sequence; a character begins at `from`.
+/// Returns whether `at` is within an escape sequence. `from` must be the start of a character.
 fn is_in_escape(text: &[u8], from: usize, at: usize) -> bool {
     let mut position = from;
     while position < at

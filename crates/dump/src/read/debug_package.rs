@@ -66,7 +66,7 @@ pub(super) fn is_tar(content: &[u8]) -> bool {
     decompressed(content).read_exact(&mut header).is_ok() && header.ends_with(TAR_MAGIC) && header.contains(&0)
 }
 
-/// The recorded response with the agency of the only deployment.
+/// Returns the recorded agency response. The package must contain only one deployment.
 pub(super) fn read(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Result<Value> {
     let response = read_deployments(path, content, cancel).and_then(|files| parse_only_deployment(path, files, cancel));
 
@@ -100,7 +100,7 @@ fn read_deployments(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Res
             .enumerate()
             .find_map(|(at, file)| Some((at, name.strip_suffix(file)?)));
         if let Some((at, folder)) = agency_file.filter(|_| entry.size() > 0) {
-            // several deployments are an error, which needs only their names
+            // more than one deployment is an error, and the message needs only their names
             let is_only = deployments.keys().all(|known| known == folder);
             let text = if is_only {
                 Some(read_all(path, entry, cancel)?)

@@ -49,7 +49,7 @@ impl Dump {
         Self::open_restricted(path, Arc::new(|_| true), cancel)
     }
 
-    /// Like [`Dump::open`], but now and later reads only the files and directories that `may_read` accepts.
+    /// Like [`Dump::open`], but the dump only ever reads files and directories that `may_read` accepts.
     ///
     /// # Errors
     /// As [`Dump::open`], and [`DumpError::Forbidden`] if `may_read` rejects a path.

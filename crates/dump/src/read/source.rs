@@ -193,7 +193,7 @@ fn is_dump_file(name: &str) -> bool {
     name == manifest::MANIFEST_FILE || kinds.iter().any(|kind| name.starts_with(kind))
 }
 
-/// The dumps in a directory such as the one of `dump --output`.
+/// Finds the dumps in a directory, such as one given to `dump --output`.
 fn find_dumps<'a>(folder: &Path, names: &'a [String]) -> Vec<&'a str> {
     names
         .iter()

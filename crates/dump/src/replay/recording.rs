@@ -126,7 +126,7 @@ impl RecordedLog {
         self.entries.get(position)
     }
 
-    /// The index at which a replay starts: that of the snapshot, or 0 if the log is complete.
+    /// The index at which a replay starts: the snapshot's index, or 0 if the log is complete.
     pub fn first_index(&self) -> u64 {
         let is_complete = self.entries.first().is_some_and(|entry| entry.index <= 1);
         match &self.snapshot {
@@ -136,7 +136,7 @@ impl RecordedLog {
     }
 }
 
-/// The recorded state of an agent, or only its tree, and whether it was the leader.
+/// Returns an agent's recorded state (or only its tree), and whether the agent was the leader.
 pub(super) fn read_state(file: &Path, agent: Option<&str>) -> Result<(Value, Option<bool>), ReplayError> {
     let never: CancelCheck<'_> = &|| ControlFlow::Continue(());
     let state = Dump::open(file, never).and_then(|dump| Ok((dump.state(agent, never)?, dump.is_leader(agent))));

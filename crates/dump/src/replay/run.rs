@@ -128,8 +128,8 @@ impl ReplayResult {
     }
 }
 
-/// Reads the tree of a dump; replays the log if the recorded tree is missing or a follower's. Other files can contain a
-/// tree or the response of a read of `/`.
+/// Reads the tree of a dump. Replays the log if the recorded tree is missing or comes from a follower. Also accepts a
+/// file that contains a tree, or the response to a read of `/`.
 ///
 /// # Errors
 /// The file cannot be read, or has no tree.

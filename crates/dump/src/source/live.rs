@@ -231,7 +231,7 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
     Ok(revisions.collect())
 }
 
-/// A revision from a poll, whose term is the one in its tree, else that of `last`.
+/// Builds a revision from a poll. The term is taken from the tree, or from `last` if the tree has none.
 fn polled_revision(index: u64, tree: Value, last: &Revision, time: Option<SystemTime>) -> Revision {
     let term = Tree::new(tree.clone()).number("/.agency/term");
     Revision {

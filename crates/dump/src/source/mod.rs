@@ -46,7 +46,7 @@ impl From<Stop> for SourceError {
 }
 
 impl SourceError {
-    /// Converts a dump error. If reading was cancelled, the error becomes the stop of the run that caused it.
+    /// Converts a dump error. If reading was cancelled, returns the reason why the run was stopped instead.
     fn of_dump(error: DumpError, control: &RunControl) -> Self {
         match (&error, control.check()) {
             (
@@ -81,7 +81,7 @@ impl Source {
         matches!(self, Self::Live(_))
     }
 
-    /// The tree with the agents. If the leader cannot be read, it is an agent's own copy, and a gap says so.
+    /// The tree and the agents. If the leader cannot be read, the tree is an agent's own copy, and a gap says so.
     ///
     /// # Errors
     /// No server responds, or the dump has no tree or does not cover the moment.
@@ -136,8 +136,8 @@ impl Source {
         }
     }
 
-    /// Calls `visit` for each revision after `last`, until `visit` breaks. It is passed a gap when the leader is lost,
-    /// and revisions resume when there is one again. If `last` is the default, the current revision comes first.
+    /// Calls `visit` for each revision after `last`, until `visit` breaks. When the leader is lost, `visit` gets a gap;
+    /// revisions resume once there is a leader again. If `last` is the default, the current revision comes first.
     ///
     /// # Errors
     /// The run was stopped, the credentials are rejected, or this is a dump.

@@ -28,7 +28,7 @@ pub enum Moment {
     Time(SystemTime),
     /// The time since midnight in UTC.
     TimeOfDay(Duration),
-    /// The time before the present, which for a dump is when it was taken.
+    /// A duration before the present. For a dump, the present is the time at which the dump was taken.
     Ago(Duration),
 }
 
@@ -62,7 +62,7 @@ fn parse_time_of_day(text: &str) -> Option<Duration> {
         return None;
     }
 
-    // A time zone can move the time to another day. On the second day of 1970 it still stays after the epoch.
+    // A time zone can move the time to the day before. Using 2 January 1970 keeps the result after the epoch.
     let time = parse_timestamp(&format!("1970-01-02 {text}"))?;
     let since_epoch = time.duration_since(SystemTime::UNIX_EPOCH).ok()?;
     let millis = since_epoch.as_millis() % DAY.as_millis();
@@ -86,7 +86,8 @@ fn parse_age(text: &str) -> Option<Duration> {
 impl Moment {
     /// The position in a log that runs from `start` to `now`.
     ///
-    /// A time of day refers to the last day, or to the day before if it would be after `now` and the log covers it.
+    /// A time of day refers to the log's last day. If that would be after `now`, it refers to the day before, provided
+    /// that the log covers it.
     pub fn position(self, start: Option<SystemTime>, now: SystemTime) -> LogPosition {
         let since_epoch = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         LogPosition::Time(match self {

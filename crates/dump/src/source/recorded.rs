@@ -192,7 +192,7 @@ pub(super) fn visit_log(
     }
 }
 
-/// The tree at an index, with the attributes of the log entry if that is known.
+/// The tree at an index, with the attributes of the log entry if the entry is known.
 pub(super) fn revision_of(index: u64, entry: Option<&RecordedEntry>, tree: &Value) -> Revision {
     Revision {
         index,
