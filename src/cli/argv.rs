@@ -15,9 +15,9 @@ use super::config_file::{ConfigFileError, ConfigFiles};
 enum ArangoshOption {
     /// A script to run or check.
     Script(fn(String) -> ScriptAction),
-    /// A boolean option, with the flags of ours that true and false translate to.
+    /// A boolean option, with the agencysh flags that true and false translate to.
     Flag(Option<&'static str>, Option<&'static str>),
-    /// An option with a value, with the option of ours that gets the same value.
+    /// An option that takes a value, and the agencysh option that receives this value.
     Value(Option<&'static str>),
 }
 
@@ -61,7 +61,7 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     ("compress-request-threshold", IGNORED_VALUE),
 ];
 
-/// For each option of a configuration file, the other options of ours that override it.
+/// Maps an option in a configuration file to the other agencysh options that override it.
 const OVERRIDES: &[(&str, &[&str])] = &[
     (
         "server.endpoint",
@@ -232,7 +232,7 @@ fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool
     true
 }
 
-/// Expands the values of the options that are aliases of ours, and returns whether there are any.
+/// Expands the values of options that are aliases of agencysh options, and returns whether there are any.
 fn expand_aliases(args: &mut [OsString], command: &clap::Command, config: &ConfigFiles) -> bool {
     let mut has_alias = false;
     // whether the argument is the value of the alias before it
@@ -288,7 +288,7 @@ fn long_names(argument: &clap::Arg) -> impl Iterator<Item = &str> {
     aliases.into_iter().chain(argument.get_long())
 }
 
-/// Returns whether `args` contain an option of ours, under any of its names.
+/// Returns whether `args` contain an agencysh option, under any of its names.
 fn is_given(option: &str, args: &[OsString], command: &clap::Command) -> bool {
     let Some(argument) = command.get_arguments().find(|argument| is_named(argument, option)) else {
         return false;
@@ -339,7 +339,7 @@ fn take_script(rest: &mut VecDeque<OsString>, result: &mut RewrittenArgs, comman
     false
 }
 
-/// Returns whether an argument is an option of ours or of `run`, with or without a value.
+/// Returns whether an argument is a global option or an option of `run`, with or without a value.
 fn is_known_option(text: &str, command: &clap::Command) -> bool {
     let (option, _) = split_option(text);
     // clap adds these only when it parses

@@ -60,7 +60,7 @@ impl ConfigFiles {
         Ok(options)
     }
 
-    /// Appends the options of a file and of those that it includes.
+    /// Appends the options from a file and from the files that it includes.
     fn read_file(
         &self,
         path: &Path,

@@ -165,7 +165,7 @@ impl ConnectionArgs {
         Some(file)
     }
 
-    /// Returns whether an option selects the servers, so that the environment does not.
+    /// Returns whether an option selects the servers, in which case environment variables do not select them.
     pub(super) fn is_explicit(&self) -> bool {
         !self.endpoint.is_empty() || self.topology.is_some() || self.backend().is_some() || self.arangod.is_some()
     }

@@ -16,7 +16,7 @@ use crate::host::stdlib;
 /// The namespace for translated scripts.
 pub(super) const JS: &str = "js";
 
-/// The start of the names of the modules that imitate those of arangosh.
+/// The name prefix of the modules that imitate arangosh's modules.
 pub(super) const ARANGOSH_PREFIX: &str = "arangosh/";
 
 /// The namespaces that come first in the overview. Each is followed by the modules in the directory of the same name.
@@ -169,7 +169,7 @@ pub(super) fn text(name: Option<&str>) -> Option<String> {
     }
 }
 
-/// The explanation of a finding of `doctor`; for `findings`, the first paragraph of each.
+/// Explains one `doctor` finding. The name `findings` returns the first paragraph of every explanation.
 fn finding_text(name: &str) -> Option<String> {
     if name != "findings" {
         return explain(name).map(|text| format!("{name}\n\n{text}\n"));

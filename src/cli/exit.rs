@@ -55,7 +55,7 @@ impl ExitCode {
         }
     }
 
-    /// The code that the script passed to `exit`; 0 without it, whatever the value.
+    /// The code that the script passed to `exit`, or 0 if it did not call `exit`. The script's value is ignored.
     pub fn of_exit_call(outcome: &ScriptOutcome) -> Self {
         outcome.exit_code.map_or(Self::OK, Self::low_byte)
     }

@@ -35,7 +35,7 @@ pub(super) fn reset() {
     EXITS_ON_NEXT.store(false, Ordering::SeqCst);
 }
 
-/// Returns whether Ctrl-C has been pressed, unless one of the other functions has been called since.
+/// Returns whether Ctrl-C has been pressed, provided that neither `reset` nor `exit_on_next` was called since.
 pub(super) fn is_pressed() -> bool {
     EXITS_ON_NEXT.load(Ordering::SeqCst)
 }

@@ -1,6 +1,6 @@
 //! The command line of agencysh: options, commands and their output.
 //!
-//! This file lists the commands and calls them. Each has a file or directory of its name, except for those in
+//! This file lists the commands and calls them. Each has a file or directory named after it, except for those in
 //! `inspect`, `admin` and `script_commands`; `run` is the one to read first. They share:
 //!
 //! * `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
@@ -64,7 +64,7 @@ type CommandResult<T = ExitCode> = Result<T, UsageError>;
 /// The message and exit code of a failed command.
 type Failure = (String, ExitCode);
 
-/// The version. Package builds add the commit through the variable. Other builds leave it unset to avoid rebuilds.
+/// The version. Package builds add the commit through this variable. Other builds leave it unset to avoid rebuilds.
 const VERSION: &str = match option_env!("AGENCYSH_VERSION") {
     Some(version) => version,
     None => env!("CARGO_PKG_VERSION"),

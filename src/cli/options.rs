@@ -140,7 +140,7 @@ impl GlobalOptions {
         build(self.script_builder()?.leak_data())
     }
 
-    /// The builder of [`Self::script_host`]: logs a note on a terminal when the host starts a cluster of its own.
+    /// The builder of [`Self::script_host`]. On a terminal, it logs a note when the host starts a cluster of its own.
     pub(super) fn script_builder(&self) -> CommandResult<HostBuilder> {
         let builder = self.target_builder()?;
         self.connection.announce_target();

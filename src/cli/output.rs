@@ -220,7 +220,7 @@ pub(super) fn show_status(line: &str) {
     HAS_STATUS.store(true, Ordering::SeqCst);
 }
 
-/// Erases the line of [`show_status`], if there is one.
+/// Erases the line that [`show_status`] printed, if there is one.
 pub(super) fn erase_status() {
     if HAS_STATUS.swap(false, Ordering::SeqCst) {
         let _ = io::stderr().write_all(ERASE_LINE.as_bytes());

@@ -1,4 +1,4 @@
-//! `agencysh.toml`: the module directories and the cluster of the scripts in a directory and below.
+//! `agencysh.toml`: sets the module directories and the cluster for the scripts in a directory and below.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
@@ -66,7 +66,7 @@ struct ProjectFile<'a> {
 }
 
 impl Project {
-    /// Reads the settings for a script, which need not exist. A nearer file overrides single keys of those above it.
+    /// Reads the settings for a script, which need not exist. A nearer file overrides the files above it key by key.
     ///
     /// # Errors
     /// A file is invalid, or leads to a directory that the scripts of `builder` may not read.
@@ -95,7 +95,7 @@ impl Project {
 }
 
 impl ModuleSettings {
-    /// Adds the settings to those of the command line, whose directories are searched first.
+    /// Adds these settings to the command-line settings. Directories from the command line are searched first.
     pub(super) fn apply(&self, builder: HostBuilder) -> HostBuilder {
         let builder = self.module_path.iter().fold(builder, HostBuilder::module_folder);
         self.working_dir
@@ -224,7 +224,7 @@ impl<'a> ProjectFile<'a> {
         })
     }
 
-    /// Makes a path relative to this file.
+    /// Resolves a path-valued option against the directory of this file.
     fn cluster_value(&self, key: &str, value: &Value) -> Value {
         match value.as_str() {
             Some(path) if PATH_OPTIONS.contains(&key) || (PROGRAM_OPTIONS.contains(&key) && path.contains('/')) => {
@@ -246,7 +246,7 @@ fn problem_of(options: &Map<String, Value>) -> Option<String> {
     LaunchOptions::from_map(options).err().map(|error| with_causes(&error))
 }
 
-/// Hosts for the scripts of several projects; those with the same settings share one.
+/// Hosts for the scripts of several projects. Projects with the same settings share a host.
 pub(super) struct ProjectHosts {
     builder: HostBuilder,
     hosts: Mutex<BTreeMap<ModuleSettings, Arc<Host>>>,

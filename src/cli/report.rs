@@ -16,7 +16,7 @@ use crate::host::{HostError, ScriptError};
 /// Number of calls shown at either end of a long call stack.
 const SHOWN_FRAMES: usize = 8;
 
-/// Characters of the source line of a call.
+/// Maximum number of characters shown from a call's source line.
 const MAX_CALL_CHARS: usize = 100;
 
 /// What the call stack shows of each call.
@@ -61,8 +61,8 @@ impl Reporter {
         output::eprintln(&self.render_escaped(error, escape_within_lines, Calls::Locations));
     }
 
-    /// The text of an error in a test's report. It has the source line of each call, because it is often read where
-    /// the files are not at hand.
+    /// The text of an error in a test's report. It includes the source line of each call, because reports are often
+    /// read where the files are not at hand.
     pub(super) fn render(&self, error: &ScriptError) -> String {
         self.render_escaped(error, escape_within_lines, Calls::SourceLines)
     }

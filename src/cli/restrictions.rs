@@ -67,7 +67,7 @@ pub(super) struct Restrictions {
 }
 
 impl Restrictions {
-    /// The permissions of scripts. All hosts share them, as an earlier script may have made a directory a link.
+    /// The permissions of scripts. Hosts share them, as an earlier script may have swapped a directory for a link.
     ///
     /// # Errors
     /// A directory does not exist, or the name of a host or variable is invalid.

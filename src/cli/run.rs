@@ -129,7 +129,7 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     Ok(builder.target(target))
 }
 
-/// Leaves an agency without DB-servers and coordinators empty, as suites for arangosh expect.
+/// If there are no DB-servers or coordinators, leaves the agency empty, as arangosh suites expect.
 fn with_empty_agency(target: Target) -> Target {
     let options = match target {
         Target::Launched(options) if options.dbservers + options.coordinators == 0 => *options,

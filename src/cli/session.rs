@@ -120,7 +120,7 @@ impl Session<'_> {
         }
     }
 
-    /// Like [`Self::say`], in lines that fit the terminal; those after the first are indented.
+    /// Like [`Self::say`], but wraps the text to fit the terminal. Continuation lines are indented.
     pub(super) fn say_wrapped(&self, text: &str, indent: usize) {
         // Never wrap a command with quotes: if one line were pasted alone, the shell could run a quoted name.
         if text.contains("agencysh ") && text.contains('\'') {

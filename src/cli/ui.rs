@@ -92,7 +92,7 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     })
 }
 
-/// Reads the running agency, or the last dump since the first one.
+/// Reads the running agency, or the last dump. With two dumps, the history starts where the first one ends.
 fn read(session: &Session<'_>, dumps: &[PathBuf], control: &RunControl) -> NativeResult<(Source, Model)> {
     let Some((last, earlier)) = dumps.split_last() else {
         // The page outlives the run that has opened it.

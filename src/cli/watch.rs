@@ -133,7 +133,7 @@ impl WatchedFiles {
         affected
     }
 
-    /// The scripts and the files that they import, without those that do not exist.
+    /// The scripts and the files that they import, excluding files that do not exist.
     fn existing(&self, scripts: &[PathBuf]) -> BTreeSet<PathBuf> {
         let files = scripts.iter().chain(self.imports.iter().map(|(_, file)| file));
         files

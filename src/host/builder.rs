@@ -133,7 +133,7 @@ impl HostBuilder {
         self
     }
 
-    /// The permissions of scripts, in which the directories of this builder are pinned from now on.
+    /// Returns the permissions of scripts, after pinning this builder's directories in them.
     pub(super) fn pinned_permissions(&self) -> Permissions {
         let permissions = self.context.permissions.clone().unwrap_or_else(Permissions::none);
         for folder in self.module_folders.iter().chain(&self.temp_dir) {
@@ -171,8 +171,8 @@ impl HostBuilder {
         self
     }
 
-    /// Called with the warnings for scripts that are run and the files that they import, as [`Host::check_file`]
-    /// returns them; once for each text.
+    /// Called with the warnings for each script that is run and for the files that it imports, as [`Host::check_file`]
+    /// returns them. Each source text is reported only once.
     pub fn warnings(mut self, sink: impl Fn(&ScriptError) + Send + Sync + 'static) -> Self {
         self.warnings = Some(WarningSink {
             report: Arc::new(sink),
@@ -209,7 +209,7 @@ impl HostBuilder {
         self
     }
 
-    /// The working directory of JavaScript files, as far as the translator needs it; by default that of the process.
+    /// The working directory that the translator assumes for JavaScript files; by default the process's own.
     #[cfg(feature = "cli")]
     pub(crate) fn javascript_working_dir(mut self, folder: impl Into<PathBuf>) -> Self {
         self.javascript_working_dir = Some(folder.into());
@@ -223,8 +223,8 @@ impl HostBuilder {
         self
     }
 
-    /// Directory for temporary files, created on first use and kept. By default each run creates its own directory in
-    /// the system's one, and removes it if it is empty.
+    /// Directory for temporary files, created on first use and kept. By default each run creates its own directory
+    /// inside the system's temporary directory, and removes it afterwards if it is empty.
     pub fn temp_dir(mut self, folder: impl Into<PathBuf>) -> Self {
         self.temp_dir = Some(folder.into());
         self
@@ -236,7 +236,7 @@ impl HostBuilder {
         self
     }
 
-    /// Seed of `random`, and of a simulated target without one of its own; the system's random numbers by default.
+    /// Seed for `random`, and for a simulated target that has no seed. By default, the system's randomness is used.
     pub fn seed(mut self, seed: u64) -> Self {
         self.context.seed = Some(seed);
         self
@@ -293,8 +293,8 @@ impl HostBuilder {
 
     /// Called regularly on threads that wait for this host, at least each
     /// [`WAIT_HOOK_INTERVAL`](agencysh_control::WAIT_HOOK_INTERVAL), so that it can check for reasons to
-    /// interrupt a run. These are the threads that call the host, run scripts or wait in built-in functions, and those
-    /// of clients from [`Host::agency`] and [`Host::cluster`]. It must return quickly.
+    /// interrupt a run. These are the threads that call the host, run scripts or wait in built-in functions, and the
+    /// threads that use clients from [`Host::agency`] and [`Host::cluster`]. It must return quickly.
     pub fn while_waiting(mut self, hook: impl Fn() + Send + Sync + 'static) -> Self {
         self.while_waiting = Some(Arc::new(hook));
         self

@@ -54,7 +54,7 @@ pub enum HostError {
     /// The host has no target.
     #[error("this host has no agency: give it a target")]
     NoTarget,
-    /// An added module has the name of a module of agencysh.
+    /// An added module has the same name as one of agencysh's modules.
     #[error("the name '{name}' is taken by a module of agencysh")]
     NameTaken { name: String },
     /// The target has no endpoint.
@@ -66,7 +66,7 @@ pub enum HostError {
     /// The stack for scripts cannot be allocated.
     #[error("cannot allocate a stack for the script")]
     Stack(#[source] std::io::Error),
-    /// The host is called by a function or callback that one of its own runs has called.
+    /// A function or callback has called back into the host that is running it.
     #[error("this host is running the script that made this call: use another host here")]
     Busy,
     /// The host or cluster is used in a forked child.

@@ -1,4 +1,4 @@
-//! Functions of a host besides runs: its interrupt handle, the agency, the cluster and test runs.
+//! What a host offers besides running scripts: its interrupt handle, the agency, the cluster and test runs.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
@@ -21,8 +21,8 @@ impl Host {
         self.context.extension::<Clusters>().crashes()
     }
 
-    /// The unsupported features requested from the emulator since the last call, such as `POST /_api/view`. An
-    /// option or a failure point without effect is returned for as long as a server has it.
+    /// The unsupported features requested from the emulator since the last call, such as `POST /_api/view`. An ignored
+    /// option or failure point is returned for as long as it is set on a server.
     pub fn take_unsupported(&self) -> Vec<String> {
         Clusters::take_unsupported(&self.context)
     }

@@ -22,7 +22,7 @@ pub(super) fn replace_in_message(kind: &str, message: &mut String) {
     }
 }
 
-/// Replaces the clause with the last option in a text: from the `; ` or `: ` before it up to the next semicolon.
+/// Replaces the last clause that names an option. A clause starts after `; ` or `: ` and ends at the next semicolon.
 fn replace_advice(kind: &str, text: &mut String) {
     if let (Some(advice), Some(option)) = (advice_for(kind), text.rfind("--")) {
         let marks = ["; ", ": "].iter().filter_map(|mark| text[..option].rfind(*mark));

@@ -1,4 +1,4 @@
-//! Ends runs from other threads: those of one host, and test runs.
+//! Lets other threads end a host's runs, or a whole test run.
 //!
 //! The two handles know each other: a host may run tests, and a test run has hosts of its own.
 
@@ -26,8 +26,8 @@ impl InterruptHandle {
     }
 
     /// Interrupts the current run or test run: waits end within 20 ms, computations after some steps. Scripts can catch
-    /// it only after `time::interrupt_sets_deadline(true)`. It has no effect on runs that start later. Added functions
-    /// end when they check the `RunControl` of their run.
+    /// the interrupt only after `time::interrupt_sets_deadline(true)`. It has no effect on runs that start later. Added
+    /// functions end when they check the `RunControl` of their run.
     ///
     /// Clients from [`Host::agency`](super::Host::agency) have their own `RunControl` and continue.
     pub fn interrupt(&self) {

@@ -83,7 +83,7 @@ impl CachingTranslator {
         self.keep(translated, &files);
     }
 
-    /// Translates an entry, and keeps the files that it requires for their imports.
+    /// Translates an entry, and caches the files that it requires for when they are imported.
     fn translate_entry(&self, entry: Entry<'_>, check: ReadCheck<'_>) -> Result<TranslatedEntry, NativeError> {
         let files = SourceFiles::new(check);
         let mut modules = agencysh_port::translate_entry(entry, &self.search(), &files);
@@ -152,7 +152,7 @@ impl Host {
         translated.map_err(|error| self.script_error(error.into()))
     }
 
-    /// As [`Self::run_str`], for JavaScript. The value is that of its last statement.
+    /// As [`Self::run_str`], for JavaScript. Returns the value of the last statement.
     pub(crate) fn run_javascript(&self, name: &str, text: &str, arguments: &[String]) -> RunResult {
         let session = None;
         let script = self.translate_entry(Entry { name, text, session })?.script;

@@ -93,9 +93,9 @@ pub use target::Target;
 /// [`Host::agency`] if it has to start servers. To run scripts concurrently, create several hosts; they may share a
 /// [`Cluster`](Target::Shared).
 ///
-/// Scripts run on the thread that calls the host, and so do callbacks and added functions: they can use its locks and
-/// thread-local values. If they call their own host, except to interrupt it, they get [`HostError::Busy`]. Only
-/// [`Host::tests`] uses several threads.
+/// Scripts run on the thread that calls the host, and so do callbacks and added functions: they can use that thread's
+/// locks and thread-local values. If they call their own host, except to interrupt it, they get [`HostError::Busy`].
+/// Only [`Host::tests`] uses several threads.
 ///
 /// A host belongs to the process that created it. In a forked child its methods return [`HostError::Forked`], and
 /// dropping it has no effect; a child creates its own.
@@ -153,8 +153,8 @@ impl Host {
         HostBuilder::default()
     }
 
-    /// Registers the built-in functions with an engine of the program. They use the agency, the permissions and the
-    /// log of this host, which has to outlive their calls and should not run scripts itself.
+    /// Registers the built-in functions with the embedding program's own engine. They use the agency, the permissions
+    /// and the log of this host, which has to outlive their calls and should not run scripts itself.
     ///
     /// The engine keeps its `print`, its imports and its limits, so the standard library is not available there. Its
     /// default tag and its callback for missing functions are replaced. [`Self::interrupt_handle`] ends the waits of

@@ -45,7 +45,7 @@ impl ScriptOutcome {
         to_json(&self.value)
     }
 
-    /// The value as a type of the program.
+    /// The value, converted to a Rust type.
     ///
     /// # Errors
     /// The value has another type, or no JSON form.
@@ -59,7 +59,7 @@ fn from_result<T: DeserializeOwned>(result: Value) -> Result<T, HostError> {
         .map_err(|error| NativeError::wrong_type(format!("the result has an unexpected type: {error}")).into())
 }
 
-/// Maximum number of values that [`leak_data`] looks at: shared ones count each time.
+/// Maximum number of values that [`leak_data`] looks at: a shared value counts each time it is visited.
 const MAX_LEAKED_VALUES: usize = 1_000_000;
 
 /// Drops variables, but leaks the memory of plain data, because freeing it can take as long as reading a dump.
@@ -92,7 +92,7 @@ fn has_try(text: &str) -> bool {
 }
 
 impl Host {
-    /// Runs a script file. Without arguments it gets those of
+    /// Runs a script file. If no arguments are given, it gets them from
     /// [`HostBuilder::arguments`](super::HostBuilder::arguments). With the feature `cli`, a file `*.js` is arangosh's
     /// JavaScript, and is translated in memory.
     ///
@@ -114,7 +114,7 @@ impl Host {
         self.run_script(path, &text, arguments)
     }
 
-    /// Returns the Rhai of a script file: its text, or the translation of its JavaScript.
+    /// Returns the Rhai code of a script file: its text, or the translation of its JavaScript.
     #[expect(clippy::disallowed_methods, reason = "the host names the script")]
     pub(crate) fn script_text(&self, path: &Path) -> Result<String, HostError> {
         #[cfg(feature = "cli")]
@@ -143,7 +143,7 @@ impl Host {
         self.run(&path.to_string_lossy(), text, Some(path), arguments)
     }
 
-    /// Runs the text of a script, which errors call `name`. Arguments are those of [`Self::run_file`].
+    /// Runs the text of a script. Errors refer to it as `name`. Arguments are as for [`Self::run_file`].
     ///
     /// # Errors
     /// The script fails.
@@ -166,7 +166,7 @@ impl Host {
         self.run_str("<eval>", code, &[] as &[&str])
     }
 
-    /// As [`Self::eval`], with the value as a type of the program.
+    /// As [`Self::eval`], but converts the value to a Rust type.
     ///
     /// ```
     /// #[derive(serde::Deserialize, PartialEq, Debug)]
@@ -193,7 +193,7 @@ impl Host {
         self.check_new_files(path.as_ref(), &mut HashSet::new())
     }
 
-    /// As [`Self::check_file`], without the files in `checked`, to which it adds all others.
+    /// As [`Self::check_file`], but skips the files in `checked`, and adds each newly checked file to that set.
     pub(crate) fn check_new_files(
         &self,
         path: &Path,
@@ -224,7 +224,7 @@ impl Host {
         Ok(findings)
     }
 
-    /// As [`Self::check_script`]; for a JavaScript file that has been read, also the places without translation.
+    /// As [`Self::check_script`]. For a JavaScript file that has been read, also reports untranslatable code.
     fn check_with_translation(&self, path: &Path, text: &str) -> Result<Vec<ScriptError>, HostError> {
         let findings = self.check_script(path, text)?;
         #[cfg(feature = "cli")]
@@ -289,7 +289,7 @@ impl Host {
         outcome.to_json().map_err(|error| self.result_error(error))
     }
 
-    /// As [`Self::call`], with arguments and result as types of the program: `()` or a tuple contains the arguments.
+    /// As [`Self::call`], but with Rust types for the arguments and the result. Pass the arguments as a tuple or `()`.
     ///
     /// ```
     /// let host = agencysh::Host::builder().build()?;
@@ -362,7 +362,7 @@ impl Host {
         self.call_with_timeout(function, arguments, self.timeout)
     }
 
-    /// Calls a function of a script, which errors call `name`, without running its statements.
+    /// Calls a function of a script without running its statements. Errors refer to the script as `name`.
     ///
     /// # Errors
     /// There is no such function, or it fails.

@@ -1,6 +1,6 @@
 //! The stack on which a host runs scripts. It is used on the caller's thread, and fits the deepest scripts.
 //!
-//! Functions and callbacks of the embedding program thus run on its own thread, with its locks and thread-locals.
+//! Functions and callbacks of the embedding program thus run on the program's thread, with its locks and thread-locals.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -13,7 +13,7 @@ use corosensei::{Coroutine, CoroutineResult, Yielder};
 
 use super::HostError;
 
-/// [`MAX_CALL_DEPTH`](super::MAX_CALL_DEPTH) levels of the deepest expressions fit in.
+/// [`MAX_CALL_DEPTH`](super::MAX_CALL_DEPTH) nested calls fit, even with the deepest expressions.
 const STACK_BYTES: usize = 256 << 20;
 
 type Caller = Yielder<(), ()>;
@@ -34,7 +34,7 @@ pub(super) struct ScriptStack {
 }
 
 impl ScriptStack {
-    /// Runs `work` on the stack. Concurrent or nested work gets its own. `on_pause` runs whenever it calls [`pause`].
+    /// Runs `work` on the stack. Concurrent or nested work gets its own stack. `on_pause` runs on each [`pause`].
     ///
     /// # Errors
     /// The stack cannot be allocated.

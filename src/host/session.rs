@@ -56,7 +56,7 @@ pub struct Session {
     host: Host,
     scope: Arc<Mutex<Scope<'static>>>,
     functions: AST,
-    /// For each alias, the input that imported a module and its path.
+    /// For each alias, the input that imported the module, and the module's path.
     modules: BTreeMap<String, (String, String)>,
     input_count: usize,
 }
@@ -140,8 +140,8 @@ impl Session {
         variables.map(|(name, namespace)| PredefinedVariable { name, namespace })
     }
 
-    /// Returns the inputs that declare the predefined variables which `text` uses without a declaration, and the one
-    /// that imports the module `db`.
+    /// Returns the inputs that must run before `text`: a declaration for each undeclared predefined variable that it
+    /// uses, and the import of the module `db` if that is missing.
     pub fn missing_declarations(&self, text: &str) -> Vec<String> {
         let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
         let used = Self::predefined_variables().filter(|variable| globals.contains(&variable.name));
@@ -152,7 +152,7 @@ impl Session {
         variables.chain(import).collect()
     }
 
-    /// Returns whether an input has `db::`, although neither it nor an earlier one imports a module of that name.
+    /// Returns whether an input uses `db::` although no input so far, including this one, imports such a module.
     fn lacks_db_module(&self, text: &str) -> bool {
         let index = ScriptIndex::new(text.to_owned());
         index.has_tokens(&[DB_MODULE, "::"])
@@ -210,7 +210,7 @@ impl Session {
         self.run("<shell>", text, None)
     }
 
-    /// The name by which errors will call the next input.
+    /// The name under which the next input will appear in errors.
     pub fn next_input_name(&self) -> String {
         format!("<input {}>", self.input_count + 1)
     }

@@ -28,7 +28,7 @@ pub enum Target {
     /// A cluster with any backend, started on first use and stopped with the host. [`LaunchOptions`] convert to this.
     ///
     /// A simulated cluster shares its virtual time with the host's scripts. Unless its options have a seed, it
-    /// gets that of [`HostBuilder::seed`](super::HostBuilder::seed), or a random one.
+    /// gets the seed from [`HostBuilder::seed`](super::HostBuilder::seed), or a random one.
     ///
     /// ```
     /// use agencysh::{Host, LaunchOptions, Permissions};
@@ -50,12 +50,12 @@ pub enum Target {
     Running {
         /// Client options for the agents.
         agency: Box<ClientOptions>,
-        /// The coordinator of their cluster for `arango` in scripts.
+        /// The coordinator that `arango` uses in scripts. It belongs to the agents' cluster.
         coordinator: Option<Endpoint>,
         /// Topology file of their cluster, so that scripts can control it.
         topology: Option<PathBuf>,
     },
-    /// A cluster shared with other hosts; it is stopped with the last one.
+    /// A cluster shared with other hosts; it is stopped when the last host is dropped.
     #[cfg(feature = "emulator")]
     Shared(Cluster),
 }

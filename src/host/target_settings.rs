@@ -30,7 +30,7 @@ pub(super) struct SharedTargetSettings {
     pub(super) tls: TlsOptions,
     /// Servers besides the target that scripts may connect to; `None` means all.
     pub(super) hosts: Option<Arc<AllowedHosts>>,
-    /// Receives the trace of Raft from agents in this process.
+    /// Receives the Raft trace from agents in this process.
     pub(super) server_log: Weak<ServerLog>,
 }
 

@@ -27,7 +27,7 @@ const EXIT_CODES: &str = "Exit codes:
     6  the cluster has changed since it was read; nothing is written
   130  interrupted; running jobs continue, and the same command resumes";
 
-/// The closing section of the help of a command that changes a cluster: its examples and the exit codes.
+/// The closing help section for a command that changes a cluster: examples and exit codes.
 pub(in crate::cli) fn after_help(examples: &[&str]) -> String {
     format!("{}\n\n{EXIT_CODES}", crate::cli::help::examples(examples))
 }
@@ -73,7 +73,7 @@ impl ChangeOutcome {
 }
 
 impl Session<'_> {
-    /// Makes a change of one step, waits for its job if it has one, and reports the result. `confirm` waits for any
+    /// Makes a single-step change, waits for its job if it has one, and reports the result. `confirm` waits for any
     /// other effect, and returns whether the step counts as done.
     pub(in crate::cli) fn change(
         &self,
@@ -126,7 +126,7 @@ impl Session<'_> {
             return Ok(ChangeOutcome::Unneeded);
         };
 
-        // Nothing can be written through a coordinator. This request fails there, before the user is asked.
+        // Nothing can be written through a coordinator. This request detects one before the user is asked.
         if !options.dry_run {
             client.config(None)?;
         }
@@ -293,7 +293,7 @@ pub(in crate::cli) fn send(client: &AgencyClient, transaction: &Transaction) -> 
     }
 }
 
-/// The line of a changed path in the preview.
+/// The preview line that describes a changed path.
 fn describe(edit: &Edit) -> String {
     let path = paths::short(&edit.path);
     let [before, after] = [&edit.before, &edit.after].map(|value| shown(value.as_ref()));

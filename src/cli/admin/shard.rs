@@ -18,7 +18,7 @@ use super::change::{self, ChangeOptions, after_help};
 use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
 use super::{ExitCode, Session, usage_error};
 
-/// How often moves are planned again because the cluster has changed, which is common during a rebalancing.
+/// Maximum number of attempts to plan moves. The cluster often changes under a rebalancing, which forces a new plan.
 const MAX_ATTEMPTS: usize = 20;
 
 #[derive(Clone, Debug, Subcommand)]

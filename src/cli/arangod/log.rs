@@ -180,8 +180,8 @@ impl Output {
         })
     }
 
-    /// The filter of this output for the given global levels. Openraft's log has the topic `replication`; its level
-    /// `info`, the default, is too verbose and counts as `warning`.
+    /// The filter of this output for the given global levels. Openraft logs under the topic `replication`. For that
+    /// topic, the default level `info` is too verbose and is treated as `warning`.
     fn filter(&self, levels: &TopicLevels) -> Targets {
         let raft = match self.level(levels, "replication") {
             LevelFilter::INFO => LevelFilter::WARN,

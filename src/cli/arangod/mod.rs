@@ -146,7 +146,7 @@ impl ArangodRole {
         }
     }
 
-    /// The configured endpoint for other servers.
+    /// The configured endpoint at which other servers reach this one.
     fn address<'a>(&self, options: &'a ArangodOptions) -> Option<&'a String> {
         match self {
             Self::Agent => options.agency_my_address.as_ref(),
@@ -155,10 +155,10 @@ impl ArangodRole {
     }
 }
 
-/// Configuration that agents and members have in common.
+/// Configuration that agents, DB-servers and coordinators have in common.
 struct ServerSetup {
     listener: TcpListener,
-    /// The endpoint for other servers.
+    /// The endpoint at which other servers reach this one.
     endpoint: String,
     authentication: Option<JwtSecrets>,
     certificate: Option<ServerCertificate>,
@@ -217,8 +217,8 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     Ok(())
 }
 
-/// Starts recording unsupported features, beginning with the ignored options. A cluster of processes reads the record
-/// from the directory that it gives the server.
+/// Starts recording unsupported features, beginning with the ignored options. A cluster that runs this server as a
+/// process reads the record from the directory that it has assigned to the server.
 fn unsupported_recorder(options: &ArangodOptions) -> UnsupportedRecorder {
     let recorder = match std::env::var_os("ARANGODB_SERVER_DIR") {
         Some(folder) => UnsupportedRecorder::in_folder(folder.into()),
@@ -336,7 +336,7 @@ fn agent(options: &ArangodOptions, setup: ServerSetup, unsupported: UnsupportedR
     }
 }
 
-/// The accepted JWT secrets, of which the first signs; `None` if authentication is off.
+/// The accepted JWT secrets, or `None` if authentication is off. The first one is used for signing.
 fn authentication(options: &ArangodOptions) -> Result<Option<JwtSecrets>, JwtSecretError> {
     if !options.server_authentication {
         return Ok(None);
@@ -380,7 +380,7 @@ fn stop_with_parent() {
     }
 }
 
-/// Starts an orderly shutdown, and exits if that takes too long. It may be waiting for servers that have also ended.
+/// Starts an orderly shutdown, and exits if it takes too long: the shutdown may wait for servers that have also ended.
 fn shut_down() -> ! {
     let _ = nix::sys::signal::raise(nix::sys::signal::Signal::SIGTERM);
     std::thread::sleep(SHUTDOWN_TIMEOUT);
@@ -390,7 +390,7 @@ fn shut_down() -> ! {
 /// Raises the limit of open files, and so of connections, as far as the system allows.
 fn raise_open_files_limit() {
     if let Ok((_, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
-        // with a lower limit idle connections are closed earlier
+        // if this fails, idle connections are just closed earlier
         let _ = setrlimit(Resource::RLIMIT_NOFILE, hard, hard);
     }
 }

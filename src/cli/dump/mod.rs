@@ -131,7 +131,7 @@ fn tree(file: &Path, source: &SourceAgent) -> Result<Tree, DumpError> {
     open(file)?.tree(source.agent.as_deref(), &never_stop)
 }
 
-/// Prints `value` in the format of `--format`; `lines` for readable text.
+/// Prints `value` in the format that `--format` selects, or prints `lines` if that is readable text.
 pub(super) fn print(options: &GlobalOptions, value: Value, lines: impl FnOnce() -> Vec<String>) -> ExitCode {
     if options.format != OutputFormat::Text {
         return options.print(&from_json(value));

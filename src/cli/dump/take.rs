@@ -17,7 +17,7 @@ use super::{ArchiveFormat, DumpArgs, report_error};
 use crate::cli::{CommandResult, ExitCode, GlobalOptions, UsageError, interrupt, output};
 use crate::host::Target;
 
-/// Timeout for asking an agent that has just responded for the members of the agency.
+/// Timeout for requesting the agency's member list from an agent that has just responded.
 const MEMBERS_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
@@ -206,7 +206,7 @@ fn is_unauthorized(manifest: &Manifest) -> bool {
     errors.peek().is_some() && errors.all(|error| matches!(error.status, Some(401 | 403)) || error.kind.contains("tls"))
 }
 
-/// The agents of a cluster that `cluster up` started, with the states of their processes; empty if it has ended.
+/// The agents of a cluster that `cluster up` started, with the states of their processes; empty after shutdown.
 fn topology_agents(file: &Path) -> Vec<DumpTarget> {
     Cluster::adopt(file)
         .and_then(|cluster| cluster.dump_targets())

@@ -1,7 +1,7 @@
 //! The help: the overview, a page for each command, and the topics. `catalog` has their contents.
 //!
-//! clap would list every shared option in the help of every command, as each accepts all of them. So a page is rendered
-//! from a copy of its command that has only the options that it uses, and replaces clap's own.
+//! clap would list every shared option in the help of every command, as each accepts all of them. So each page is
+//! rendered from a copy of the command that has only the relevant options. That page replaces clap's own.
 
 mod catalog;
 #[cfg(test)]
@@ -55,7 +55,7 @@ pub(super) fn add_pages(program: Command) -> Command {
         .override_help(overview)
 }
 
-/// Gives a command of the REPL its page. It takes no shared options: those of the REPL apply.
+/// Adds the help page to a REPL command. Such a command takes no shared options, because the REPL's options apply.
 pub(super) fn add_repl_page(command: Command) -> Command {
     with_page(command, "", &|command, path| {
         let footer = "Shared options such as --endpoint and --format are given when the REPL is started.";

@@ -139,7 +139,7 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
         }
     }
 
-    // Free the log in the background, as that takes a fifth as long as reading it. If no thread starts, free it here.
+    // Free the log in the background, as freeing takes a fifth of the reading time. If no thread starts, free it here.
     let _ = spawn_detached("agencysh-free", move || drop((source, history)));
     Ok(session.report_gaps(&gap, ExitCode::OK))
 }

@@ -76,7 +76,7 @@ pub(super) fn date_and_time(time: SystemTime) -> String {
     timestamp(time).replace('T', " ").replace('Z', "")
 }
 
-/// Such as `15:09:23 (4 min ago)`, in UTC; with the date unless that is the snapshot's.
+/// Such as `15:09:23 (4 min ago)`, in UTC; the date is added if it differs from the snapshot's date.
 pub(super) fn time_and_age(snapshot: &Snapshot, time: SystemTime) -> String {
     let full = date_and_time(time);
     let present = snapshot.now.map(date_and_time).unwrap_or_default();

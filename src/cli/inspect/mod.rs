@@ -1,4 +1,4 @@
-//! The commands that only read a cluster, one per file. `agencysh_doctor` does the analysis; these read and print.
+//! The commands that only read a cluster, one per file. `agencysh_doctor` analyses; the commands read and print.
 //!
 //! `source` has the arguments that select what they read: agents, a coordinator, or a dump at some moment.
 

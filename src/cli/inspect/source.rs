@@ -62,7 +62,7 @@ impl Session<'_> {
         natives::open_source(self.run, dump.as_deref(), args.options.at)
     }
 
-    /// Reports on stderr what could not be read. Returns `code`, except that a gap turns success into failure.
+    /// Reports on stderr what could not be read. Returns `code`, except that unread data turns success into failure.
     pub(in crate::cli) fn report_gaps<'a>(&self, gaps: impl IntoIterator<Item = &'a Gap>, code: ExitCode) -> ExitCode {
         let mut reported: Vec<&Gap> = Vec::new();
         for gap in gaps {

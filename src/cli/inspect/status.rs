@@ -27,7 +27,7 @@ Exit codes:
     3  no server can be reached, or the leader's tree cannot be read
     5  problems found, or the dump has only a part of the tree";
 
-/// Number of problems, and of open jobs, that are shown; `doctor` and `jobs` have all.
+/// Maximum number of problems, and of open jobs, to show. `doctor` and `jobs` list all of them.
 const MAX_PROBLEMS: usize = 4;
 const MAX_JOBS: usize = 3;
 

@@ -227,7 +227,7 @@ fn new_script(path: Option<PathBuf>, translation: Translation) -> (Script, Vec<F
     (script, translation.findings)
 }
 
-/// Reads the existing script of a module. The findings of its source count until somebody has completed the script.
+/// Reads the existing script of a module. The source's findings are reported as long as the script has gaps.
 fn kept_script(source: &Path, path: PathBuf, translation: Translation) -> Result<(Script, Vec<Finding>), PortError> {
     if !path.is_file() {
         return Err(PortError::NotAFile(path));

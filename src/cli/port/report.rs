@@ -38,7 +38,7 @@ struct Summary {
 /// Files and lines.
 type Places<'a> = Vec<(&'a Path, usize)>;
 
-/// Prints the report; to stderr if stdout has the scripts.
+/// Prints the report. It goes to stderr if the scripts are printed to stdout.
 pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[PortedFile]) {
     let summary = Summary::of(files);
 

@@ -80,7 +80,7 @@ fn escape(text: &str, special: &[char]) -> String {
     escaped
 }
 
-/// The characters of a text, each with whether it is in a code span.
+/// The characters of a text, each paired with a flag that says whether it is in a code span.
 fn characters(text: &str) -> Vec<(char, bool)> {
     let all: Vec<char> = text.chars().collect();
     let mut marked = Vec::new();

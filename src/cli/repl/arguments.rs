@@ -24,7 +24,7 @@ pub(super) fn expected(before: &str) -> Option<(Expected, &str)> {
     let mut command = definition(words.next()?)?;
 
     let mut position = 0;
-    // The option that the next word is the value of.
+    // The option that takes the next word as its value.
     let mut option = None;
     for word in words {
         if option.take().is_some() {

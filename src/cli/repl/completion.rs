@@ -20,7 +20,7 @@ use crate::host::{Session, stdlib};
 /// The module of arangosh's `db`, whose members include the collections.
 const DB: &str = "arangosh/db";
 
-/// Names of the methods of each type, with the name of the type in signatures.
+/// The method names of each type, keyed by the name that the type has in signatures.
 static METHODS: LazyLock<BTreeMap<String, BTreeSet<String>>> = LazyLock::new(methods_by_type);
 
 /// A candidate that is inserted as it is shown.
@@ -198,7 +198,7 @@ fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
     }
 }
 
-/// The methods in a namespace of the reference. All functions of a module of arangosh are methods of its object.
+/// The methods in a namespace of the reference. In an arangosh module, every function is a method of the module object.
 fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
     let is_object = namespace.starts_with(doc::ARANGOSH_PREFIX);
     let docs = doc::functions().iter();
@@ -269,7 +269,7 @@ fn escaped(name: &str) -> String {
     escape_control_characters(&name.replace('\\', "\\\\").replace('"', "\\\""))
 }
 
-/// The inverse of [`escaped`], whose escape sequences are also those of JSON; `None` if `text` has another one.
+/// The inverse of [`escaped`], which uses JSON's escape sequences; `None` if `text` has a non-JSON escape sequence.
 fn unescaped(text: &str) -> Option<String> {
     serde_json::from_str(&format!("\"{text}\"")).ok()
 }

@@ -22,7 +22,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The kind of name to complete.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) enum Subject {
-    /// The keys below a path of the agency. Those with keys of their own end in a slash.
+    /// The keys below an agency path. A key that has children ends in a slash.
     Keys(String),
     Databases,
     /// The collections of the database that `db` uses.

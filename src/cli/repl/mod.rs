@@ -5,7 +5,7 @@
 //! * `helper`: callbacks of the line editor
 //! * `completion`: candidates and hints in code; `arguments`: candidates after a command; `lookup`: names that the
 //!   cluster has
-//! * `tokens`: highlighting of the input line; `indentation`: of its further lines
+//! * `tokens`: highlights the input line; `indentation`: indents continuation lines
 //! * `prompt`, `history`
 
 mod arguments;
@@ -166,7 +166,7 @@ fn without_prompts(text: &str) -> String {
     text.split('\n').map(without_prompt).collect::<Vec<_>>().join("\n")
 }
 
-/// Strips our own prompts, that of arangosh (`127.0.0.1:8529@_system> `), and those in ArangoDB's manual.
+/// Strips our own prompts, arangosh's prompt (`127.0.0.1:8529@_system> `), and the prompts in ArangoDB's manual.
 fn without_prompt(line: &str) -> &str {
     let Some((prompt, code)) = line.split_once("> ") else {
         return line;

@@ -27,7 +27,7 @@ pub(super) fn page_if_long(text: &str, paint: impl Fn(&str) -> String) -> bool {
     is_possible && truncate(text).1.is_some() && page(&paint(text))
 }
 
-/// Shows a text in the pager. Returns false if there is none.
+/// Shows a text in the pager. Returns false if there is no pager.
 pub(super) fn page(text: &str) -> bool {
     let pager = chosen_pager().unwrap_or_else(|| DEFAULT_PAGER.to_owned());
     let Ok(mut child) = Command::new("sh")

@@ -32,7 +32,7 @@ Tab completes names, methods, collections, servers, paths of the agency, and the
 The variables `db`, `arango`, `agencyMgr`, `agency` and `cluster` exist already: db._collections(), cluster.servers()
 ";
 
-/// Precedes each line of the Rhai that JavaScript was translated to.
+/// Precedes each line when the Rhai translation of JavaScript is shown.
 pub(super) const TRANSLATION_PROMPT: &str = "rhai> ";
 
 /// Maximum length of a value in `:vars`, in characters.

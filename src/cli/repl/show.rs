@@ -1,7 +1,7 @@
 //! Formats values for display in the REPL.
 //!
-//! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor; for it,
-//! `stdlib/display.rhai` asks the cluster about its present state.
+//! Data is shown as JSON. A *handle* stands for something in the cluster, such as a server or a cursor. To show a
+//! handle, `stdlib/display.rhai` asks the cluster for its present state.
 
 use agencysh_natives::js::inspection;
 use agencysh_natives::{self as natives, DataHandle, escape_control_characters};

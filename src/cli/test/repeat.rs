@@ -6,7 +6,7 @@ use crate::host::testing::{FileResult, TestRun, Verdict};
 /// Options with a value that select files or seeds. They are dropped, as each repeat command sets its own.
 const SELECTING_OPTIONS: [&str; 6] = ["--seed", "--seeds", "--repeat", "--shard", "--buckets", "--testBuckets"];
 
-/// Options whose value may be the same as one of the paths with tests.
+/// Options whose value may be identical to one of the test paths.
 const PATH_LIKE_OPTIONS: [&str; 7] = [
     "--module-path",
     "--output-directory",
@@ -17,13 +17,13 @@ const PATH_LIKE_OPTIONS: [&str; 7] = [
     "--only",
 ];
 
-/// A file with more failed tests gets one command for all its tests.
+/// A file with more failed tests than this gets one command for all its tests.
 const MAX_COMMANDS_PER_FILE: usize = 5;
 
 /// The command line of this run, without the arguments that select files and seeds.
 pub(super) struct RepeatCommand {
     words: Vec<String>,
-    /// Whether the tests were selected by `--failed` or `FILE::TEST`, so that the file alone would run others.
+    /// Whether the tests were selected by `--failed` or `FILE::TEST`, so that naming only the file would run more.
     names_tests: bool,
     /// The value of `--seed`.
     seed: Option<u64>,

@@ -88,7 +88,7 @@ impl ReportOption {
     }
 }
 
-/// Writes the files of arangosh's test framework that remain if the run does not finish.
+/// Writes the initial reports of arangosh's test framework. They remain if the run does not finish.
 pub(super) fn write_initial_legacy(folder: &Path, options: &str, restrictions: &NativeContext) -> io::Result<()> {
     let files = legacy::initial_files(options);
     files
@@ -139,7 +139,7 @@ pub(super) fn check_path(file: &Path, restrictions: &NativeContext) -> io::Resul
         .map_err(|error| io::Error::other(error.message().to_owned()))
 }
 
-/// Creates the missing directories of a file that passes [`check_path`].
+/// Creates a file's missing parent directories, provided that its path passes [`check_path`].
 pub(super) fn create_folder_of(file: &Path, restrictions: &NativeContext) -> io::Result<()> {
     check_path(file, restrictions)?;
     std::fs::create_dir_all(atomic_file::parent_folder(file))

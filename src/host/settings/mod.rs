@@ -43,7 +43,7 @@ pub struct HostSettings {
     pub launch: Option<Map<String, Value>>,
     /// Endpoints of running agents, such as `tcp://127.0.0.1:8531`.
     pub endpoints: Option<Vec<String>>,
-    /// Endpoint of a coordinator of their cluster.
+    /// Endpoint of a coordinator in the same cluster as the agents.
     pub coordinator: Option<String>,
     /// Topology file of a running cluster.
     pub topology: Option<PathBuf>,

@@ -28,7 +28,7 @@ impl Default for TestTarget {
 }
 
 impl TestTarget {
-    /// Own clusters if the target would start servers, otherwise the running servers.
+    /// Each file gets its own cluster if the target would start servers. Otherwise, all use the running servers.
     pub(in crate::host) fn from_target(target: &Target) -> Self {
         #[cfg(feature = "emulator")]
         if let Some(overrides) = LaunchOverrides::from_target(target) {

@@ -160,7 +160,7 @@ impl Harness {
         Ok(run.succeeded())
     }
 
-    /// All tests with their files. A file that cannot be read is listed with an empty name of the test.
+    /// All tests with their files. A file that cannot be read is listed with an empty test name.
     fn find(&self) -> Result<Vec<(PathBuf, String)>, HostError> {
         let hosts = TestRunner::new(self.builder.clone(), TestTarget::default(), self.settings.clone());
         let folders = std::slice::from_ref(&self.folder);

@@ -33,8 +33,8 @@ pub struct FileSettings {
 }
 
 impl TestRunner {
-    /// Creates a runner. Its hosts have the settings of `builder`, except for target and output. Simulated clusters
-    /// have its [seed](HostBuilder::seed), or a random one, in the first round, and the next seeds in later ones.
+    /// Creates a runner. Its hosts have the settings of `builder`, except for target and output. In the first round,
+    /// simulated clusters use the builder's [seed](HostBuilder::seed) or a random one. Later rounds use the next seeds.
     pub fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
         let seed = builder.context.seed.unwrap_or_else(random_seed);
         Self {
