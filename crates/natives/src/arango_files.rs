@@ -1,4 +1,4 @@
-//! `arango`: requests with the content of files.
+//! `arango`: requests that send the content of a file.
 
 use agencysh_runtime::prelude::*;
 

@@ -33,7 +33,7 @@ const TELEMETRY: &str = "telemetry is never sent";
 const MAINTAINERS: &str = "it exists only in builds for ArangoDB's maintainers";
 const SERVER_ONLY: &str = "it exists only in the server; in arangosh it was undefined";
 
-/// Facts from ArangoDB: the names of arangosh without a built-in function, sorted.
+/// Facts from ArangoDB: the arangosh names that have no built-in function, sorted.
 pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ("ARANGOSH_PATH", NotProvided(MODULE_LOADER)),
     ("ARANGO_QUIET", NotProvided("there is no start-up message")),
@@ -156,7 +156,7 @@ pub fn replacements<'a>(docs: &'a [NativeDoc], name: &str) -> Vec<&'a NativeDoc>
     }
 }
 
-/// Returns the names of arangosh that a function replaces.
+/// Returns the arangosh names that a function replaces.
 pub fn replaced_names(doc: &NativeDoc) -> Vec<&str> {
     let quoted = doc.arangosh_equivalent.split('`').skip(1).step_by(2);
     quoted.map(|code| code.split('(').next().unwrap_or(code)).collect()

@@ -287,7 +287,7 @@ pub(super) mod natives {
     /// `crypto::rsa_sign(pem: string, message: string | blob) -> string`
     ///
     /// `pem` is the private key in PEM format. Returns the signature as base64 with padding.
-    /// Errors: `crypto.bad_key` (number 1) for an unusable key, which the message does not contain.
+    /// Errors: `crypto.bad_key` (number 1) for an unusable key; the error message never contains the key.
     /// arangosh equivalent: `SYS_RSAPRIVSIGN`, `internal.rsaprivsign(pem, message)`.
     ///
     /// ```rhai

@@ -43,7 +43,7 @@ pub mod natives {
     /// `ids` selects findings; `agencysh doc findings` lists them. Each finding is a map of `id`; `severity` (`error`,
     /// `warning`, `notice`); `impact` (`unavailable`, `blocked`, `degraded`, `note`, `leftover`); the sentences
     /// `consequence`, `cause`, `next_step` and `explanation`; `path` and `paths` in the agency; and `transaction`, the
-    /// fix as input for `agency.write`, or `()`. A fix applies only while all that it was decided on is unchanged.
+    /// fix as input for `agency.write`, or `()`. A fix applies only while the data on which it is based is unchanged.
     /// Errors: `argument.invalid` (number 10) for an unknown id.
     /// arangosh equivalent: the task `analyze` of ArangoDB's cluster maintenance tools.
     ///

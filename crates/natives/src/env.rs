@@ -10,7 +10,7 @@ use std::sync::Mutex;
 use agencysh_runtime::argument::wrong_type;
 use agencysh_runtime::prelude::*;
 
-/// Environment of a run: that of the process with the script's changes.
+/// The environment of a run: the process environment plus the script's changes.
 #[derive(Debug, Default)]
 pub struct Environment {
     changes: Mutex<BTreeMap<String, Option<String>>>,

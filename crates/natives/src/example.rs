@@ -8,7 +8,7 @@ use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 /// A result that would end beyond this column goes below its expression.
 const MAX_COLUMNS: usize = 100;
 
-/// Returns a script with its top-level `assert::equal` and `assert` as `EXPRESSION;  // => RESULT`.
+/// Rewrites a script's top-level calls of `assert::equal` and `assert` as `EXPRESSION;  // => RESULT`.
 ///
 /// Assertions in a block or a closure are left alone, because there the assertion is the point of the example.
 pub(crate) fn with_results(script: &str) -> String {

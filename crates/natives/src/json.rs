@@ -112,9 +112,10 @@ pub(super) mod natives {
     ///
     /// `json::parse(text: string) -> any`
     ///
-    /// Null becomes `()`, and of repeated keys the last one counts. Here as in all responses, an integer from 2^63 to
-    /// 2^64 - 1 is a `LargeInteger`: it can be printed, compared and stored; `to_float()` rounds it for calculations.
-    /// Errors: `json.malformed` (number 37) with line and column, also beyond 200 levels.
+    /// Null becomes `()`, and if a key is repeated, its last value counts. Here as in all responses, an integer from
+    /// 2^63 to 2^64 - 1 is a `LargeInteger`: it can be printed, compared and stored; `to_float()` rounds it for
+    /// calculations.
+    /// Errors: `json.malformed` (number 37) with line and column; nesting beyond 200 levels counts as malformed.
     /// arangosh equivalent: `JSON.parse(text)`.
     ///
     /// ```rhai
@@ -130,9 +131,10 @@ pub(super) mod natives {
     /// `json::tree(text: string) -> Tree | any`
     ///
     /// Rhai copies a map or an array whenever it is passed on; a `Tree`, and each part of it, is passed in constant
-    /// time. It is read like the map or array that `type_of` calls it: members, indexes, `in`, `for` (over the keys of
-    /// a map), `==`, `query`, printing, and all methods that change nothing. `to_map()` and `to_array()` return a copy
-    /// to change. Note that `list += tree` adds one element; `list.append(tree)` adds those of the tree.
+    /// time. `type_of` reports it as a map or an array, and it is read like one: members, indexes, `in`, `for` (over
+    /// the keys of a map), `==`, `query`, printing, and all methods that change nothing. `to_map()` and `to_array()`
+    /// return a copy to change. Note that `list += tree` adds one element; `list.append(tree)` adds the tree's
+    /// elements.
     /// Errors: `json.malformed` (number 37) with line and column; `tree.read_only` for a change of the tree.
     ///
     /// ```rhai

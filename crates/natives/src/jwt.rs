@@ -174,9 +174,9 @@ pub(super) mod natives {
     /// `algorithm` is case-insensitive. A shared secret signs with `HS256` (default), `HS384` or `HS512`. The text of
     /// an unencrypted private key in PEM signs with `RS256` (RSA, at least 2048 bits) or `ES256` (EC on P-256), which
     /// is then the default. `none` requires an empty key.
-    /// Errors: `jwt.unknown_algorithm`; `jwt.wrong_algorithm` if the key is for another one; `jwt.bad_key` for a public
-    /// or unusable key; `jwt.empty_key`; `jwt.key_unused` for `none` with a key; `argument.invalid` for claims that
-    /// JSON cannot represent.
+    /// Errors: `jwt.unknown_algorithm`; `jwt.wrong_algorithm` if the key is for another algorithm; `jwt.bad_key` for a
+    /// public or unusable key; `jwt.empty_key`; `jwt.key_unused` for `none` with a key; `argument.invalid` for claims
+    /// that JSON cannot represent.
     /// arangosh equivalent: `crypto.jwtEncode(key, claims, algorithm)`.
     ///
     /// ```rhai
@@ -193,8 +193,9 @@ pub(super) mod natives {
     /// `jwt::decode(key: string | blob, token: string, algorithm?: string) -> any`
     ///
     /// `key` is a shared secret, which verifies only the HS algorithms, or the text of a public or private key in PEM,
-    /// which verifies only `RS256` (RSA) or `ES256` (EC). `algorithm` is the only one to accept; by default any of the
-    /// key, never `none`. Claims such as `exp` are not compared with the clock.
+    /// which verifies only `RS256` (RSA) or `ES256` (EC). If `algorithm` is given, no other is accepted. By default,
+    /// any algorithm that fits the key is accepted, but never `none`. Claims such as `exp` are not compared with the
+    /// clock.
     /// Errors: `jwt.malformed`, `jwt.unknown_algorithm`, `jwt.wrong_algorithm`, `jwt.bad_signature`, `jwt.bad_key`,
     /// `jwt.empty_key`.
     /// arangosh equivalent: `crypto.jwtDecode(key, token)`.

@@ -10,7 +10,7 @@ use rhai::{Engine, FnNamespace, FuncInfo};
 use super::native_doc::NativeDoc;
 use super::signature::Signature;
 
-/// Namespace of these functions in the reference; calls need none.
+/// Namespace of these functions in the reference; scripts call them without a namespace.
 pub const LANGUAGE_NAMESPACE: &str = "language";
 
 /// Rhai has overloads for these types, but the numbers of scripts are `i64` and `f64`.
@@ -141,7 +141,7 @@ pub fn methods_by_type() -> BTreeMap<String, BTreeSet<String>> {
     methods
 }
 
-/// The type of a function's first parameter, and its name; `None` if it cannot be called as a method.
+/// The type of the first parameter, and the function's name; `None` if the function cannot be called as a method.
 fn receiver_and_name(info: FuncInfo) -> Option<(String, String)> {
     let first = info.metadata.params_info.first()?;
     let rust_type = first.rsplit(": ").next().unwrap_or(first);

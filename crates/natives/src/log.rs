@@ -159,7 +159,7 @@ pub(super) mod natives {
     /// `log::set_level(spec: string) -> ()`
     ///
     /// `spec` is `level` for the topic `general`, `topic=level`, or `all=level`; case-insensitive.
-    /// `agency=debug` and `agency=trace` also log the trace of Raft from simulated and embedded agents.
+    /// `agency=debug` and `agency=trace` also log the Raft trace from simulated and embedded agents.
     /// Errors: `log.unknown_level`, `log.unknown_topic` (number 10); then nothing changes.
     /// arangosh equivalent: `internal.logLevel(spec)`.
     ///

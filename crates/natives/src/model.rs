@@ -175,8 +175,8 @@ pub mod natives {
     ///
     /// `model::read(source: Agency | Dump | map, paths?: array) -> Model`
     ///
-    /// A map is a tree with `arango` in it, such as the result of `agency.read`. Of an agency, only `paths` are read if
-    /// they are given; while its leader cannot be read, the tree is the copy of another agent.
+    /// A map is a tree with `arango` in it, such as the result of `agency.read`. If `paths` are given, only these are
+    /// read from an agency. If the leader cannot be read, another agent's copy of the tree is used.
     /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
     ///
     /// ```rhai
@@ -208,9 +208,9 @@ pub mod natives {
     /// `model::read_paths(arguments: array, options?: map) -> map`
     ///
     /// The first or the last of the `arguments` may be a dump instead of a path. Options: `dump` (a file), `at` (a log
-    /// index or a time in the dump, as a string), `agent` (whose tree in the dump; the leader's), `fallback` (the path
-    /// if there is none; "/"). Returns the `paths`, a `tree` with at least these, and `gap`: `()`, or why the tree is
-    /// an agent's own copy, which may be stale.
+    /// index or a time in the dump, as a string), `agent` (whose tree to read from the dump; the leader by default),
+    /// `fallback` (the path to read if none is given; "/"). Returns the `paths`, a `tree` that contains at least these
+    /// paths, and `gap`: `()`, or why the tree is an agent's own copy, which may be stale.
     /// Errors: `usage.dump`, `usage.at`, `usage.agent`; those of `agency.read`.
     ///
     /// ```rhai

@@ -232,7 +232,7 @@ pub(super) mod natives {
     ///
     /// `net::ip_version(text: string) -> integer`
     ///
-    /// 0 for any other string, also for numbers with leading zeros.
+    /// 0 for any other string, including an address whose numbers have leading zeros.
     /// arangosh equivalent: `SYS_IS_IP`, `internal.isIP(text)`.
     ///
     /// ```rhai

@@ -113,7 +113,7 @@ pub(super) mod natives {
         Ok(())
     }
 
-    /// Writes a line to the standard error, apart from the output.
+    /// Writes a line to the standard error, separately from the output.
     ///
     /// `term::note(text: string) -> ()`
     ///

@@ -306,8 +306,8 @@ pub(super) mod natives {
     ///
     /// `time::interrupt_sets_deadline(enabled: boolean) -> ()`
     ///
-    /// In effect until the end of the run, in the REPL of the line. A second Ctrl-C ends the program in any case. After
-    /// an interrupt the next checked call throws `deadline.script` (number 36).
+    /// In effect until the run ends or, in the REPL, until the current entry ends. A second Ctrl-C ends the program in
+    /// any case. After an interrupt the next checked call throws `deadline.script` (number 36).
     /// arangosh equivalent: `SYS_INTERRUPT_TO_DEADLINE`, `internal.SetSignalToImmediateDeadline()`.
     ///
     /// ```rhai

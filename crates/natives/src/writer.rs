@@ -36,8 +36,8 @@ pub mod natives {
     ///
     /// The writer sends one document at a time to the server that is current now, each with a new key, and never
     /// retries. It runs until `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time
-    /// passes, and a seed repeats its writes. Options: `per_second` (10), the highest rate; `timeout` (5 s), after
-    /// which the outcome of a write is unknown.
+    /// passes, and the same seed gives the same writes. Options: `per_second` (10), the highest rate; `timeout` (5 s),
+    /// after which the outcome of a write is unknown.
     /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
     ///
     /// ```rhai

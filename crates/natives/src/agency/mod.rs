@@ -207,7 +207,7 @@ pub mod natives {
     ///
     /// `agency.request(method: string, path: string, options?: map) -> map`
     ///
-    /// The options `json`, `body`, `headers` and `timeout` (that of the client), and the response, are those of
+    /// The options `json`, `body`, `headers` and `timeout` (the client's by default) and the response are as for
     /// `http::request`. A POST request needs a body. With the option `agent` (a `Server` or any of its names) the
     /// request is sent once and redirects are returned as responses; without it redirects are followed and the request
     /// is retried while there is no leader.

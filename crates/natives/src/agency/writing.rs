@@ -62,9 +62,9 @@ pub mod natives {
     ///
     /// `transactions` are as for `write`. Returns a tree of `applied` (a boolean for each), `failed` (the paths of
     /// failed preconditions), `rejected` (the reasons of other failures) and `changes`: maps of `path`, `before` and
-    /// `after`, sorted by path; one of the values is missing where there is none. `lost` has the paths of data that
-    /// would be lost and that no `old` states; `guarded` is the first transaction with preconditions for the values
-    /// that it replaces; `undo` is a transaction, or `()` without changes.
+    /// `after`, sorted by path; `before` or `after` is omitted if there is no such value. `lost` has the paths of data
+    /// that would be lost and that no `old` precondition covers; `guarded` is the first transaction with preconditions
+    /// for the values that it replaces; `undo` is a transaction, or `()` without changes.
     /// Errors: `argument.invalid` (10), and as for `get`.
     ///
     /// ```rhai
@@ -86,8 +86,9 @@ pub mod natives {
     /// `agency.transact(items: array) -> map`
     ///
     /// Each item is an array of paths, or a transaction as for `write`. Returns `code` and `results`, one per item: a
-    /// tree, a log index, or the values that made a precondition fail. A log index is committed, and so is all that
-    /// the items before it have read. Later reads may see writes of other clients that are never committed.
+    /// tree, a log index, or the values that made a precondition fail. A write that returns a log index is committed,
+    /// and so is everything that the items before it have read. Later reads may see writes of other clients that are
+    /// never committed.
     /// Errors: `agency.forbidden` (11) for a write to `/.agency`, and as for `write`.
     /// arangosh equivalent: `/_api/agency/transact`.
     ///
@@ -129,7 +130,7 @@ pub mod natives {
     ///
     /// `agency.set(path: string, value: any) -> integer`
     ///
-    /// A path begins below `/arango`, or with a leading `/` at the root, as for `get`.
+    /// As for `get`, a path is relative to `/arango` unless it starts with `/`.
     /// Errors: `agency.forbidden` (11), `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for
     /// `get`.
     /// arangosh equivalent: `agencyMgr.set`.

@@ -348,13 +348,13 @@ pub mod natives {
     ///
     /// `endpoint` is for example `tcp://127.0.0.1:8529`. Options: `database` ("_system"), `jwt` (a signed JWT),
     /// `jwt_secret` (signs tokens for the user `arangosh`), `username` ("root"), `password` (""), `warn` (true: a
-    /// failure is logged). `jwt` has priority over `jwt_secret`, and that over a user name. With a user name one token
-    /// is requested at `/_open/auth`; servers without tokens get Basic authentication. There is never a prompt on the
-    /// terminal. The server must respond to `/_api/version`, within 30 seconds. With `keep_credentials` (false) the
-    /// credentials of the current connection, if there is one, have priority over all others.
-    /// A run that was started with endpoints or a topology verifies the certificate like those of its agents. Any other
-    /// run verifies it only with `--ca-file`, and otherwise accepts any certificate, as arangosh does. `--insecure`
-    /// always turns verification off.
+    /// failure is logged). `jwt` has priority over `jwt_secret`, which has priority over a user name. With a user name
+    /// one token is requested at `/_open/auth`; servers without tokens get Basic authentication. There is never a
+    /// prompt on the terminal. The server must respond to `/_api/version`, within 30 seconds. With `keep_credentials`
+    /// (false) the credentials of the current connection, if there is one, have priority over all others.
+    /// A run that was started with endpoints or a topology verifies the certificate as it does for its agents. Any
+    /// other run verifies it only with `--ca-file`, and otherwise accepts any certificate, as arangosh does.
+    /// `--insecure` always turns verification off.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
     /// `arango.refused` with the server's message and its status as `code`; `argument.invalid`. Also
     /// `permission.network` (11); `deadline.script` (36). The previous connection stays current then.

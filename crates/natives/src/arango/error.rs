@@ -78,7 +78,7 @@ fn string_member(map: &Map, key: &str) -> Option<String> {
     map.get(key)?.clone().into_string().ok()
 }
 
-/// Converts an error result; the error object of the server has priority.
+/// Converts an error result; the server's own error object has priority.
 pub(super) fn to_error(map: &Map) -> NativeError {
     let body = map.get("parsed_body").and_then(|body| body.read_lock::<Map>());
     let source = body.as_deref().filter(|body| is_error(body)).unwrap_or(map);

@@ -1,7 +1,7 @@
 //! `arango`: requests to the current server of the run, as with arangosh's `arango` object.
 //!
 //! At first this is the server that the run was started with; `arango::reconnect` selects another one.
-//! Functions named after HTTP methods return the body, those with `_raw` the complete response.
+//! Functions named after HTTP methods return the body; their `_raw` variants return the complete response.
 
 #[doc(hidden)]
 pub mod connections;

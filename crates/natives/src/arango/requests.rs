@@ -8,7 +8,7 @@ use super::{ArangoTarget, transport_failure};
 
 type Headers = Option<Map>;
 
-/// Sends a request and returns the body of the response, or a map with the status if it is empty.
+/// Sends a request and returns the body of the response, or a map with the status if the body is empty.
 fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: Headers) -> Result<Dynamic> {
     let mut response = response_of(run, method, path, body, headers)?;
     if let Some(body) = response.remove("parsed_body").or_else(|| response.remove("body")) {

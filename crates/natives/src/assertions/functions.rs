@@ -71,7 +71,7 @@ pub(crate) mod natives {
     /// `assert::throws(action: function, kind?: string) -> map`
     ///
     /// `action` is called without arguments. `kind` is the expected error kind, such as `fs.not_found`. Returns the
-    /// error, as `errors::normalize` has it.
+    /// error, in the form that `errors::normalize` returns.
     /// Errors: `assert.throws`.
     /// arangosh equivalent: `jsunity.jsUnity.assertions.assertException`.
     ///

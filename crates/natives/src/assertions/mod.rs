@@ -1,7 +1,7 @@
-//! `assert`: the function of this name, and the assertions that a condition cannot express as well.
+//! `assert`: the `assert` function itself, and assertions that are hard to express as a plain condition.
 //!
 //! * `functions`: the namespace, as scripts call it
-//! * `claims`: decides whether one holds, and describes the failure
+//! * `claims`: decides whether an assertion holds, and describes the failure
 //!
 //! The assertions of jsunity and chai compare as JavaScript does, and are in `js`. All report differences with
 //! [`agencysh_runtime::difference`].

@@ -28,7 +28,7 @@ pub struct Step<T> {
     pub what: T,
 }
 
-/// A change of servers or of their network. A server may be given by any of its names.
+/// A change to servers or to their network. A server may be given by any of its names.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ClusterChange {
     /// The state of this server was changed.
@@ -88,7 +88,7 @@ impl Recording {
             self.failed.truncate(MAX_FAILED_REQUESTS);
         }
 
-        // Further requests from a line that got no response show how it recovers, for example by an inquiry.
+        // Further requests from a script line that got no response show the recovery, for example by an inquiry.
         let is_recovery = line.is_some() && self.unanswered_at == line;
         let has_response = matches!(record.outcome, RequestOutcome::Response { .. });
         self.unanswered_at = line.clone().filter(|_| !has_response);

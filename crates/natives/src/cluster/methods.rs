@@ -429,8 +429,8 @@ pub mod natives {
     ///
     /// `cluster.cut(from: Server | string, to: Server | string)`
     ///
-    /// Requests of `from` to `to` time out. Requests of `to` to `from` are executed, but their responses are lost. Cuts
-    /// add up, and last until `heal`.
+    /// Requests that `from` sends to `to` time out. Requests in the other direction are executed, but their responses
+    /// are lost. Cuts add up, and last until `heal`.
     /// Errors: as for `partition`.
     ///
     /// ```rhai
@@ -454,7 +454,7 @@ pub mod natives {
         )
     }
 
-    /// Delays every request and response that a server sends, also its responses to the script.
+    /// Delays every request and response that a server sends, including its responses to the script.
     ///
     /// `cluster.delay(server: Server | string, seconds: integer | float)`
     ///
@@ -479,7 +479,8 @@ pub mod natives {
     ///
     /// `cluster.lose_responses(server: Server | string, probability?: float)`
     ///
-    /// `probability` (1.0) applies to each request, of other servers and of the script. It lasts until `heal`.
+    /// `probability` (1.0) applies to each request, whether another server or the script sent it. The fault lasts until
+    /// `heal`.
     /// Errors: as for `partition`; `argument.invalid` (10) unless the probability is between 0 and 1.
     ///
     /// ```rhai
@@ -501,7 +502,7 @@ pub mod natives {
         )
     }
 
-    /// Ends all faults of the network: partition, cuts, delays and lost responses.
+    /// Ends all network faults: partition, cuts, delays and lost responses.
     ///
     /// `cluster.heal()`
     ///
@@ -543,8 +544,9 @@ pub mod natives {
     /// `cluster.shutdown(options?: map) -> map`
     ///
     /// Options: `maintenance` (true: a coordinator switches the supervision to maintenance mode first), `dump` (true:
-    /// the agency is dumped, unless the cluster was launched without) and `timeout` (666, seconds until the remaining
-    /// servers are killed). Coordinators are stopped first, then DB-servers, then agents, each in reverse start order.
+    /// the agency is dumped, unless the cluster was launched with dumps disabled) and `timeout` (666, seconds until the
+    /// remaining servers are killed). Coordinators are stopped first, then DB-servers, then agents, each in reverse
+    /// start order.
     /// Returns `clean` (no crash, no killed server, no crash files), `crash_files` (core files and sanitizer reports,
     /// moved to the output directory), `exits` (the `exit_status` by name), `killed` (names of the servers that had to
     /// be killed), `crashes` (as `check_alive` returns them), `dump` (the archive, `()`, or the error of a failed dump)
@@ -582,7 +584,7 @@ pub mod natives {
         shutdown_report(cluster, maintenance, dump)
     }
 
-    /// Returns a cluster as a plain map, from which `cluster::adopt` restores it, also in another process.
+    /// Returns a cluster as a plain map, from which `cluster::adopt` restores it, even in another process.
     ///
     /// `cluster.snapshot(options?: map) -> map`
     ///
@@ -610,7 +612,7 @@ pub mod natives {
     /// `cluster.configure_agents(changes: map) -> map`
     ///
     /// `changes` has any of `gracePeriod`, `okThreshold`, `delayAddFollower`, `delayFailedFollower` (seconds; the
-    /// delays are whole ones) and `failedLeaderAddsFollower`; or it is the result of an earlier call, which is
+    /// delays in whole seconds) and `failedLeaderAddsFollower`; or it is the result of an earlier call, which is
     /// restored. Returns the previous values by agent name. To delay the replacement of a failed follower, set both
     /// delays, because either job replaces it.
     /// Errors: `argument.invalid` (10) before any agent is changed; `cluster.not_configured` (4) after all were tried,

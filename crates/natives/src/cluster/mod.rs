@@ -88,9 +88,9 @@ pub mod natives {
     /// seconds; `empty_agency` (false), for an agency without the tree of a new cluster; `wait_for_sync` (false);
     /// `arguments`, additional command-line options by role, such as `#{ agent: ["--log.level", "agency=trace"] }`;
     /// `jwt_secret` or `jwt_secret_file`, which makes the servers require authentication;
-    /// `tls` (false); `root`, the directory for all files (a temporary one by default, with `name`
-    /// in its name, which is removed unless a server crashed or `cleanup` is false); `ports`, such as `[20000, 20100]`
-    /// (any); `memory`, bytes for all servers together; `output_directory` ("out"), `dump_agency_on_error` (true),
+    /// `tls` (false); `root`, the directory for all files (by default a temporary directory whose name contains `name`;
+    /// it is removed unless a server crashed or `cleanup` is false); `ports`, such as `[20000, 20100]` (any); `memory`,
+    /// bytes for all servers together; `output_directory` ("out"), `dump_agency_on_error` (true),
     /// `dump_agency_on_shutdown` (true), `cleanup` (true); `on_crash`: "report" or "deadline" ("report"). Returns when
     /// the agency has a leader and all servers are registered and healthy.
     /// Errors: `argument.invalid` for an unknown option, `usage.options` for a bad value, `usage.agency_size` (all 10);
@@ -122,7 +122,7 @@ pub mod natives {
     ///
     /// `cluster::adopt(source: string | map) -> Cluster`
     ///
-    /// `source` is the topology file of a `cluster up`, which also allows to control its servers; or a map with
+    /// `source` is the topology file of a `cluster up`, which also lets the script control its servers; or a map with
     /// `agents`, and optionally `dbservers` and `coordinators`: arrays of endpoints, or of maps as in a topology file,
     /// and `jwt_secret_file`, `ca_file`, `client_cert`, `client_key`, `insecure`; or a snapshot (see
     /// `cluster.snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
@@ -163,8 +163,9 @@ pub mod natives {
     /// `cluster::current() -> Cluster`
     ///
     /// Its servers are started on first use. If the run has only the endpoint of an agent or a coordinator, the servers
-    /// are those that it lists: they have ids, health, requests and waits, but cannot be controlled, and their `state`
-    /// is "running" for as long as they are listed. A single server is the only one, with the role "single".
+    /// are the ones that this endpoint lists: they have ids, health, requests and waits, but cannot be controlled, and
+    /// their `state` is "running" for as long as they are listed. A single server is listed alone, with the role
+    /// "single".
     /// Errors: `cluster.not_ours` (11) when the run has neither a cluster nor an agency; those of `agency.config`.
     /// arangosh equivalent: `global.instanceManager`.
     ///

@@ -148,7 +148,7 @@ pub mod natives {
     ///
     /// `arguments` are command-line options that replace those with the same names, as an array or as a map such as
     /// `#{ "log.level": "agency=trace" }`; they also apply to later restarts. A running server is stopped first.
-    /// Returns when it responds, a DB-server or coordinator when it is registered again, within 60 s.
+    /// Waits up to 60 s until the server responds and, if it is a DB-server or coordinator, has registered again.
     /// Errors: `cluster.not_ready` and `cluster.ended_at_start` (4) when it does not come back; `cluster.unsupported`
     /// (9) for arguments of a server inside this process; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.restartOneInstance(moreArgs)`.

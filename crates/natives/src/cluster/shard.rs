@@ -111,7 +111,7 @@ pub mod natives {
     ///
     /// A server that has just failed is the leader until the failover, see `shard.wait_for_failover`.
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; `cluster.no_leader` (4) during an
-    /// election of replication version 2; those of `agency.read`.
+    /// election with replication version 2; those of `agency.read`.
     ///
     /// ```rhai
     /// import "db" as db;

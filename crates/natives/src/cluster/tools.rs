@@ -172,8 +172,8 @@ pub mod natives {
     /// credentials of the cluster, unless `args` has these options; secrets are not on its command line.
     /// Options: `server`, any name of the server to connect to (the first running coordinator); `username` and
     /// `password` (the JWT secret for `arangodump` and `arangorestore`, else `root` with an empty password); `timeout`
-    /// (seconds; no limit by default), after which the tool is killed; `check` (true), false to get a result also for a
-    /// tool that has failed.
+    /// (seconds; no limit by default), after which the tool is killed; `check` (true; if false, even a failed tool
+    /// gives a result).
     /// Returns `exit` and `signal` (one of them is `()`), `stopped` (false), and `output`: stdout and stderr, at most
     /// the last 16 MiB.
     /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4), with `context.output`; `cluster.tool_not_found`
@@ -201,7 +201,8 @@ pub mod natives {
     ///
     /// `tool`, `args` and the options `server`, `username` and `password` are those of `cluster.run_tool`.
     /// Returns `tool` and `pid`; pass this map to `cluster.wait_tool` or `cluster.stop_tool`, which check how the tool
-    /// has fared. A tool that is left is killed at the end of the test file or the run, even if this process is killed.
+    /// has fared. A tool that is still running is killed at the end of the test file or the run, even if this process
+    /// is killed.
     /// Errors: those of `cluster.run_tool`, except `cluster.tool_failed` and `cluster.tool_timeout`.
     ///
     /// ```rhai
@@ -248,8 +249,8 @@ pub mod natives {
     ///
     /// `cluster.stop_tool(started: map, options?: map) -> map`
     ///
-    /// `started` is the result of `cluster.start_tool`. Options: `check` (true), false to get a result also for a tool
-    /// that has failed before this call.
+    /// `started` is the result of `cluster.start_tool`. Options: `check` (true; if false, even a tool that has failed
+    /// before this call gives a result).
     /// Returns the map of `cluster.run_tool`; its `stopped` is true if the tool was still running.
     /// Errors: `cluster.tool_failed` (4); `argument.invalid` (10) for a tool whose result has been returned before;
     /// `permission.processes` (11).

@@ -14,7 +14,7 @@ use serde_json::json;
 use super::{Cluster, Role, Server, State};
 use crate::test::natives::note_wait;
 
-/// The same default as that of `wait::poll`.
+/// The same default as in `wait::poll`.
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The pause between two tries is a tenth of the time waited so far, within these bounds.

@@ -66,7 +66,7 @@ fn secrets(options: &CallOptions) -> Result<Vec<Vec<u8>>> {
     Ok(secrets.into_iter().map(String::into_bytes).collect())
 }
 
-/// Reads the options of a dump; the defaults of `number` and `output` are those of the cluster.
+/// Reads the options of a dump; `number` and `output` default to the cluster's settings.
 fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: Option<String>) -> Result<DumpOptions> {
     let number = options.int("number")?.unwrap_or_else(|| source.number());
     let number = u64::try_from(number).map_err(|_| NativeError::bad_parameter("the number must not be negative"))?;
@@ -233,7 +233,7 @@ pub mod natives {
     ///
     /// `reason` is `shutdown` or `forced` (one dump each), or `test_failed` (one for each `test`). Options as for
     /// `dump::agency` without `timeout` and `reason`, and `one_test_timeout` (900 s; the dump takes at most a tenth of
-    /// it, and 90 s), `dump_agency_on_error` (the cluster's, or true; false disables all dumps),
+    /// it, and never more than 90 s), `dump_agency_on_error` (the cluster's, or true; false disables all dumps),
     /// `dump_agency_on_shutdown` (the cluster's, or true). Returns `()` when there is nothing to do. A failed dump may
     /// be retried.
     /// Errors: `argument.invalid` (number 10) for another reason; those of `dump::agency`.

@@ -1,6 +1,6 @@
 //! `dump`: creates and reads archives with the state of all agents.
 //!
-//! This file has the functions; `create` does the work of those that take a dump.
+//! This file has the functions; `create` implements the ones that create a dump.
 
 #[doc(hidden)]
 pub mod create;
@@ -90,12 +90,12 @@ pub mod natives {
     ///
     /// `dump::agency(cluster: Cluster | Agency, options?: map) -> map`
     ///
-    /// Options: `output` (the file; a directory if it is one or ends with `/`; by default the cluster's
-    /// `output_directory`, or "out"), `number` (in the file name; the cluster's, 0 for agents alone), `format` ("zip",
-    /// "gzip" or "json"), `request_timeout` (15 s, for each of three requests to an agent), `timeout` (300 s, for the
-    /// whole dump), `reason`, `test`, `secrets` (further strings to mask). Returns `archive`, its path; `files`, their
-    /// names in it; `errors`, an array of maps with `agent`, `file`, `kind`, `status`, `message`; `skipped`, an array
-    /// of maps with `agent` and `reason`. Existing files are not overwritten.
+    /// Options: `output` (the file to write, or its directory if the path is a directory or ends with `/`; by default
+    /// the cluster's `output_directory`, or "out"), `number` (in the file name; the cluster's, 0 for agents alone),
+    /// `format` ("zip", "gzip" or "json"), `request_timeout` (15 s, for each of three requests to an agent), `timeout`
+    /// (300 s, for the whole dump), `reason`, `test`, `secrets` (further strings to mask). Returns `archive`, its path;
+    /// `files`, the names of the files in the archive; `errors`, an array of maps with `agent`, `file`, `kind`,
+    /// `status`, `message`; `skipped`, an array of maps with `agent` and `reason`. Existing files are not overwritten.
     /// Errors: `dump.failed` (number 15) when the archive cannot be written; `permission.files` (11). Unreachable
     /// agents are listed in the result.
     /// arangosh equivalent: `agencyMgr.dumpAgency()`, which overwrites earlier dumps.
@@ -154,8 +154,8 @@ pub mod natives {
     ///
     /// `dump::diff(before: Dump | string, after: Dump | string, options?: map) -> array`
     ///
-    /// Option `agent` selects the tree, as for `tree`. Each element is a map of `path`, `before` and `after`; one of
-    /// these is missing where there was no value. Arrays are compared as a whole.
+    /// Option `agent` selects the tree, as for `tree`. Each element is a map of `path`, `before` and `after`; `before`
+    /// or `after` is omitted if there was no such value. Arrays are compared as a whole.
     /// Errors: those of `dump::open` and `tree`.
     ///
     /// ```rhai

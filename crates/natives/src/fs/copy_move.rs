@@ -169,7 +169,7 @@ pub(crate) mod natives {
         super::remove_file(&resolve_no_follow(run, path)?)
     }
 
-    /// Moves a file or directory, also to another file system.
+    /// Moves a file or directory, even to another file system.
     ///
     /// `fs::rename(from: string, to: string) -> ()`
     ///

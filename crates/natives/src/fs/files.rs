@@ -81,7 +81,7 @@ impl<'d> DeadlineFile<'d> {
         })
     }
 
-    /// The length according to the system, which is 0 for some files with content.
+    /// The length according to the system, which reports 0 for some files that do have content.
     pub(crate) fn len(&self) -> u64 {
         self.len
     }

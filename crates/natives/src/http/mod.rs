@@ -152,8 +152,8 @@ pub(super) mod natives {
     ///
     /// `http::download(url: string, path: string, options?: map) -> map`
     ///
-    /// Options as for `http::request` without `body`, `json` and `as_blob`, and `overwrite` (false). A response without
-    /// success creates a file only with `body_on_error` (here false by default). Returns what `http::request` does,
+    /// Options as for `http::request` without `body`, `json` and `as_blob`, and `overwrite` (false). An unsuccessful
+    /// response creates a file only with `body_on_error` (here false by default). Returns what `http::request` does,
     /// without `body`.
     /// Errors: `fs.exists` (number 16) before the request is sent; `fs.cannot_write` (15); `argument.invalid` (10) for
     /// an empty path; `permission.files` (11); and those of `http::request`.

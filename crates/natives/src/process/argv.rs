@@ -25,7 +25,7 @@ fn push_option(argv: &mut Vec<String>, name: &str, value: &Dynamic, equals: bool
     Ok(())
 }
 
-/// Appends switches; those of a single letter are joined into one argument at the end.
+/// Appends switches; single-letter switches are joined into one argument at the end.
 fn push_switches(argv: &mut Vec<String>, switches: &[Dynamic]) -> Result<()> {
     let mut letters = String::new();
     for switch in switches {
@@ -104,7 +104,7 @@ pub(crate) mod natives {
     ///
     /// Each key becomes `--key` followed by its value; `()` gives the key alone, an array one pair per value. With
     /// `equals` a pair is one argument, `--key=value`. The arrays `flatCommands` and `commandSwitches` hold arguments
-    /// without a key; single letters of the latter are joined.
+    /// without a key; single letters in `commandSwitches` are joined.
     /// Errors: `argument.type` (10) for values other than strings, numbers, booleans, arrays and `()`.
     /// arangosh equivalent: `internal.toArgv(map, equals)`.
     ///

@@ -114,8 +114,8 @@ pub(super) mod natives {
     /// `status` is `RUNNING`, `STOPPED`, `TERMINATED` (with `exit`), `ABORTED` (with `signal`), `TIMEOUT`, `NOT-FOUND`,
     /// or `UNKNOWN` when another part of the program has already waited for the child. Exit states are kept as long as
     /// the host exists.
-    /// Errors: `deadline.script` (36), also when it passes during a wait without timeout; `permission.processes` (11);
-    /// `argument.invalid`, `argument.type` (10).
+    /// Errors: `deadline.script` (36), including when the deadline passes during a wait without timeout;
+    /// `permission.processes` (11); `argument.invalid`, `argument.type` (10).
     /// arangosh equivalent: `SYS_STATUS_EXTERNAL`, `internal.statusExternal(pid, wait, timeout)`, with the timeout in
     /// milliseconds.
     ///

@@ -121,8 +121,8 @@ pub(crate) mod natives {
     /// `process::read_pipe(pid: integer, max?: integer) -> string`
     ///
     /// The child must have been started with `stdout` or `stderr` "pipe". Waits until `max` bytes (1023 by default, at
-    /// most 64 MiB) are available or the output ends; returns the rest then, and finally an empty string. Characters
-    /// are never split, and invalid UTF-8 is replaced.
+    /// most 64 MiB) are available or the output ends; at the end it returns the remaining bytes, and later calls return
+    /// an empty string. Characters are never split, and invalid UTF-8 is replaced.
     /// Errors: `process.no_pipe` (1203); `argument.invalid` (10); `deadline.script` (36), after which the next call
     /// continues; `permission.processes` (11).
     /// arangosh equivalent: `SYS_READPIPE`, `fs.readPipe(pid)`.

@@ -230,7 +230,7 @@ fn spawn_error(message: &str, path: String, error: &io::Error) -> NativeError {
     with_errno(native.with_context("path", path), error)
 }
 
-/// Sets a working directory for the calling thread only; returns false if the system does not support that.
+/// Gives the calling thread a working directory of its own; returns false if the system does not support that.
 fn unshare_working_directory() -> bool {
     #[cfg(target_os = "linux")]
     return nix::sched::unshare(nix::sched::CloneFlags::CLONE_FS).is_ok();

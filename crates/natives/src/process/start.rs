@@ -322,8 +322,8 @@ pub(crate) mod natives {
     ///
     /// Arguments are those of `process::start`; `options` also has `timeout` (seconds; no limit by default), `capture`
     /// (false) and `input` (a string or blob for stdin). `capture` collects stdout and stderr unless these options
-    /// redirect them, at most 64 MiB each; invalid UTF-8 is replaced. Returns a status as `process::status` does, with
-    /// `capture` also `stdout` and `stderr`. After a timeout or an error the child keeps running: `process::read_pipe`
+    /// redirect them, at most 64 MiB each; invalid UTF-8 is replaced. Returns a status as `process::status` does;
+    /// `capture` adds `stdout` and `stderr`. After a timeout or an error the child keeps running: `process::read_pipe`
     /// reads the rest of its output, and `context.pid` of the error is its process id. Processes started by the child
     /// are not waited for.
     /// Errors: as for `process::start`; `process.too_much_output` (3).

@@ -1,7 +1,7 @@
 //! The order of hooks and tests. The test runner follows it, and so do suites that a script runs itself.
 //!
 //! Under `agencysh run`, jsunity calls `test::run_suite`. Under `agencysh test` it calls `test::await_suite`: the
-//! script pauses on its own stack (`src/host/script_stack.rs`), and the runner calls each test on another one.
+//! script pauses on its own stack (`src/host/script_stack.rs`), and the runner calls each test on another stack.
 
 use std::ops::ControlFlow;
 

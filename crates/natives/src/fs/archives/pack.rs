@@ -20,7 +20,7 @@ const PACKING: &str = "packing";
 /// Files of this size or more get zip64 headers. It is half the plain zip limit, as a file may grow while it is read.
 const ZIP64_THRESHOLD: u64 = 1 << 31;
 
-/// Adds the file at `path` to the archive as `name`; a directory without its content.
+/// Adds the file at `path` to the archive as `name`. A directory is added without its content.
 fn add(
     run: &Run,
     writer: &mut ZipWriter<ArchiveOutput<'_>>,

@@ -203,8 +203,8 @@ pub(crate) mod natives {
     ///
     /// Options: `flatten` (false) drops the directories in the archive; `overwrite` (false) replaces existing files;
     /// `password`. An archive that contains a link or a name that is not below `out_dir` is rejected before anything is
-    /// unpacked, as is one whose stated size does not fit on the disk. Links in `out_dir` are not followed. After a
-    /// later failure complete files stay, and no partial ones.
+    /// unpacked, as is one whose stated size does not fit on the disk. Links in `out_dir` are not followed. If
+    /// unpacking fails later, complete files are kept and partial ones are not.
     /// Errors: `fs.exists` (16) for an existing file; `fs.outside_base`, `fs.not_file` and `argument.invalid` (10);
     /// `fs.bad_archive` and `fs.wrong_password` (4); `fs.cannot_write` and `fs.no_space` (15); `fs.not_found` (14);
     /// `fs.failed` (2); `permission.files` (11).
