@@ -1,7 +1,7 @@
-//! A change of a cluster: decided on one snapshot, and sent as one transaction.
+//! A change to a cluster: decided on one snapshot, and sent as one transaction.
 //!
-//! No repair writes its own preconditions. It reads from a tree that records the reads, and lists its edits. Everything
-//! that it has read becomes a precondition, both of the change and of its undo.
+//! A repair never writes its own preconditions. It reads from a tree that records the reads, and lists its edits.
+//! Everything that it has read becomes a precondition, both of the change and of its undo.
 //!
 //! The id of the cluster and the parents of the written paths are preconditions too. A search through a section, such
 //! as for the collections that are distributed like another, is recorded as the version of that section. For a fix of
@@ -132,7 +132,7 @@ pub struct Edit {
     pub after: Option<Value>,
 }
 
-/// Steps that are applied together or not at all. Each step is decided on the result of those before it.
+/// Steps that are applied together or not at all. Each step is decided on the result of the earlier ones.
 #[derive(Clone, Debug)]
 pub struct Change {
     before: Tree,
@@ -292,7 +292,7 @@ impl Change {
         transaction
     }
 
-    /// Adds the preconditions that everything that was read has the same value as in `tree`.
+    /// Adds a precondition for each path that was read: it must have the same value as in `tree`.
     fn guarded(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
         let paths = &self.reads.paths;
         // a precondition on the value of a parent, or on its absence, covers everything below it

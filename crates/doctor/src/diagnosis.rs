@@ -74,7 +74,7 @@ fn merge(snapshot: &Snapshot, group: &[&TracedProblem]) -> Finding {
 /// The change that fixes all findings with these ids that have a fix.
 pub fn fix(snapshot: &Snapshot, ids: &[&str]) -> Change {
     let mut change = Change::new(snapshot);
-    // One fix may make another safe, or reveal its problem.
+    // One fix may make another fix safe, or reveal another problem.
     for _ in 0..MAX_FIX_ROUNDS {
         let steps = change.steps().len();
         let problems = find(change.result(), ids);

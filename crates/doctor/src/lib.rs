@@ -1,7 +1,7 @@
 //! Diagnosis and repairs of a cluster, on the [model](agencysh_model) of its agency's tree; no I/O.
 //!
 //! * [`diagnose`] returns the [`Finding`]s of a snapshot; [`explain`] says what one means.
-//! * [`fix`] and the functions in [`repair`] decide on a [`Change`]: one transaction whose preconditions are all that
+//! * [`fix`] and the functions in [`repair`] decide on a [`Change`]: one transaction whose preconditions cover all that
 //!   the decision has read.
 //! * [`overview()`] assigns the findings to collections and shards, dates them, and says why jobs wait.
 //! * [`can_restart`] tells whether servers can go down without an outage.

@@ -321,7 +321,7 @@ impl Downtime<'_> {
     }
 
     fn write_obstacle(&self, shard: &Shard<'_>, keeps_leader: bool) -> Option<String> {
-        // Restarting a follower that blocks writes is the fix for that, so only the other servers count here.
+        // If a follower blocks writes, restarting it is the fix, so only the other servers count here.
         let mut stays_down = |id: &str| !self.restarting.contains(&id) && self.snapshot.tree.server(id).is_down();
         if let Some(Outage::WaitsForFollowers(ids)) = shard.outage_if(&mut stays_down) {
             let followers = names(self.snapshot, ids.iter().map(String::as_str));

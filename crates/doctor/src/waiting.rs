@@ -65,7 +65,7 @@ pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> Wait {
     })
 }
 
-/// Explains all open jobs, given one that the supervision cannot read.
+/// The reason why all open jobs wait when the supervision cannot read one of them.
 pub(crate) fn stopped_by(unreadable: &Job) -> Wait {
     Wait::new(format!(
         "the supervision stops at job {}, which it cannot read",

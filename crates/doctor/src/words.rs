@@ -11,7 +11,7 @@ const MAX_LISTED: usize = 5;
 /// Number of characters of a value in a message.
 const MAX_VALUE_CHARS: usize = 60;
 
-/// A duration in its largest unit that gives at least 2, such as `4 min`.
+/// A duration in the largest unit in which it is at least 2, such as `4 min`.
 pub fn duration(duration: Duration) -> String {
     let seconds = duration.as_secs();
     let units = [(86_400, "days"), (3600, "h"), (60, "min")];

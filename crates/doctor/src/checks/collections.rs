@@ -360,7 +360,7 @@ fn unlike_prototype(snapshot: &Snapshot, collection: &Collection<'_>) -> Vec<Pro
     problems
 }
 
-/// Returns whether a collection can get this prototype without a change of its servers.
+/// Returns whether a collection could use this prototype without moving to other servers.
 fn can_follow<'a>(collection: &Collection<'a>, prototype: &Collection<'a>) -> bool {
     prototype.distribute_shards_like().is_none()
         && prototype.shard_names().len() == collection.shard_names().len()
@@ -394,7 +394,7 @@ fn differing_attributes(collection: &Collection<'_>, prototype: &Collection<'_>)
     problems
 }
 
-/// The shards with another leader or other followers than the corresponding ones of a prototype.
+/// The shards whose leader or followers differ from the corresponding shard of a prototype.
 fn differing_shards<'a>(collection: &Collection<'a>, prototype: &Collection<'a>) -> Vec<Shard<'a>> {
     let pairs = collection.shard_names().into_iter().zip(prototype.shard_names());
     let pairs = pairs.filter_map(|(own, theirs)| collection.shard(own).zip(prototype.shard(theirs)));

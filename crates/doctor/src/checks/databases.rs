@@ -55,7 +55,7 @@ fn has_entries(tree: &Tree, parent: &'static str, database: &str) -> bool {
     }
 }
 
-/// Returns whether the Plan has shards of a database that DB-servers report, so that there may be data.
+/// Returns whether DB-servers report any of a database's planned shards, in which case there may be data.
 fn may_have_data(tree: &Tree, name: &str) -> bool {
     has_entries(tree, "Plan/Collections", name) && has_entries(tree, "Current/Collections", name)
 }

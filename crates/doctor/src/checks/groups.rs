@@ -296,7 +296,7 @@ fn not_planned(_: &Snapshot, group: &Entry<'_>) -> Option<Problem> {
 
 fn collection_not_planned(_: &Snapshot, target: &Entry<'_>) -> Option<Problem> {
     let plan = counterpart("Plan/Collections", target);
-    // Indexes are planned with further attributes while they are built.
+    // While an index is being built, its Plan entry has extra attributes.
     let compared = target.node.children().filter(|(key, _)| *key != "indexes");
     let differing = compared.filter(|(key, wanted)| wanted.non_null() != plan.child(*key).non_null());
     let differing: Vec<&str> = differing.map(|(key, _)| key).collect();

@@ -45,7 +45,7 @@ fn label(index: &Value) -> String {
     plain(index.get("name").or_else(|| index.get("id")))
 }
 
-/// Returns whether an index has a type, and one field.
+/// Returns whether an index has the given type and covers just the given field.
 fn is_index_on(index: &Value, wanted: &str, field: &str) -> bool {
     let fields = index.get("fields").and_then(Value::as_array);
     kind(index) == Some(wanted) && matches!(fields, Some([only]) if only.as_str() == Some(field))
@@ -125,7 +125,7 @@ fn not_unique(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
     problems
 }
 
-/// The first value of an attribute that two indexes share. The two edge indexes may have the same name.
+/// The first attribute value that occurs in two indexes. The two edge indexes may have the same name.
 fn first_repeated<'a>(indexes: &'a [Value], key: &str) -> Option<&'a Value> {
     indexes.iter().enumerate().find_map(|(position, index)| {
         let value = index
@@ -190,7 +190,7 @@ fn counterpart<'a>(indexes: &'a [Value], index: &Value) -> Option<&'a Value> {
     indexes.iter().find(|candidate| index_id(candidate) == index_id(index))
 }
 
-/// Compares planned and reported index of each shard by their ids. `compare` returns consequence and cause.
+/// Compares each shard's planned and reported indexes, matched by id. `compare` returns the consequence and the cause.
 fn compare_reports(
     collection: &Collection<'_>,
     impact: Impact,
@@ -280,7 +280,7 @@ fn mismatch(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
                 .is_some_and(|(plan, report)| plan != report)
         };
 
-        // The fields of views and inverted indexes are objects, which the servers complete.
+        // The fields of views and inverted indexes are objects, to which the servers add attributes.
         let has_plain_fields = || planned.get("fields")?.as_array()?.first()?.as_str();
         if !(differs("unique") || differs("fields") && has_plain_fields().is_some()) || is_true(planned, "isBuilding") {
             return None;

@@ -228,7 +228,7 @@ fn ill_typed(node: &Node<'_>, expected: &str) -> Problem {
     Note.at(node, format!("servers may fail to read {}", node.short_path()), cause)
 }
 
-/// The problem of a key that exists, with a value that is not valid.
+/// Reports a key that exists but has an invalid value.
 fn expect_value(node: &Node<'_>, expected: &str, is_valid: impl FnOnce(&Value) -> bool) -> Option<Problem> {
     node.non_null()
         .filter(|value| !is_valid(value))

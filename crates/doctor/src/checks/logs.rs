@@ -189,7 +189,7 @@ fn write_concern_unmet(snapshot: &Snapshot, log: &Log<'_>) -> Vec<Problem> {
     problems
 }
 
-/// Changes the Target of a log, with the versions that make the supervision look at it.
+/// Changes the Target of a log, and raises the versions so that the supervision notices.
 fn retarget(step: Step, log: &Log<'_>) -> Step {
     step.raise(&log.target.at("version"))
         .raise(&log.tree().node("Target/Version"))
@@ -344,7 +344,7 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     };
 
     let cause = format!("the participant {} {reason}, and cannot take over", server.name());
-    // A participant that a move adds may need long for its snapshot.
+    // A participant that a move adds may take a long time to get its snapshot.
     let is_joining = log.has_pending_request() && server.is_good();
     let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log);
     Some(problem.in_progress_if(is_joining || log.is_in_transition(snapshot)))

@@ -1,4 +1,4 @@
-//! The checks: a function for each finding, and a table in each file that says what it looks at.
+//! The checks: a function for each finding, and a table in each file that says what each function looks at.
 //!
 //! A check looks at one entry, such as a shard, and returns its problems. `findings.md` explains each finding to users.
 //! A warning or an error needs evidence of harm, which that page names. A state that is transient, or that ArangoDB
@@ -69,7 +69,7 @@ pub(crate) struct Check {
     pub(crate) id: &'static str,
     pub(crate) tags: &'static [Tag],
     pub(crate) scope: Scope,
-    /// The problems of a subject of its scope.
+    /// Returns the problems of one entry in the check's scope.
     pub(crate) examine: fn(&Snapshot, &Subject<'_>) -> Vec<Problem>,
 }
 
@@ -104,7 +104,7 @@ pub(crate) enum Scope {
     Databases,
     /// Collections that are not being created.
     Collections,
-    /// The shards of such collections that may have a problem.
+    /// Shards that may have a problem, in collections that are not being created.
     Shards,
     /// Replicated logs in the Plan.
     Logs,

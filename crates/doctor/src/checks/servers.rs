@@ -254,7 +254,7 @@ fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem
     let fault = if host_of(endpoint).is_empty() {
         "names no machine".to_owned()
     } else {
-        // This does no harm if all servers are on one machine, which their addresses do not rule out.
+        // A local endpoint does no harm if all servers are on one machine, so look for evidence that they are not.
         let remote = all_planned(&snapshot.tree)
             .filter_map(|other| other.endpoint())
             .find(|other| !is_local(other))?;
@@ -267,7 +267,7 @@ fn endpoint_unusable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem
     Some(problem.next(format!("restart {name} with the right --cluster.my-address")))
 }
 
-/// Reports servers whose entries have the same string at a key as those of another server.
+/// Reports each server whose entry has the same string under `key` as another server's entry.
 fn repeated(tree: &Tree, parent: &'static str, key: &'static str) -> Vec<Problem> {
     let mut owners = BTreeMap::new();
     let mut problems = Vec::new();
@@ -378,7 +378,7 @@ fn version_mismatch(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
     problems
 }
 
-/// The version that the cluster was upgraded to, and the lowest and highest one of its servers, such as 31206.
+/// The version that the cluster was upgraded to, and the lowest and highest server version, such as 31206.
 fn upgraded_and_running(tree: &Tree) -> Option<[u64; 3]> {
     let running =
         || all_planned(tree).filter_map(|server| server.entry("Current/ServersRegistered").at("version").number());

@@ -1,6 +1,6 @@
 //! Shards: their servers in Plan and Current.
 //!
-//! Each [`Outage`] is reported by one check. With replication version 2, the checks of the shard's log do that.
+//! Each [`Outage`] is reported by one check. With replication version 2, a check of the shard's log reports it.
 
 use std::collections::HashSet;
 
@@ -206,7 +206,7 @@ fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
         .next("nothing; the supervision removes it after the failover")
 }
 
-/// Returns whether a shard has its replication factor in sync without this follower.
+/// Returns whether a shard has enough replicas in sync for its replication factor without this follower.
 fn is_replaced(shard: &Shard<'_>, follower: &str) -> bool {
     let in_sync = shard.in_sync();
     let is_working = |id: &&str| in_sync.contains(id) && !shard.tree().server(id).is_down();
@@ -540,8 +540,8 @@ fn replication_factor_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Pr
     Some(problem.in_progress_if(will_get_follower(snapshot, shard)))
 }
 
-/// Returns whether the lists in Current may be corrected. They may if they were written by the planned leader and it is
-/// running, because then no failover depends on them.
+/// Returns whether the lists in Current may be corrected. That is safe if the planned leader wrote them and is running,
+/// because then no failover depends on them.
 fn may_edit_report(shard: &Shard<'_>) -> bool {
     shard.is_led_as_planned()
         && shard

@@ -259,8 +259,8 @@ fn changed_shards<'a>(entry: &LogEntry<'a>, servers: &[&str]) -> ChangedShards<'
     changed
 }
 
-/// Database, collection and name of the shards that are planned on any of these servers. There is no index for this, as
-/// servers fail far more rarely than the Plan changes.
+/// The shards that are planned on any of these servers, each as its database, collection and name. There is no index
+/// for this, as servers fail far more rarely than the Plan changes.
 fn shards_on<'a>(tree: &'a Tree, servers: &[&str]) -> Vec<(&'a str, &'a str, &'a str)> {
     let is_concerned = |planned: &Value| planned.as_str().is_some_and(|id| servers.contains(&server_id(id)));
 

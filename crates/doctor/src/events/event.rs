@@ -68,7 +68,7 @@ pub enum EventKind {
     Degraded,
     /// Shards or replicated logs serve requests again; they need not be in sync yet.
     Available,
-    /// All shards of collections, or replicated logs, serve requests with all replicas in sync again.
+    /// Whole collections or replicated logs serve requests again, with all replicas in sync.
     InSync,
     /// A database was created and is ready for use.
     DatabaseCreated,

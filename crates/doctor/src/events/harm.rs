@@ -1,6 +1,6 @@
 //! Outages and degraded states of shards and replicated logs.
 //!
-//! Outages are decided by the same rule of the model as in [`diagnose`](crate::diagnose). A diagnosis has to estimate
+//! Outages are decided by the same model rule as in [`diagnose`](crate::diagnose). A diagnosis has to estimate
 //! whether an outage is about to end, whereas here the log shows it.
 
 use std::collections::HashMap;
@@ -127,7 +127,7 @@ impl Harm {
     }
 }
 
-/// The end of the sentence about an outage that these servers cause.
+/// The end of the sentence that describes an outage caused by these servers.
 fn describe(outage: &Outage, servers: &str) -> String {
     let consequence = if outage.allows_reads() { NO_WRITES } else { NO_ACCESS };
     let cause = match outage {

@@ -98,7 +98,7 @@ fn is_reported(tree: &Tree, job: &Job) -> bool {
     job.state == JobState::Failed || !is_part(tree, job)
 }
 
-/// The id under which the work of a job is reported: that of its parent, if it has one.
+/// The id under which the work of a job is reported. For a sub-job, this is the parent's id.
 pub(super) fn reported_id<'a>(tree: &Tree, job: &'a Job) -> &'a str {
     job.parent().filter(|_| is_part(tree, job)).unwrap_or(&job.id)
 }

@@ -119,7 +119,7 @@ impl EventRecorder {
         &self.servers.names
     }
 
-    /// The full names of the present collections, and of those in events that were not taken.
+    /// The full names of the present collections, and of the collections in events that have not been taken yet.
     pub fn collection_names(&self) -> BTreeSet<String> {
         let present = self.latest.iter().flat_map(|(_, tree)| tree.collections());
         let former = self.timeline.collections().map(str::to_owned);

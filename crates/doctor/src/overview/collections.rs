@@ -8,7 +8,7 @@ use super::{CollectionHealth, Problem, Replica, ReplicaState, ShardHealth};
 use crate::Impact;
 use crate::finding::Affected;
 
-/// The index of the worst problem of each harmed thing. Problems are sorted, so that a lower index is worse.
+/// For each harmed thing, the index of its worst problem. Problems are sorted, so that a lower index is worse.
 #[derive(Default)]
 struct Harms<'a> {
     /// Indexed by database, collection id and shard. A key without a shard stands for the whole collection.

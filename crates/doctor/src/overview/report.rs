@@ -14,7 +14,7 @@ pub struct Overview {
     pub headline: String,
     /// The impact of the worst problem; `None` if there is none.
     pub impact: Option<Impact>,
-    /// The time of the tree; `None` for a dump that gives no hint.
+    /// The time of the tree; `None` if a dump does not reveal it.
     #[serde(serialize_with = "unix_seconds")]
     pub time: Option<SystemTime>,
     /// What the supervision does, such as `running` or `in maintenance`; `None` if the tree does not say.
@@ -38,7 +38,7 @@ pub struct Problem {
     /// When the problem started, or `None` if neither the tree nor the log shows it.
     #[serde(serialize_with = "unix_seconds")]
     pub since: Option<SystemTime>,
-    /// The time of the last event before a problem that leaves no trace itself, such as the loss of the quorum.
+    /// For a problem that leaves no trace, such as a lost quorum, the time of the last event before it.
     #[serde(serialize_with = "unix_seconds")]
     pub after: Option<SystemTime>,
 }
@@ -62,7 +62,7 @@ pub struct CollectionHealth {
     pub harm: Option<Impact>,
     /// The index in [`Overview::problems`] of the problem that does this harm.
     pub problem: Option<usize>,
-    /// The shards, worst first and then by number. A SmartGraph edge collection lists those of its hidden parts.
+    /// The shards, worst first and then by number. A SmartGraph edge collection lists its hidden collections' shards.
     pub shards: Vec<ShardHealth>,
 }
 

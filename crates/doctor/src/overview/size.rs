@@ -101,8 +101,8 @@ pub struct Subtree {
     pub advice: Option<&'static str>,
 }
 
-/// Measures the children of a path; without one, the whole tree by keys such as `Plan/Collections`. `None` if the path
-/// does not exist.
+/// Measures the children of a path. Without a path, measures the whole tree, split at keys such as `Plan/Collections`.
+/// `None` if the path does not exist.
 pub fn tree_size(tree: &Tree, path: Option<&str>) -> Option<TreeSize> {
     let top = tree.node(path.unwrap_or("/"));
     let mut parts: Vec<Node<'_>> = Vec::new();

@@ -125,7 +125,7 @@ fn suits(strategy: &str, collection: &Collection<'_>) -> bool {
 /// The collections with these names, or all, except those that are being created.
 fn selected<'a>(snapshot: &'a Snapshot, database: &'a str, names: &[String]) -> Result<Vec<Collection<'a>>, Refusal> {
     let tree = &snapshot.tree;
-    // Only what is read of the selected collections becomes a precondition, so that others may come and go.
+    // Only reads of the selected collections become preconditions, so that other collections may come and go.
     let plans = tree.node("Plan/Collections").unrecorded().child(database);
     let is_named =
         |plan: &Node<'_>| names.is_empty() || names.iter().any(|name| plan.at("name").string() == Some(name));

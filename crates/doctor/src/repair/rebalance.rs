@@ -28,13 +28,13 @@ pub struct Move {
 pub struct Rebalancing {
     /// The number of replicas on each DB-server that takes part, by id, after the moves that are under way.
     pub replicas: BTreeMap<String, usize>,
-    /// The ids of the jobs of an earlier rebalancing that have not ended.
+    /// The ids of the unfinished jobs from an earlier rebalancing.
     pub running: Vec<String>,
-    /// The new moves, the most effective first: those of replicas, then those of leaderships.
+    /// The new moves, the most effective first. Replica moves come before leadership moves.
     pub moves: Vec<Move>,
 }
 
-/// A shard of a prototype that can be moved now.
+/// A shard that belongs to a prototype collection and can be moved now.
 struct Movable<'a> {
     shard: Shard<'a>,
     /// The number of shards that move together.

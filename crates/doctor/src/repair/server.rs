@@ -189,8 +189,8 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
     })
 }
 
-/// Returns whether a `FAILED` DB-server has shards whose failover will not start by itself. The supervision starts it
-/// only at the moment at which the server becomes `FAILED`, and not if the server is in maintenance then.
+/// Returns whether a `FAILED` DB-server has shards whose failover will not start by itself. The supervision starts a
+/// failover only at the moment at which the server becomes `FAILED`, and not if the server is in maintenance then.
 pub(crate) fn has_missed_failover(tree: &Tree, server: &Server<'_>) -> bool {
     if !server.is_failed() || !server.is_planned() || server.is_listed_as_failed() {
         return false;

@@ -67,8 +67,8 @@ pub(crate) fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, 
     Ok(group)
 }
 
-/// Edits the planned servers of each shard in a group: keeps some, each once, and puts a new `leader` first. The former
-/// leader becomes the last follower, as after a failover by the supervision.
+/// Edits the planned servers of each shard in a group: filters them, drops duplicates, and puts a new `leader` first.
+/// The former leader becomes the last follower, as after a failover by the supervision.
 pub(crate) fn replan(step: Step, group: &ShardGroup<'_>, leader: Option<&str>, keeps: impl Fn(&str) -> bool) -> Step {
     group.shards().iter().fold(step, |step, shard| {
         let mut entries = shard.servers.clone();
@@ -126,7 +126,7 @@ fn require_fit(snapshot: &Snapshot, server: &Server<'_>) -> Result<(), Refusal> 
     Ok(())
 }
 
-/// Moves a replica of a shard, and those that are distributed like it, to another DB-server. If `from` is the leader
+/// Moves a replica of a shard, and of the shards distributed like it, to another DB-server. If `from` is the leader
 /// and `to` a follower, they change roles. If this move is under way already, the step only names its job.
 ///
 /// # Errors
@@ -202,7 +202,7 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
     job::create(snapshot, step, JobKind::MoveShard, parameters)
 }
 
-/// The followers of a shard with replication version 1 that lack writes, while no job is working on it.
+/// The followers that lack writes, provided that the shard has replication version 1 and no job is working on it.
 pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     if shard.collection.is_building() || shard.collection.has_logs() {
         return Vec::new();
@@ -222,7 +222,7 @@ pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     }
 }
 
-/// Removes a follower that stays out of sync from a shard. The supervision then adds one that copies it afresh.
+/// Removes a follower that stays out of sync. The supervision then adds a follower, which copies the shard afresh.
 ///
 /// # Errors
 /// A name is unknown, the shard is busy or has no working leader, or the follower holds every write of a shard.
@@ -323,7 +323,7 @@ fn choose_leader<'a>(
     Ok(leader)
 }
 
-/// The names of the shards in a group of which a server is not known to have all writes.
+/// The names of the group's shards for which a server may lack some writes.
 fn incomplete_on<'a>(group: &ShardGroup<'a>, id: &str) -> Vec<&'a str> {
     let incomplete = group
         .visible_shards()
@@ -331,7 +331,7 @@ fn incomplete_on<'a>(group: &ShardGroup<'a>, id: &str) -> Vec<&'a str> {
     incomplete.map(|shard| shard.name).collect()
 }
 
-/// Makes a follower the leader of a shard whose leader is lost. Without `server`, it is one that holds every write.
+/// Makes a follower the leader of a shard whose leader is lost. Without `server`, picks one that holds every write.
 /// A follower that lacks writes is promoted only if no living server has more, and the step warns of the loss.
 ///
 /// # Errors
