@@ -12,7 +12,7 @@ const MAX_ENTRIES = 20_000;
 /**
  * Loads the timeline and the latest overview, and calls `onChange` whenever more has arrived.
  *
- * The `model` of the result is the timeline. It gets `tree`, and the `changes` of its entries, by `loadHistory`.
+ * The `model` of the result is the timeline. `loadHistory` adds its `tree` and the `changes` of its entries.
  */
 export async function openFeed(onChange) {
     const isFile = document.getElementById("timeline") !== null;
@@ -82,7 +82,7 @@ export async function openFeed(onChange) {
     return feed;
 }
 
-/** A file has reports only at some `moments`: the last one up to a log index, or else the first, or else the latest. */
+/** A file has reports only at `moments`. Picks the last up to `index`, or else the first, or else the latest state. */
 function nearestInFile({ moments }, index) {
     return index === undefined ? undefined : moments.findLast(moment => moment <= index) ?? moments[0];
 }

@@ -32,7 +32,7 @@ export function eventsView() {
     return { node, update };
 }
 
-/** The events that name all words, also among the servers and collections that their texts only count. */
+/** The events that match all words. Servers and collections match even if the text only counts them. */
 function matching(events, servers, query, onlyProblems) {
     const words = wordsOf(query);
     const names = new Map(servers.map(server => [server.id, server.name]));
@@ -55,7 +55,7 @@ export function eventsUntilNow({ model, report, isLatest }) {
     return model.events.filter(event => isLatest || event.index <= report.index).reverse();
 }
 
-/** An event, whose time leads to the overview after it. Without `withDate`, only other days have a date. */
+/** An event, whose time links to the overview after it. Without `withDate`, the date is shown only for other days. */
 export function eventItem(event, { report, entries, index, now }, withDate = true) {
     const when = millis(event.time);
     const isToday = time(when).slice(0, 10) === time(now).slice(0, 10);

@@ -47,7 +47,7 @@ export function notices() {
     return { node, update };
 }
 
-/** A missing log matters only to the views of the past; one that breaks off also misleads the slider. */
+/** A missing log matters only to the views of the past; a truncated log also misleads the slider. */
 function gapsOf({ model: { history_gap: logGap }, report: { gaps }, view, entries }) {
     const matters = entries.length > 0 || view === "events" || view === "changes";
     const isNew = logGap && !gaps.some(gap => gap.next_step === logGap.next_step);

@@ -39,7 +39,7 @@ const KINDS = {
     },
 };
 
-/** The view of the `kind` shards or logs. */
+/** The view of shards or of logs, depending on `kind`. */
 export function matrixView(kind) {
     const { title, noun, filterLabel, firstColumn, numberColumns, states } = KINDS[kind];
     const toolbar = matrixToolbar(title, filterLabel, kind === "shards");

@@ -1,4 +1,4 @@
-/** Links to the pages of servers, collections and jobs, also inside the sentences of the program. */
+/** Links to the pages of servers, collections and jobs, including links inside agencysh's messages. */
 
 import { element } from "./dom.js";
 import { plain } from "./text.js";

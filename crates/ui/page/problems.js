@@ -14,14 +14,14 @@ export const IMPACTS = {
     leftover: { label: "Harmless leftover", level: "notice" },
 };
 
-/** The harm to a collection or a shard; `null` is none that is known. */
+/** The harm to a collection or a shard; `null` means no known harm. */
 export function harmBadge(harm, report) {
     const unharmed = report?.is_whole ? { label: "Healthy", level: "good" } : { label: "Unknown", level: "notice" };
     const { label, level } = IMPACTS[harm] ?? unharmed;
     return element("b", { class: `badge ${level} ${harm ?? ""}` }, label);
 }
 
-/** What to do. Commands, which end at a punctuation mark outside of quotes, are set in the type of a terminal. */
+/** What to do. Commands, which end at a punctuation mark outside of quotes, are shown in a monospace font. */
 export function nextStep(text, names) {
     const parts = text.split(/`?(agencysh (?:'[^']*'|\\'|[^;,'`])+)`?/);
     return parts.map((part, index) => index % 2

@@ -4,7 +4,7 @@ import { at, child, keysOf, members } from "./tree.js";
 
 const PLANNED = ["arango", "Plan", "Collections"];
 
-/** Maps the ids of collections and the names of shards to `database/name`, also for collections that are dropped. */
+/** Maps collection ids and shard names to `database/name`, even for dropped collections. */
 export function collectionNames(tree, entries) {
     const names = new Map();
     const add = (database, id, collection) => {
@@ -22,7 +22,7 @@ export function collectionNames(tree, entries) {
     return names;
 }
 
-/** Calls `visit` with the database, id and entry of each collection of the Plan in the value at a path. */
+/** Calls `visit` with the database, id and entry of each planned collection found in the value at a path. */
 function forEachPlanned(path, value, visit) {
     const keys = keysOf(path);
     if (keys.length > PLANNED.length + 2 || PLANNED.some((key, depth) => depth < keys.length && keys[depth] !== key)) {

@@ -79,7 +79,7 @@ export function timestamp(value) {
     return scale === undefined ? null : value * scale;
 }
 
-/** A duration in its largest unit that gives at least 2, such as `3 min`, as in the texts of the program. */
+/** A duration in the largest unit in which it is at least 2, such as `3 min`, as in agencysh's messages. */
 export function duration(millis) {
     const seconds = Math.abs(millis) / 1000;
     const units = [[86400, "days"], [3600, "h"], [60, "min"], [1, "s"]];
@@ -90,7 +90,7 @@ export function duration(millis) {
 /** Unix seconds, as in overviews and events, in milliseconds. */
 export const millis = seconds => seconds === null ? null : seconds * 1000;
 
-/** The beginning of a state in Unix seconds, and how long it has lasted: `15:09:23 UTC (for 4 min)`. */
+/** Formats when a state began (given in Unix seconds) and how long it has lasted: `15:09:23 UTC (for 4 min)`. */
 export function since(seconds, now) {
     const begin = millis(seconds);
     const isToday = time(begin).slice(0, 10) === time(now).slice(0, 10);

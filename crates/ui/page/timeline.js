@@ -5,7 +5,7 @@ import { positionOf } from "./tree.js";
 import { millis, plain, time } from "./text.js";
 import { link, setParams } from "./route.js";
 
-/** Events that are closer than this part of the slider share a mark. */
+/** Events that are closer than this fraction of the slider's length share a mark. */
 const MARK_DISTANCE = 1 / 150;
 
 /** Number of events that the tooltip of a mark lists. */

@@ -18,7 +18,8 @@ use crate::report::Report;
 /// Minimum time between two diagnoses of a running agency.
 const DIAGNOSIS_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The pause after a diagnosis is at least this many times its duration, which limits the CPU use on a large cluster.
+/// The pause after a diagnosis is at least this many times as long as the diagnosis, which limits CPU use on a large
+/// cluster.
 const DIAGNOSIS_PAUSE_FACTOR: u32 = 4;
 
 /// Minimum time between two messages with log entries: a browser gets several changes at once.

@@ -36,7 +36,7 @@ pub(crate) struct Change {
     /// Empty for the agency itself, `None` if unknown.
     client: Option<Arc<str>>,
     changes: Vec<TreeChange>,
-    /// Revisions share all that they have in common.
+    /// Revisions share the unchanged parts of their trees.
     #[serde(skip)]
     revision: Revision,
 }
@@ -94,7 +94,7 @@ impl History {
         }));
     }
 
-    /// The state after the last entry up to an index; the oldest known one for an earlier index.
+    /// The state after the last entry up to an index, or the oldest known state if the index is earlier than that.
     pub(crate) fn revision_at(&self, index: u64) -> &Revision {
         let count = self.entries.partition_point(|entry| entry.index <= index);
         count
@@ -102,8 +102,8 @@ impl History {
             .map_or(&self.oldest, |last| &self.entries[last].revision)
     }
 
-    /// Limits the history to the changes since the end of another one. If the log does not reach back that far, it has
-    /// one entry with all differences.
+    /// Limits the history to the changes since the end of another history. If the log does not reach back that far, the
+    /// history gets a single entry with all differences.
     pub(crate) fn limit_to_changes_since(&mut self, before: &Self) {
         if before.index > 0 && equal(&self.revision_at(before.index).tree, &before.tree) {
             while self.entries.front().is_some_and(|entry| entry.index <= before.index) {

@@ -1,4 +1,4 @@
-//! The rows of the view of replicated logs.
+//! The table rows for the view that shows replicated logs.
 
 use std::borrow::Cow;
 use std::collections::HashMap;

@@ -77,7 +77,7 @@ impl Model {
 
         let snapshot = match source.snapshot() {
             Ok(snapshot) => snapshot,
-            // The page also shows a recorded log without a tree, and a tree that is not that of a cluster.
+            // The page also shows a recorded log without a tree, and a tree that does not describe a cluster.
             Err(SourceError::Dump(_)) if history.is_some() => snapshot_of(&last_read),
             Err(SourceError::Dump(_)) => Snapshot::of_dump(source.read(&[])?.0, None, Agents::default()),
             Err(error) => return Err(error),
@@ -174,7 +174,7 @@ impl Model {
     }
 }
 
-/// The replayed tree, overlaid with the top-level members of the recorded tree, which lacks keys such as `.agency`.
+/// Overlays the replayed tree with the recorded tree's top-level keys. The recorded tree lacks keys such as `.agency`.
 fn overlaid(replayed: &Value, recorded: &Value) -> Value {
     let (Some(replayed), Some(members)) = (replayed.as_object(), recorded.as_object()) else {
         return recorded.clone();

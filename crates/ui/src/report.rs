@@ -72,7 +72,7 @@ struct Counts {
     failed_jobs: usize,
 }
 
-/// The first collections with one kind of harm, and their numbers.
+/// The first collections with one kind of harm, and how many there are in total.
 #[derive(Serialize)]
 struct HarmGroup<'a> {
     harm: Impact,
@@ -86,7 +86,7 @@ struct HarmGroup<'a> {
 struct HarmedCollection<'a> {
     name: &'a str,
     shards: usize,
-    /// The shards that have the harm of the collection.
+    /// The number of shards that have the same harm as the collection.
     harmed_shards: usize,
 }
 

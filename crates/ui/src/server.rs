@@ -101,7 +101,7 @@ struct Credentials {
     token: Option<String>,
 }
 
-/// Rejects requests of foreign pages, whose host name can resolve to this machine, and requests without the token.
+/// Rejects requests from foreign pages, whose host name can resolve to this machine, and requests without the token.
 async fn guard(State(access): State<Access>, request: Request, next: Next) -> Response {
     let is_allowed = match &access.token {
         Some(token) => {
@@ -192,7 +192,7 @@ struct Position {
     after: u64,
 }
 
-/// Changes after a log index. A browser that connects again sends the last one that it has received.
+/// Changes after a log index. A browser that connects again sends the last index that it has received.
 async fn updates(
     State(state): State<Arc<ServerState>>,
     Query(position): Query<Position>,

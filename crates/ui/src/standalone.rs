@@ -16,8 +16,8 @@ use crate::page::Page;
 /// Space in the file for the reports of past moments.
 const MAX_MOMENTS_BYTES: usize = 2_000_000;
 
-/// The page as a file that makes no requests. It has the diagnosis of the latest state and, as far as there is space,
-/// of the moments of the events.
+/// The page as a file that makes no requests. It has the diagnosis of the latest state and, as space allows, diagnoses
+/// for the moments of the events.
 ///
 /// # Errors
 /// The data cannot be written as JSON.
