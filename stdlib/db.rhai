@@ -1,8 +1,8 @@
 //! Databases, collections, documents and queries of the current server: a coordinator, or a single server.
 //!
-//! `arango::reconnect` selects another server. Properties and definitions have ArangoDB's names; options have Rhai's.
+//! `arango::reconnect` selects another server. Properties and definitions use ArangoDB's names; options use snake_case.
 //! An error of the server has the kind `arango.error`, its number as `error_num`, and the HTTP status as `code`. A
-//! request waits for up to `arango::timeout()`, also during a failover, and is never repeated.
+//! request waits for up to `arango::timeout()`, even during a failover, and is never repeated.
 //!
 //! The emulator has no transactions, views, analyzers and tasks, and it neither explains nor tracks queries.
 //!
@@ -33,7 +33,7 @@ fn name() { arango::database() }
 /// Errors: 1228 if it does not exist; nothing has changed then.
 fn use_database(name) { send("db", "_useDatabase", [name]); () }
 
-/// Creates a database; `properties` are such as `replicationFactor` and `replicationVersion`.
+/// Creates a database; `properties` include `replicationFactor` and `replicationVersion`.
 ///
 /// `db::create_database(name: string, properties?: map) -> ()`
 fn create_database(name) { create_database(name, #{}) }
@@ -58,7 +58,7 @@ fn properties() { send("db", "_properties", []) }
 ///
 /// `db::create(name: string, properties?: map, options?: map) -> map`
 ///
-/// `properties` are such as `numberOfShards`, `replicationFactor`, and `type`, which is 3 for edges.
+/// `properties` include `numberOfShards`, `replicationFactor`, and `type`, which is 3 for edges.
 /// Options: `wait_for_sync_replication`, `enforce_replication_factor`; both are true by default.
 fn create(name) { create(name, #{}, #{}) }
 fn create(name, properties) { create(name, properties, #{}) }
@@ -77,7 +77,7 @@ fn collection(name) {
     collections::of(existing ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `collection '${name}'`))
 }
 
-/// Lists the names of the collections, also those of system collections.
+/// Lists the names of the collections, including system collections.
 ///
 /// `db::collections() -> array`
 fn collections() { send("db", "_collections", []).map(|collection| collection._name) }
@@ -145,7 +145,7 @@ fn kill_query(id) { send("aql/queries", "kill", [id]); () }
 ///
 /// `db::begin(collections: map, options?: map) -> map`
 ///
-/// `read`, `write` and `exclusive` of `collections` are each a name or an array of names.
+/// In `collections`, the members `read`, `write` and `exclusive` are each a name or an array of names.
 /// Options: `allow_implicit`, `lock_timeout`, `max_transaction_size`, `wait_for_sync`.
 fn begin(collections) { begin(collections, #{}) }
 fn begin(collections, options) {
@@ -180,7 +180,7 @@ fn create_view(name, type, properties) { send("db", "_createView", [name, type, 
 /// `db::views() -> array`
 fn views() { send("db", "_views", []).map(|view| view._name) }
 
-/// Returns the properties of a view, after changing some of them.
+/// Returns the properties of a view, after applying any `changes`.
 ///
 /// `db::view_properties(name: string, changes?: map) -> map`
 ///

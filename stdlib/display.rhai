@@ -44,7 +44,7 @@ fn cursor(kind, handle) {
 ///
 /// `display::states(kind: string, handles: array) -> map | ()`
 ///
-/// The map has `rows`, and the keys of their members: `names` identify a handle, `columns` describe its state.
+/// The map has `rows` and two lists of row keys: `names` identify a handle, and `columns` describe its state.
 fn states(kind, handles) {
     switch kind {
         "Server" => servers(handles),

@@ -7,9 +7,9 @@
 ///
 /// `options::checked(options: map, defaults: map) -> map`
 ///
-/// `defaults` has a value for each allowed option. Where it is a boolean, an integer, a string or an array, the option
-/// must have the same type. `timeout` must be a positive number of seconds, `label` a string. An option that is `()`
-/// gets its default.
+/// `defaults` has a value for each allowed option. If that value is a boolean, an integer, a string or an array, the
+/// option must have the same type. `timeout` must be a positive number of seconds, `label` a string. An option that is
+/// `()` gets its default.
 /// Errors: `argument.invalid` for an unknown option, with a suggestion, and for a value of the wrong type.
 ///
 /// ```rhai

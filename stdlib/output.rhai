@@ -42,7 +42,7 @@ fn plain(value) {
     if type_of(value) == "string" { term::escape(value) } else { json::stringify(value, 2) }
 }
 
-/// Parses a command-line argument like `typed`, but rejects broken objects, arrays and strings in quotes.
+/// Parses a command-line argument like `typed`, but rejects malformed objects, arrays and quoted strings.
 ///
 /// `output::typed_strictly(text: string) -> any`
 ///

@@ -9,7 +9,7 @@ import "agency/servers" as servers;
 ///
 /// `testing::skip_without(feature: string) -> ()`
 ///
-/// The features are "faults" (of the network, which only servers inside this process have), "failure_points" and
+/// The features are "faults" (network faults, which only servers inside this process have), "failure_points" and
 /// "replication2" (which the releases of ArangoDB lack).
 /// Errors: `test.skipped`; `argument.invalid` for an unknown feature; those of `server.request`.
 ///

@@ -37,7 +37,7 @@ fn change_lines(changes) {
     })
 }
 
-/// Rejects a path that an unset shell variable may have shortened, so that it names a parent of the intended key.
+/// Rejects a path that may name a parent of the intended key because a shell variable was unset.
 ///
 /// `transactions::check_path(path: string) -> ()`
 ///

@@ -161,7 +161,7 @@ fn add_participant(server, options) {
 ///
 /// `log.remove_participant(server: Server | string, options?: map) -> ()`
 ///
-/// Errors: `log.not_a_participant`; `wait.timeout`, also if the write concern still needs this server.
+/// Errors: `log.not_a_participant`; `wait.timeout`, for example if the write concern still needs this server.
 fn remove_participant(server) { this.remove_participant(server, #{}) }
 fn remove_participant(server, options) {
     let options = options::checked(options, global::CHANGE_OPTIONS);
@@ -252,7 +252,7 @@ fn bump_term(options) {
 ///
 /// `log.reconfigure(changes: map) -> job`
 ///
-/// `changes` may have the arrays of servers `add` and `remove`, and a `leader`, which may be one of those to add.
+/// `changes` may have `add` and `remove`, which are arrays of servers, and a `leader`, which may be a server in `add`.
 /// Errors: `log.already_a_participant`, `log.not_a_participant` and `argument.invalid`, before the job is started.
 /// arangosh equivalent: `agencyMgr.createReconfigureJob`.
 fn reconfigure(changes) {

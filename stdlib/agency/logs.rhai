@@ -24,8 +24,8 @@ import "options" as options;
 ///
 /// `logs::create(config?: map, options?: map) -> log`
 ///
-/// `config` may have `replicationFactor` (3), `writeConcern` (2, or 1 on a single server), `softWriteConcern` and
-/// `waitForSync` (false). Options: `servers`, the participants; `leader`, one of them; `state_type` ("black-hole");
+/// `config` may have `replicationFactor` (3), `writeConcern` (2, or 1 with only one participant), `softWriteConcern`
+/// and `waitForSync` (false). Options: `servers`, the participants; `leader`, one of them; `state_type` ("black-hole");
 /// `plan_only`, for a log without a Target, which the supervision leaves alone; `wait` (true); `timeout` (120 s);
 /// `database`; `cluster`.
 /// Errors: `log.unsupported` without replication version 2, `cluster.not_enough_servers`, `cluster.unknown_server` and

@@ -62,7 +62,7 @@ fn bump_reboot_id(server) {
     })
 }
 
-/// Removes a server that is down from the cluster, as soon as it is FAILED and no shard or log needs it.
+/// Removes a server from the cluster as soon as it is down and FAILED, and no shard or log needs it.
 ///
 /// `servers::remove(server: Server | string, options?: map) -> ()`
 ///

@@ -145,12 +145,12 @@ fn remove(key) { change(key, #{ op: "delete" }) }
 /// `agency_mgr::increaseVersion(key: string) -> Object`
 fn increaseVersion(key) { change(key, #{ op: "increment" }) }
 
-/// Adds to a key atomically and returns the value before.
+/// Adds to a key atomically and returns its previous value.
 ///
 /// `agency_mgr::casValue(key: string, delta: integer) -> integer`
 fn casValue(key, delta) { servers::agency().cas_add("/arango/" + key, delta) }
 
-/// Reserves ids: adds to `Sync/LatestID` and returns the value before.
+/// Reserves ids: adds to `Sync/LatestID` and returns its previous value.
 ///
 /// `agency_mgr::uniqId(count: integer) -> integer`
 fn uniqId(count) { casValue("Sync/LatestID", count) }
@@ -239,7 +239,7 @@ fn bumpServerRebootId(id) { procedures::bump_reboot_id(cluster::current().find(i
 /// `agency_mgr::isDBServerInCurrent(id: string) -> any`
 fn isDBServerInCurrent(id) { getAt("Current/DBServers/" + id) }
 
-/// Returns whether a server has a health status.
+/// Returns whether a server has the given health status.
 ///
 /// `agency_mgr::checkServerHealth(id: string, status: string) -> boolean`
 fn checkServerHealth(id, status) { js::identical(getAt(`Supervision/Health/${id}/Status`), status) }
@@ -308,7 +308,7 @@ fn waitFor(check, tries, onError) {
     js::invoke(onError, result);
 }
 
-/// Returns the ids of the logs of a collection by shard.
+/// Returns a collection's log ids, keyed by shard.
 ///
 /// `agency_mgr::getShardsToLogsMapping(database: string, collectionId: string) -> Object`
 ///
@@ -382,7 +382,7 @@ fn replicatedLogIsReady(database, logId, term, participants, leader) {
     check_of(logs::at(database, logId), |log| logs::not_ready(log, term, ids, leader))
 }
 
-/// Returns a check for `waitFor`: a leader is established in a term, or in the planned one if that is undefined.
+/// Returns a check for `waitFor`: a leader is established in `term`, or in the planned term if `term` is undefined.
 ///
 /// `agency_mgr::replicatedLogLeaderEstablished(database, logId, term: any, participants: List) -> function`
 fn replicatedLogLeaderEstablished(database, logId, term, participants) {

@@ -31,7 +31,7 @@ fn analyzer(name) {
 /// `analyzers::toArray() -> [analyzer]`
 fn toArray() { js::map(api::send(#{}, "GET /_api/analyzer").result, |definition| handle_of(definition)) }
 
-/// Removes an analyzer; with `force` also one that is in use.
+/// Removes an analyzer; with `force`, even one that is in use.
 ///
 /// `analyzers::remove(name: string, force?: boolean) -> ()`
 fn remove(name) { remove(name, ()) }

@@ -108,7 +108,7 @@ fn PUT_RAW(path) { PUT_RAW(path, (), ()) }
 fn PUT_RAW(path, body) { PUT_RAW(path, body, ()) }
 fn PUT_RAW(path, body, headers) { requests::raw("PUT", path, body, headers) }
 
-/// Makes another server the current one; without a user and a JWT secret the credentials stay the same.
+/// Makes another server the current one; if neither a user nor a JWT secret is given, the credentials stay the same.
 ///
 /// `arango::reconnect(endpoint, database?, user?, password?, warn?: boolean, secret?: string) -> boolean`
 ///

@@ -17,7 +17,7 @@ export const Assertion = js::require("arangosh/chai/assertion");
 fn expect(value) { expect(value, ()) }
 fn expect(value, message) { expectations::about(value, message) }
 
-/// Lets a file load that turns on the style `value.should` without using it. `port` reports each use.
+/// Does nothing, so that a file can enable the `value.should` style without using it. `port` reports each use.
 ///
 /// `chai::should() -> ()`
 fn should() {}

@@ -45,7 +45,7 @@ fn getResponsibleShard(name, document, isComplete) {
 /// `cluster_info::getAnalyzersRevision(database: string) -> Object`
 fn getAnalyzersRevision(database) { get(["get_analyzers_revision", database]) }
 
-/// Waits until the coordinator has a version of the Plan.
+/// Waits until the coordinator has the given version of the Plan.
 ///
 /// `cluster_info::waitForPlanVersion(version: integer) -> any`
 fn waitForPlanVersion(version) { get(["wait_for_plan_version", version]) }

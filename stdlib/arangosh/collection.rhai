@@ -67,7 +67,7 @@ fn toString() {
     `[ArangoCollection ${this._id}, "${this._name}" (type ${kind}, status loaded)]`
 }
 
-/// Returns the properties, after changing some of them.
+/// Returns the properties, after applying any `changes`.
 ///
 /// `collection.properties(changes?: Object) -> Object`
 ///

@@ -53,7 +53,7 @@ fn _createDatabase(name, options, users) {
 /// `db::_dropDatabase(database: string) -> boolean`
 fn _dropDatabase(name) { api::send(#{ name: name }, "DELETE /_api/database/{name}").result }
 
-/// Lists the names of the databases, whichever is the current one.
+/// Lists the names of the databases, regardless of which one is current.
 ///
 /// `db::_databases() -> List`
 fn _databases() { api::send(#{ _dbName: "_system" }, "GET /_api/database").result }

@@ -405,7 +405,7 @@ fn throw_(expected, text, message) {
 /// `expectation.member(name: string) -> never`
 fn member(name) { js::unsupported(`chai's '${name}' has no translation`) }
 
-/// The result of a word without a meaning. After `length` and its kin it stays callable, as in `length.of(2)`.
+/// The result of a word without a meaning. After `length` and similar words it stays callable, as in `length.of(2)`.
 private fn link(expectation) {
     if js::is_function(expectation) { expectation } else { expectations::changed(expectation, #{}) }
 }

@@ -115,7 +115,7 @@ fn readFileSync(path, encoding) {
     if name == () { readBuffer(path) } else { readBuffer(path).toString(name) }
 }
 
-/// Reads the bytes of a file, which `write` and the bodies of requests accept.
+/// Reads a file into a buffer, which can be passed to `write` or used as a request body.
 ///
 /// `fs::readBuffer(path: string) -> Buffer`
 fn readBuffer(path) { js::value(fs::read_blob(path)) }
@@ -255,7 +255,7 @@ fn readPipe(pid) { process::read_pipe(pid) }
 /// `fs::writePipe(pid: integer, text: string) -> boolean`
 fn writePipe(pid, text) { process::write_pipe(pid, text) }
 
-/// Closes the pipe from a program, or else the one to it.
+/// Closes a program's output pipe if `read` is true, and its input pipe otherwise.
 ///
 /// `fs::closePipe(pid: integer, read: boolean) -> ()`
 fn closePipe(pid, read) { process::close_pipe(pid, if js::truthy(read) { "read" } else { "write" }); }

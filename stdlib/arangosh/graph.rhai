@@ -1,4 +1,4 @@
-//! The methods of a graph that `arangosh/general_graph` and its kin return. Its collections are members of it.
+//! The methods of a graph that `arangosh/general_graph` and similar modules return. Each collection is a member.
 //!
 //! ```rhai
 //! import "arangosh/general_graph" as general_graph;
@@ -37,7 +37,7 @@ fn member(name) {
 /// `graph._edgeCollections() -> [collection]`
 fn _edgeCollections() { collections_of(this, edge_names(this._description)) }
 
-/// Lists the vertex collections; with `excludeOrphans`, returns those of the edge definitions by name.
+/// Lists the vertex collections; with `excludeOrphans`, returns only the ones in edge definitions, keyed by name.
 ///
 /// `graph._vertexCollections(excludeOrphans?: boolean) -> any`
 fn _vertexCollections(excludeOrphans) {

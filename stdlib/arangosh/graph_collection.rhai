@@ -1,4 +1,4 @@
-//! The methods in which a collection that is a member of a graph differs from other collections.
+//! The methods that behave differently when a collection is accessed as a member of a graph.
 //!
 //! ```rhai
 //! import "arangosh/support/graphs" as graphs;

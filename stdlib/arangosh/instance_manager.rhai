@@ -36,12 +36,12 @@ fn get_url() { servers::frontends()[0].url }
 /// `instance_manager::get_urls() -> List`
 fn get_urls() { js::map(servers::frontends(), "url") }
 
-/// The endpoint of the server of `url`.
+/// The endpoint of the server that `url` refers to.
 ///
 /// `instance_manager::get_endpoint() -> string`
 fn get_endpoint() { servers::frontends()[0].endpoint }
 
-/// The endpoints of the servers of `urls`.
+/// The endpoints of the servers that `urls` refers to.
 ///
 /// `instance_manager::get_endpoints() -> List`
 fn get_endpoints() { js::map(servers::frontends(), "endpoint") }
@@ -74,7 +74,7 @@ fn getTypeToUrlsMap() {
 /// `instance_manager::findEndpoint() -> string`
 fn findEndpoint() { get_endpoint() }
 
-/// Makes the server of `endpoint` the current one, in the database `_system`.
+/// Makes the server at `endpoint` the current one, in the database `_system`.
 ///
 /// `instance_manager::reconnect() -> boolean`
 fn reconnect() { servers::frontends()[0].connect() }
@@ -164,7 +164,7 @@ fn shutdownInstance() { cluster::current().shutdown(#{ dump: false }).clean }
 /// `instance_manager::waitOnServerForGC(rest: List) -> Object`
 fn waitOnServerForGC(rest) { js::object(#{ status: true }) }
 
-/// Requests a leader of a replicated log.
+/// Requests that a server become the leader of a replicated log.
 ///
 /// `instance_manager::setLeader(database: string, logId: any, server: string) -> Object`
 fn setLeader(database, logId, server) { logs::request_leader(logs::at(database, logId), "POST", `/${server}`) }

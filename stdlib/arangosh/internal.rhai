@@ -146,7 +146,7 @@ fn serverStatistics() { requests::send("GET", "/_admin/statistics").server }
 /// `internal::ttlStatistics() -> Object`
 fn ttlStatistics() { requests::send("GET", "/_api/ttl/statistics").result }
 
-/// Returns the settings of the removal of expired documents, after changing some of them.
+/// Returns the settings for removing expired documents, after applying any `changes`.
 ///
 /// `internal::ttlProperties(changes?: Object) -> Object`
 fn ttlProperties() { ttlProperties(()) }

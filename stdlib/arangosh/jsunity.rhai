@@ -46,8 +46,8 @@ fn run_tests() {
 /// `jsunity::run(suite: function) -> Object`
 ///
 /// `suite` returns an object; its members that begin with `test` are run in their order, inherited ones too. `setUp`
-/// runs before and `tearDown` after each one, with its name; `setUpAll` and `tearDownAll` run once. As in arangosh,
-/// hooks are not inherited. Returns the numbers `total`, `passed` and `failed`, also under `agencysh test`.
+/// runs before and `tearDown` after each test, and both get its name; `setUpAll` and `tearDownAll` run once. As in
+/// arangosh, hooks are not inherited. Returns the numbers `total`, `passed` and `failed`, even under `agencysh test`.
 /// Errors: those of `suite`. A test that throws has failed; the reason goes to stderr, and `agencysh run` exits with 1.
 fn run(suite) {
     let members = js::invoke(suite);
@@ -89,7 +89,7 @@ fn done() {
     js::object(#{ status: counts.failed == 0 })
 }
 
-/// Runs tests, which are arrays of a name and a function, and returns their numbers.
+/// Runs tests, which are arrays of a name and a function, and returns the test counts.
 private fn run_all(name, tests, hooks) {
     let own = if test::is_loading() { test::await_suite(name, tests, hooks) } else { run_and_print(tests, hooks) };
 

@@ -120,7 +120,7 @@ private fn new_group(title, context, is_skipped) {
 /// mocha runs the tests of a group before the groups inside it.
 private fn names_in_order(group) { js::concat(group.tests, js::flat_map(group.inner, |inner| names_in_order(inner))) }
 
-/// The group that is being declared; outside of `describe`, that of the file.
+/// The group that is being declared; outside of `describe`, the file's own group.
 private fn innermost_group() {
     let open = global::OPEN_GROUPS;
     if js::is_empty(open) {
@@ -133,7 +133,7 @@ private fn declare_group(title, body, is_skipped) {
     let parent = innermost_group();
     let open = global::OPEN_GROUPS;
 
-    // the `this` of its hooks and tests inherits from that of the groups around it
+    // the `this` of its hooks and tests inherits from the `this` of the enclosing groups
     let group = new_group(title, js::create(parent.context), is_skipped || parent.is_skipped);
     parent.inner.push(group);
 

@@ -31,7 +31,7 @@ fn exit(code) { process::exit(js::bit_or(code, 0)); }
 /// `process::cwd() -> string`
 fn cwd() { fs::current_dir() }
 
-/// Returns seconds and nanoseconds on a monotonic clock, or those since an earlier result.
+/// Returns seconds and nanoseconds on a monotonic clock, or the time elapsed since an earlier result.
 ///
 /// `process::hrtime(start?: List) -> List`
 fn hrtime() { hrtime(()) }

@@ -97,7 +97,7 @@ fn isAgent() { this.instanceRole == "agent" }
 /// `server.isFrontend() -> boolean`
 fn isFrontend() { this.instanceRole in ["coordinator", "single"] }
 
-/// Returns whether the server has a role, and an id, short name, URL or endpoint; both are optional.
+/// Returns whether the server matches `role` and `server` (an id, short name, URL or endpoint); both are optional.
 ///
 /// `server.matches(role?: string, server?: string) -> boolean`
 fn matches() { this.matches((), ()) }

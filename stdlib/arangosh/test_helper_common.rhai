@@ -212,7 +212,7 @@ fn getRawMetric(endpoint, query) {
 fn getAllMetric(endpoint) { getAllMetric(endpoint, ()) }
 fn getAllMetric(endpoint, query) { requests::checked(getRawMetric(endpoint, query)).body }
 
-/// Returns the sum of the samples of a server whose names begin with `name`.
+/// Returns the sum of a server's metric samples whose names begin with `name`.
 ///
 /// `test_helper_common::getMetric(endpoint: string, name: string) -> number`
 ///
@@ -242,7 +242,7 @@ fn getAllMetricsFromEndpoints(roles) {
     js::map(urls, |url| getAllMetric(url))
 }
 
-/// Returns the sum of a metric over the servers of `getAllMetricsFromEndpoints`; a list for a list of names.
+/// Sums a metric over the servers of `getAllMetricsFromEndpoints`. A list of names gives a list of sums.
 ///
 /// `test_helper_common::getCompleteMetricsValues(names: any, roles?: string) -> any`
 fn getCompleteMetricsValues(names) { getCompleteMetricsValues(names, ()) }
@@ -251,7 +251,7 @@ fn getCompleteMetricsValues(names, roles) {
     if js::is_list(names) { js::map(names, |name| sum_of_samples(texts, name)) } else { sum_of_samples(texts, names) }
 }
 
-/// Returns the checksum of a server's copy of a shard of the current database.
+/// Returns the checksum of a shard's copy on one server, in the current database.
 ///
 /// `test_helper_common::getChecksum(endpoint: string, shard: string) -> string`
 fn getChecksum(endpoint, shard) {

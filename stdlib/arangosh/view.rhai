@@ -22,7 +22,7 @@ fn name() { this._name }
 /// `view.type() -> string`
 fn type() { this._type }
 
-/// Returns the properties, after changing some of them; with `partial` false, the others are reset.
+/// Returns the properties, after applying any `changes`; with `partial` false, all other properties are reset.
 ///
 /// `view.properties(changes?: Object, partial?: boolean) -> Object`
 fn properties(changes, partial) {

@@ -5,7 +5,7 @@
 //! assert::equal(adapter::options(#{ return_new: true }, ["return_new"]), #{ returnNew: true });
 //! ```
 
-/// Calls a method of an object of arangosh, and returns the result as maps and arrays.
+/// Calls a method on an arangosh object, and returns the result as maps and arrays.
 ///
 /// `adapter::value(object: Object, method: string, arguments: array) -> any`
 ///

@@ -5,8 +5,8 @@
 //! For an array of documents or selectors, the result is an array in the same order, in which a failed element is a map
 //! with `error`, `errorNum` and `errorMessage`.
 //!
-//! All writes have the options `wait_for_sync`, `return_old`, `silent` and `refill_index_caches`; all but `remove`
-//! also `return_new`, `skip_document_validation` and `version_attribute`.
+//! All writes have the options `wait_for_sync`, `return_old`, `silent` and `refill_index_caches`; all but `remove` also
+//! have `return_new`, `skip_document_validation` and `version_attribute`.
 //!
 //! ```rhai
 //! import "db" as db;
@@ -70,7 +70,7 @@ fn insert(data, options) {
     adapter::value(this._handle, "insert", [take(data), options])
 }
 
-/// Returns the document of a selector, or those of an array.
+/// Returns the document for a selector, or the documents for an array of selectors.
 ///
 /// `collection.get(selector: any) -> map | array`
 ///
@@ -100,7 +100,7 @@ fn update(selector, patch, options) {
     adapter::value(this._handle, "update", [take(selector), take(patch), options])
 }
 
-/// Removes the document of a selector, or those of an array; the option `overwrite` ignores `_rev`.
+/// Removes the document for a selector, or one for each selector in an array; the option `overwrite` ignores `_rev`.
 ///
 /// `collection.remove(selector: any, options?: map) -> map | array`
 fn remove(selector) { this.remove(selector, #{}) }
@@ -114,7 +114,7 @@ fn remove(selector, options) {
 /// `collection.all() -> array`
 fn all() { adapter::value(this._handle, "toArray", []) }
 
-/// Returns the documents whose attributes equal those of an example; a dot in a name leads into a map.
+/// Returns the documents whose attributes equal those of an example; a dotted name refers to a nested attribute.
 ///
 /// `collection.find(example: map) -> array`
 fn find(example) { adapter::value(adapter::handle(this._handle, "byExample", [example]), "toArray", []) }
@@ -130,7 +130,7 @@ fn count(by_shard) { adapter::value(this._handle, "count", [by_shard]) }
 /// `collection.truncate() -> ()`
 fn truncate() { adapter::value(this._handle, "truncate", []) }
 
-/// Returns the properties, after changing some of them; they have ArangoDB's names, such as `writeConcern`.
+/// Returns the properties, after applying any `changes`; they have ArangoDB's names, such as `writeConcern`.
 ///
 /// `collection.properties(changes?: map) -> map`
 ///

@@ -16,7 +16,7 @@ const OPTIONS = [
     "optimizer", "profile", "stream", "ttl",
 ];
 
-/// Runs a query by a method of an object of arangosh; the other arguments are those of `db::query`.
+/// Runs a query by calling a method on an arangosh object; the other arguments are those of `db::query`.
 ///
 /// `cursor::open(owner: Object, method: string, text: string, bind_vars: map, options: map) -> map`
 fn open(owner, method, text, bind_vars, options) {

@@ -47,7 +47,7 @@ fn unestablished_leader(state, term) {
     }
 }
 
-/// Checks that servers have reached a term and one of some local states; `()` accepts any term, or any state.
+/// Checks that servers have reached a term and are in one of the given local states; `()` accepts any term or state.
 fn late_participant(log, state, servers, term, local_states) {
     for id in servers {
         let local = state.current.localStatus?[id];

@@ -66,7 +66,7 @@ fn participants(servers) {
     participants
 }
 
-/// Returns the flags by server that a Plan has.
+/// Returns the participant flags in a Plan, keyed by server.
 fn participants_of(plan) { plan?.participantsConfig?.participants ?? #{} }
 
 /// Returns the leader that a Plan has, or `()`.

@@ -1,4 +1,4 @@
-//! Reads and writes the agency's keys of replicated logs.
+//! Reads and writes the agency keys that describe replicated logs.
 //!
 //! A `log` is a handle or an `address`. A `part` is "Target", "Plan" or "Current". Each write raises the version of its
 //! part in the same transaction, which makes the servers read it.
@@ -90,14 +90,14 @@ fn log_ids(cluster, database) {
     ids
 }
 
-/// Reads the shards and logs in the Plan of one database, or of all for `()`, as a `Model`.
+/// Reads the shards and logs in the Plan of one database, or of all databases if it is `()`, as a `Model`.
 fn plan_model(cluster, database) {
     let sections = ["Databases", "Collections", "CollectionGroups", "ReplicatedLogs"];
     let suffix = if database == () { "" } else { `/${database}` };
     model::read(cluster.agency(), sections.map(|section| `Plan/${section}${suffix}`))
 }
 
-/// Returns the id of the log that replicates the shard with a name, or `()`.
+/// Returns the id of the log that replicates the named shard, or `()`.
 fn log_id_of_shard(cluster, database, name) {
     let id = plan_model(cluster, database).shards().find(|shard| shard.name == name)?.log;
     if id != () { parse_int(id) }
@@ -123,7 +123,7 @@ fn dbserver_id(cluster, server) {
     server.id
 }
 
-/// Returns the name of a participant for a message; its id if it has left the cluster.
+/// Returns the name of a participant for a message, or its id if it has left the cluster.
 fn server_name(log, id) { `${log.cluster.servers("dbserver").find(|server| server.id == id) ?? id}` }
 
 private fn path(log, part) { `${part}/ReplicatedLogs/${log.database}/${log.id}` }

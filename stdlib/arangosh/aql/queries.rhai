@@ -35,7 +35,7 @@ fn kill(query) {
     api::send(#{ id: id }, "DELETE /_api/query/{id}", parts_for(query))
 }
 
-/// Returns the settings of the tracking of queries, after changing some of them.
+/// Returns the query tracking settings, after applying any `changes`.
 ///
 /// `queries::properties(changes?: Object) -> Object`
 fn properties() { properties(()) }

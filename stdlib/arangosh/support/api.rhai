@@ -1,4 +1,4 @@
-//! Declares the functions of arangosh that are one request each, and creates the handles that they return.
+//! Declares the arangosh functions that send a single request, and creates the handles that they return.
 //!
 //! ```rhai
 //! import "arangosh/support/api" as api;

@@ -32,7 +32,7 @@ fn insert(collection, data, options) {
     unless_silent(api::send(collection, "POST /_api/document/{_name}", parts), options)
 }
 
-/// Reads the document of a selector, or those of a list; the result is `()` for the error numbers in `unless`.
+/// Reads the documents for a selector or a list of selectors; the result is `()` for the error numbers in `unless`.
 ///
 /// `documents::read(collection: Object, selector: any, options: any, unless: array) -> any`
 fn read(collection, selector, options, unless) {
@@ -46,7 +46,7 @@ fn read(collection, selector, options, unless) {
     api::send(target_of(collection, selector), "GET /_api/document/{_name}/{key}", parts)
 }
 
-/// Replaces (PUT), updates (PATCH) or removes (DELETE) the document of a selector, or those of a list.
+/// Replaces (PUT), updates (PATCH) or removes (DELETE) the documents for a selector or a list of selectors.
 ///
 /// `documents::change(collection: Object, method: string, selector: any, data: any, options: any) -> any`
 fn change(collection, method, selector, data, options) {
@@ -94,7 +94,7 @@ fn example_of(arguments) {
 ///
 /// `documents::example_query(collection: Object, example: Object, ending: string, bind_vars: map) -> Object`
 ///
-/// A dot in the name of an attribute leads into an object.
+/// A dotted name refers to a nested attribute.
 /// Errors: 10 if the example is not an object.
 fn example_query(collection, example, ending, bind_vars) {
     if js::typeof(example) != "object" || js::is_nil(example) || js::is_list(example) {
@@ -118,7 +118,7 @@ fn example_query(collection, example, ending, bind_vars) {
 
 private fn id_of(selector) { if js::is_object(selector) { selector._id ?? selector._key } else { selector } }
 
-/// Returns the collection with the `key` of a selector, for `api::send`.
+/// Returns the collection handle extended with the selector's `key`, for `api::send`.
 ///
 /// `documents::target_of(collection: Object, selector: any) -> Object`
 fn target_of(collection, selector) {

@@ -21,7 +21,7 @@ fn variables() {
     state.variables
 }
 
-/// Makes the object's variables those of the programs that the run starts.
+/// Passes the object's variables on to the programs that the run starts.
 ///
 /// `environment::apply() -> ()`
 fn apply() {

@@ -9,7 +9,7 @@ import "agency/servers" as procedures;
 import "arangosh/support/servers" as servers;
 import "wait" as wait;
 
-// Requests to clear a failure point that a suspended server could not receive: the server's `name` and the `point`.
+// The failure points to clear when a suspended server resumes. Each entry has the server's `name` and the `point`.
 const POSTPONED = js::list();
 
 /// Sets a failure point on the running servers that match a role and a server, both optional.
@@ -66,7 +66,7 @@ fn list_on(server) {
 ///
 /// `fail_points::crash(instance: Server) -> ()`
 ///
-/// Errors: `cluster.unsupported` for a server of another process that has no failure points; `wait.timeout`.
+/// Errors: `cluster.unsupported` if the server belongs to another process and has no failure points; `wait.timeout`.
 fn crash(instance) {
     // The cluster would treat an unannounced exit as a failure of the run.
     try {

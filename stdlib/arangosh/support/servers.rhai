@@ -52,7 +52,7 @@ fn matching(role, server) {
     instances.filter(|instance| !js::truthy(role) || instance.role == role)
 }
 
-/// Finds the instance with a process id, which is a stand-in for servers inside this process.
+/// Finds the instance with the given process id. Servers inside this process have stand-in ids.
 ///
 /// `servers::instance_with_pid(pid: integer) -> Server | ()`
 fn instance_with_pid(pid) {

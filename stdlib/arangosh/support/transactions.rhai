@@ -26,7 +26,7 @@ fn body_of(spec) {
     js::assign(js::clone(spec), #{ collections: collections })
 }
 
-/// Begins a transaction for a description, or returns a handle for the id or the handle of an existing one.
+/// Begins a transaction from a description. Given the id or handle of an existing transaction, returns a handle for it.
 ///
 /// `transactions::open(spec: any) -> transaction`
 ///
