@@ -162,5 +162,7 @@ private fn job_state(job) {
 
 private fn collection_state(collection) {
     let properties = collection.properties();
-    #{ shards: properties.numberOfShards, replicas: properties.replicationFactor, documents: collection.count() }
+    // The emulator keeps its users elsewhere, and would report this count as an unsupported request.
+    let documents = if collection._name != "_users" { collection.count() };
+    #{ shards: properties.numberOfShards, replicas: properties.replicationFactor, documents: documents }
 }

@@ -2,10 +2,12 @@
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use agencysh_natives::log::{LogLevel, LogRecord};
 use agencysh_natives::{self as natives, NativeResult, escape_control_characters, escape_within_lines};
+use agencysh_os::lock;
 use clap::{ColorChoice, ValueEnum};
 use rhai::{Array, Dynamic, ImmutableString};
 
@@ -25,6 +27,24 @@ const DEFAULT_COLUMNS: usize = 80;
 
 /// Set while the last line of the terminal shows the output of [`show_status`].
 static HAS_STATUS: AtomicBool = AtomicBool::new(false);
+
+/// Collects the output while [`hold`] runs.
+static HELD: Mutex<Option<HeldOutput>> = Mutex::new(None);
+
+/// Output that has not been written yet.
+#[derive(Default)]
+pub(super) struct HeldOutput {
+    pub(super) text: String,
+    /// The lines for stderr that came after the text had begun, such as the footnotes of a table.
+    pub(super) notes: Vec<String>,
+}
+
+/// Runs `work`, and returns its output instead of writing it.
+pub(super) fn hold<T>(work: impl FnOnce() -> T) -> (T, HeldOutput) {
+    *lock(&HELD) = Some(HeldOutput::default());
+    let result = work();
+    (result, lock(&HELD).take().unwrap_or_default())
+}
 
 /// Colours of a terminal, as SGR parameters.
 pub(super) mod ansi {
@@ -75,6 +95,10 @@ pub(super) fn json_text(json: &serde_json::Value) -> String {
 /// # Errors
 /// Returns the exit code. The error has already been reported.
 pub(super) fn try_write(text: &str) -> Result<(), ExitCode> {
+    if let Some(held) = lock(&HELD).as_mut() {
+        held.text.push_str(text);
+        return Ok(());
+    }
     erase_status();
 
     let mut stdout = io::stdout().lock();
@@ -196,6 +220,9 @@ pub(super) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
 
 /// Writes a line to stderr.
 pub(super) fn eprintln(line: &str) {
+    if let Some(held) = lock(&HELD).as_mut().filter(|held| !held.text.is_empty()) {
+        return held.notes.push(line.to_owned());
+    }
     erase_status();
 
     // a closed stderr is not an error

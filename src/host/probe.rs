@@ -45,6 +45,11 @@ impl TargetProbe {
         Some(client.probe(timeout))
     }
 
+    /// Returns whether the target is simulated, so that waiting for a response advances its clock.
+    pub fn is_simulated(&self) -> bool {
+        self.control.environment().simulation().is_some()
+    }
+
     fn is_running(&self) -> bool {
         self.may_connect || self.arango.existing().is_some() && !self.arango.has_reconnected()
     }

@@ -8,6 +8,7 @@ use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
+use agencysh_natives::cluster::Clusters;
 use agencysh_os::lock;
 use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
@@ -97,7 +98,7 @@ impl Session {
         TargetProbe::new(&self.host.context, may_connect)
     }
 
-    /// Connects `agency::current()` and `arango` to other running servers. Variables keep the client that they hold.
+    /// Switches the target to other running servers. Only the predefined variables follow; others keep their client.
     ///
     /// # Errors
     /// The options are invalid. The servers are not contacted yet.
@@ -110,6 +111,17 @@ impl Session {
             context.extension::<ArangoTarget>().replace(connection)?;
         }
         context.extension::<AgencyTarget>().replace(client);
+        context.extension::<Clusters>().leave_current();
+
+        // These hold the old target. The next input that uses them declares them again.
+        for (name, type_name) in [("agency", "Agency"), ("cluster", "Cluster")] {
+            while self
+                .variable(name)
+                .is_some_and(|value| self.type_name(&value) == type_name)
+            {
+                let _ = lock(&self.scope).remove::<Dynamic>(name);
+            }
+        }
         Ok(())
     }
 

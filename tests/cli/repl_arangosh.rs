@@ -104,6 +104,8 @@ fn cursors_show_their_rows_without_moving() {
 #[test]
 fn handles_show_their_state_and_lists_of_them_are_tables() {
     let mut repl = Repl::start_with(&["--simulated=1,2,1", "--seed", "1"]);
+    let shown = repl.run("db._collections()");
+    assert!(shown.contains("_users") && !shown.contains("--arangod"), "{shown}");
     check(
         &mut repl,
         &[

@@ -74,6 +74,20 @@ fn commands_of_the_program_run_in_the_session() {
 }
 
 #[test]
+fn the_predefined_variables_follow_the_target() {
+    let other = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let url = &other.agent_urls().unwrap()[0];
+    let mut repl = Repl::start();
+    repl.run("let old = agency; cluster.servers(); agencyMgr.set(\"Probe\", 1000)");
+
+    repl.run(&format!(":target {url}"));
+    repl.run("agencyMgr.set(\"Probe\", 20)");
+    let shown = repl.run("old.get(\"Probe\") + agency.get(\"Probe\") + cluster.agency().get(\"Probe\")");
+    assert!(shown.contains("1040"), "{shown}");
+    leave(repl);
+}
+
+#[test]
 fn lines_that_arrive_together_all_run() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.enter("print(40 + 2)\rprint(70 + 7)\rprint(90 + 9)");
@@ -162,6 +176,12 @@ fn long_values_are_paged_or_else_truncated() {
     let shown = repl.run("let list = []; list.pad(3000, 7); list");
     assert_eq!(shown.matches("paged   7").count(), 3000);
     assert!(repl.run(":page [1]").contains("paged   1"));
+    repl.run("agency.set(\"List\", list)");
+    assert_eq!(repl.run(":get List").matches("paged   7").count(), 3000);
+    repl.enter(":status -w");
+    repl.expect("leader");
+    repl.press_control('c');
+    repl.expect(READY);
 
     leave(repl);
 
@@ -191,6 +211,10 @@ fn the_history_file_is_private_and_contains_no_secrets() {
         "let x = \"my correct-horse\"",
         "let Token = 1",
         "require('@arangodb/users').save('eve', 'battery')",
+        "var u2 = require('@arangodb/users'), text = 'ab'",
+        "if (false) u2.replace(['b', 'ob'].join(''), 'battery')",
+        "users.save({a: 1, b: 2}, {silent: true})",
+        "text.replace('a', 'b')",
         "jwt::algorithm_name(\"none\")",
     ] {
         repl.run(line);
@@ -199,8 +223,9 @@ fn the_history_file_is_private_and_contains_no_secrets() {
     let home = leave(repl);
     let file = home.path().join(".agencysh_history");
     let history = std::fs::read_to_string(&file).unwrap();
-    assert!(history.contains("11 * 11"), "{history}");
-
+    for entry in ["11 * 11", "users.save({", "text.replace("] {
+        assert!(history.contains(entry), "{entry}: {history}");
+    }
     for word in ["horse", "Token", "jwt", "battery"] {
         assert!(!history.contains(word), "{word}: {history}");
     }

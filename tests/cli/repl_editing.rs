@@ -70,6 +70,7 @@ fn tab_completes_methods_and_live_paths_of_the_agency() {
     let mut repl = Repl::start();
     repl.run("let a = agency::current(); a.set(\"Plan/Deep/Value\", 40 + 2); ()");
     wait_for_completion(&mut repl, "a.get(\"Plan/De\tVal\t\")", "42\r\n");
+    wait_for_completion(&mut repl, "agencyMgr.getAt(\"Plan/De\tVal\t\")", "42\r\n");
     wait_for_completion(&mut repl, "agency::current().exi\t\"/arango/Plan/Dee\tVa\t\")", "true");
     repl.run("a.set(\"Quotes/Quo\\\"ted/In\", 50 + 2); ()");
     wait_for_completion(&mut repl, "a.get(\"Quotes/Quo\tIn\t\")", "52\r\n");
@@ -96,6 +97,28 @@ fn tab_completes_the_names_that_the_cluster_has() {
     wait_for_completion(&mut repl, "db._useDatabase(\"sh\t\")", "true");
     repl.expect("agencysh embedded@shop");
     leave(repl);
+}
+
+#[test]
+fn a_failed_lookup_keeps_the_names_and_takes_little_simulated_time() {
+    let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    repl.run("db._create(\"orders\")");
+    wait_for_completion(&mut repl, "db.ord\t", "[collection orders]");
+
+    repl.run("cluster.find(\"coordinator1\").suspend(); let start = time::monotonic();");
+    repl.press("db.ord\t");
+    repl.expect("orders");
+    repl.press_control('u');
+    assert!(repl.run("time::monotonic() - start < 2").contains("true"));
+    leave(repl);
+}
+
+#[test]
+fn tab_inserts_nothing_after_db_while_the_collections_are_late() {
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    let mut repl = Repl::start_with(&["--endpoint", &format!("tcp://{}", silent.local_addr().unwrap())]);
+    repl.press("db.\t");
+    assert!(!repl.expect("…").contains("db._"));
 }
 
 #[test]

@@ -1,8 +1,10 @@
-//! Completes the arguments of an agencysh command such as `:shard move`, based on the command's definition.
+//! Interprets the arguments of an agencysh command such as `:shard move`, based on the command's definition.
 
-use clap::{Arg, Command};
+use clap::parser::ValueSource;
+use clap::{Arg, Command, Subcommand};
 
 use super::lookup::Subject;
+use crate::cli::inspect::InspectCommand;
 use crate::cli::script_commands;
 use crate::cli::session::SessionCommand;
 use crate::host::stdlib;
@@ -52,6 +54,20 @@ pub(super) fn expected(before: &str) -> Option<(Expected, &str)> {
         None => positional(&command, position).map_or_else(|| options(&command), |argument| values(argument, word)),
     };
     Some((expected, word))
+}
+
+/// Returns whether a command prints a report and ends. Others stream their output or ask, so they cannot be paged.
+pub(super) fn is_report(name: &str, words: &[String]) -> bool {
+    let is_reading = InspectCommand::has_subcommand(name) || ["get", "ls", "search"].contains(&name);
+    let command = definition(name).filter(|_| is_reading);
+    let Some(Ok(matches)) = command.map(|command| command.no_binary_name(true).try_get_matches_from(words)) else {
+        return false;
+    };
+
+    let mut ids = matches.ids().map(clap::Id::as_str);
+    !ids.any(|id| {
+        ["fix", "follow", "watch"].contains(&id) && matches.value_source(id) == Some(ValueSource::CommandLine)
+    })
 }
 
 fn definition(name: &str) -> Option<Command> {

@@ -115,6 +115,13 @@ impl CompletionSources<'_> {
         if namespace == DB {
             let collections = self.names.get(&Subject::Collections).into_iter();
             members.extend(collections.filter(|name| is_identifier(name)).map(candidate));
+            if self.names.is_pending(&Subject::Collections) {
+                // This stands for the late names, so that the editor does not insert the `_` that all methods share.
+                members.push(Pair {
+                    display: "…".to_owned(),
+                    replacement: String::new(),
+                });
+            }
         }
         members
     }
@@ -178,7 +185,7 @@ fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
 }
 
 /// The namespace or module in the reference that documents the methods of an expression.
-fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
+pub(super) fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
         let module = script_handle::kind(&value).or_else(|| inspection::arangosh_module(&value));
         return module.or_else(|| Some(session.type_name(&value).to_lowercase()));
@@ -245,7 +252,7 @@ fn argument_subject(callee: &NativeDoc, before: &str, typed: &str) -> Option<Sub
     let parent = unescaped(typed.rfind('/').map_or("", |slash| &typed[..=slash]))?;
     let subject = Subject::of_parameter(&parameter.name, &parent)?;
 
-    // Other functions take the path of a file or of a request.
+    // Other functions take the path of a file or of a request, or the key of a document.
     let is_of_agency = ["agency", "arangosh/agency_mgr"].contains(&callee.namespace.as_str());
     (is_of_agency || !matches!(subject, Subject::Keys(_))).then_some(subject)
 }

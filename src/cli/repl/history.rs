@@ -4,12 +4,16 @@ use std::fs::{File, Permissions};
 use std::os::unix::fs::{FileTypeExt, OpenOptionsExt, PermissionsExt};
 use std::path::PathBuf;
 
+use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 use rustyline::Editor;
 use rustyline::history::FileHistory;
 
 use super::command::ReplCommand;
+use super::completion::namespace_of;
+use super::cursor::{self, CursorContext};
 use super::helper::LineHelper;
-use crate::cli::output;
+use crate::cli::{doc, output};
+use crate::host::Session;
 
 /// Maximum number of entries.
 pub(super) const MAX_ENTRIES: usize = 2000;
@@ -54,10 +58,10 @@ impl History {
     }
 
     /// Appends an entry immediately, as parallel sessions share the file.
-    pub(super) fn add(&mut self, editor: &mut Editor<LineHelper, FileHistory>, entry: &str) {
+    pub(super) fn add(&mut self, editor: &mut Editor<LineHelper, FileHistory>, session: &Session, entry: &str) {
         let lower = entry.to_lowercase();
         let is_secret = SECRET_WORDS.iter().any(|word| lower.contains(word))
-            || has_password_argument(entry)
+            || has_password_argument(session, entry)
             || self.secrets.iter().any(|secret| entry.contains(secret.as_str()));
         let is_exit = ReplCommand::parse(entry).is_some_and(|command| command.is_exit());
         if is_secret || is_exit || entry.trim().is_empty() {
@@ -79,11 +83,46 @@ impl History {
 }
 
 /// Returns whether an entry calls one of arangosh's functions that take a password as a plain argument.
-fn has_password_argument(entry: &str) -> bool {
-    // `db.users` is an ordinary collection, unlike the module `@arangodb/users`.
-    let has_users_module = entry.replace("db.users", "").contains("users");
-    let changes_user = [".save(", ".update(", ".replace("]
-        .iter()
-        .any(|call| entry.contains(call));
-    entry.contains("reconnect(") || entry.contains("create_user(") || has_users_module && changes_user
+fn has_password_argument(session: &Session, entry: &str) -> bool {
+    let mut tokens = tokenize(entry);
+    tokens.retain(|token| !token.is_trivia());
+
+    let has_user_call = tokens.iter().enumerate().any(|(index, name)| {
+        // The second argument of a collection's methods is an object, which a password never is.
+        ["save", "update", "replace", "isValid"].contains(&name.text(entry))
+            && second_argument(entry, &tokens[index + 1..]).is_some_and(|start| !["{", "#{"].contains(&start))
+            && may_be_users_module(session, &entry[..name.start])
+    });
+    has_user_call
+        || ["reconnect(", "reconnectRetry(", "create_user("]
+            .iter()
+            .any(|call| entry.contains(call))
+}
+
+/// Returns the first token of a call's second argument. `tokens` start at the call's parenthesis.
+fn second_argument<'a>(entry: &'a str, tokens: &[Token]) -> Option<&'a str> {
+    let mut depth = 0;
+    for pair in tokens.windows(2) {
+        match pair[0].kind {
+            TokenKind::Open => depth += 1,
+            _ if depth == 0 => break,
+            TokenKind::Close => depth -= 1,
+            _ if depth == 1 && pair[0].text(entry) == "," => return Some(pair[1].text(entry)),
+            _ => {}
+        }
+    }
+    None
+}
+
+/// Returns false if the function that follows `before` is known to belong to something other than `@arangodb/users`.
+fn may_be_users_module(session: &Session, before: &str) -> bool {
+    match cursor::context(before) {
+        // The entry itself may assign the module to a variable that has another value now.
+        _ if before.contains("/users") => true,
+        Some((CursorContext::Member { receiver }, _)) => {
+            namespace_of(session, &receiver).is_none_or(|namespace| namespace == "arangosh/users")
+        }
+        Some((CursorContext::ModuleItem { module }, _)) => !doc::namespaces().contains(&module),
+        _ => true,
+    }
 }

@@ -37,7 +37,7 @@ impl Subject {
     /// Returns the kind of name that a function parameter or command argument takes. `typed` is the input so far.
     pub(super) fn of_parameter(name: &str, typed: &str) -> Option<Self> {
         Some(match name {
-            "path" | "paths" => Self::Keys(typed.rfind('/').map_or("", |slash| &typed[..=slash]).to_owned()),
+            "key" | "path" | "paths" => Self::Keys(typed.rfind('/').map_or("", |slash| &typed[..=slash]).to_owned()),
             "database" => Self::Databases,
             "collection" => Self::Collections,
             "shard" => Self::Shards,
@@ -88,36 +88,54 @@ impl ClusterNames {
         }
     }
 
-    /// Returns the names of a subject. The list is empty if the lookup fails, since completion shows no errors.
+    /// Returns the names of a subject. If the lookup fails or is late, they are those of the last successful one.
     pub(super) fn get(&self, subject: &Subject) -> Vec<String> {
-        let connection = self.probe.connection();
-        let place = connection.map(|connection| format!("{}/{}", connection.endpoint(), connection.database()));
         let mut lookups = self.lookups.borrow_mut();
-        let lookup = lookups.entry((subject.clone(), place.unwrap_or_default())).or_default();
+        let lookup = lookups.entry(self.key(subject)).or_default();
 
         lookup.wait(Duration::ZERO);
         if lookup.pending.is_none() {
             let (sender, receiver) = channel();
             let (probe, subject) = (self.probe.clone(), subject.clone());
-            let request = move || drop(sender.send(fetch(&probe, &subject).unwrap_or_default()));
+            let request = move || drop(fetch(&probe, &subject).map(|names| sender.send(names)));
             lookup.pending = spawn_detached("agencysh-completion", request).ok().map(|_| receiver);
         }
 
         lookup.wait(MAX_WAIT);
         lookup.names.clone()
     }
+
+    /// Returns whether the response for a subject has yet to arrive.
+    pub(super) fn is_pending(&self, subject: &Subject) -> bool {
+        let lookups = self.lookups.borrow();
+        lookups
+            .get(&self.key(subject))
+            .is_some_and(|lookup| lookup.pending.is_some())
+    }
+
+    fn key(&self, subject: &Subject) -> (Subject, String) {
+        let connection = self.probe.connection();
+        let place = connection.map(|connection| format!("{}/{}", connection.endpoint(), connection.database()));
+        (subject.clone(), place.unwrap_or_default())
+    }
 }
 
 fn fetch(probe: &TargetProbe, subject: &Subject) -> Option<Vec<String>> {
-    let read = |path| Some(Tree::new(probe.client(REQUEST_TIMEOUT)?.read_value(&[path]).ok()?));
-    let list = |path| match probe.get(path, REQUEST_TIMEOUT)?.get_mut("result")?.take() {
+    // A simulation skips to the end of a wait, which must not be long enough for a failover.
+    let timeout = if probe.is_simulated() {
+        MAX_WAIT
+    } else {
+        REQUEST_TIMEOUT
+    };
+    let read = |path| Some(Tree::new(probe.client(timeout)?.read_value(&[path]).ok()?));
+    let list = |path| match probe.get(path, timeout)?.get_mut("result")?.take() {
         Value::Array(items) => Some(items),
         _ => None,
     };
 
     Some(match subject {
         Subject::Keys(parent) => {
-            let node = probe.client(REQUEST_TIMEOUT)?.get(parent).ok()??;
+            let node = probe.client(timeout)?.get(parent).ok()??;
             let children = node.as_object()?.iter();
             children.map(|(key, child)| key_name(key, child)).collect()
         }
@@ -140,7 +158,7 @@ fn fetch(probe: &TargetProbe, subject: &Subject) -> Option<Vec<String>> {
             let short_names = tree
                 .children(paths::SHORT_IDS)
                 .filter_map(|(id, _)| tree.server(id).short_name());
-            [owned(short_names), probe.server_names(REQUEST_TIMEOUT)].concat()
+            [owned(short_names), probe.server_names(timeout)].concat()
         }
     })
 }

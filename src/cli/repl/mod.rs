@@ -91,7 +91,7 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
         ": `help` for help, `exit` to exit"
     ));
 
-    let mut runner = EntryRunner::new(options, session, probe.clone(), target);
+    let mut runner = EntryRunner::new(options, Rc::clone(&session), probe.clone(), target);
     if let Some(file) = in_home(".agencyshrc").filter(|file| !args.no_init && file.exists())
         && runner.run_init_file(&file).is_break()
     {
@@ -110,7 +110,7 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
         match editor.readline(&text) {
             Ok(entry) => {
                 let entry = without_prompts(&entry);
-                history.add(&mut editor, &entry);
+                history.add(&mut editor, &session.borrow(), &entry);
                 let endpoint = runner.target.endpoint.clone();
                 if runner.run(&entry).is_break() {
                     break;

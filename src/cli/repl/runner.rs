@@ -14,7 +14,7 @@ use super::command::{self, Action, ReplCommand, expand_path, save_entries};
 use super::language::{self, Language};
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
-use super::{has_typed_ahead, pager, tokens};
+use super::{arguments, has_typed_ahead, pager, tokens};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{
     ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, output, run, script_commands, session,
@@ -147,7 +147,10 @@ impl<'o> EntryRunner<'o> {
                 }
             }
             (Action::Target, "") => self.show_target(),
-            (Action::Target, url) => return self.change_target(url),
+            (Action::Target, url) => match self.connect(url) {
+                Ok(()) => self.show_target(),
+                Err(error) => self.fail(&error.to_string(), None),
+            },
             (Action::Vars, "") => output::write(&self.variables()),
             (Action::Vars, _) => self.fail(&format!("{} takes no argument", command.name), None),
             (Action::Other, arguments) => self.run_other_command(command.name, arguments),
@@ -168,22 +171,6 @@ impl<'o> EntryRunner<'o> {
             None => "`:help` lists all commands".to_owned(),
         };
         self.fail(&format!("unknown REPL command '{name}'"), Some(&hint));
-    }
-
-    /// Runs `:target URL`.
-    fn change_target(&mut self, url: &str) -> ControlFlow<()> {
-        if let Err(error) = self.connect(url) {
-            self.fail(&error.to_string(), None);
-            return ControlFlow::Continue(());
-        }
-        self.show_target();
-
-        // Rebind `agency`, or `agency.set(…)` would write to a different agency than the prompt shows.
-        let agency = self.session.borrow().variable("agency");
-        if agency.is_some_and(|agency| agency.is::<AgencyClient>()) {
-            return self.run_code("let agency = agency::current();", |_, _| {});
-        }
-        ControlFlow::Continue(())
     }
 
     fn fail(&mut self, message: &str, hint: Option<&str>) {
@@ -383,6 +370,19 @@ impl<'o> EntryRunner<'o> {
             return ExitCode::USAGE;
         };
 
+        if !arguments::is_report(name, &words) {
+            return self.run_words(name, words);
+        }
+
+        let (code, held) = output::hold(|| self.run_words(name, words));
+        if !(self.may_page() && pager::page_if_long(held.text.trim_end(), str::to_owned)) {
+            output::write(&held.text);
+        }
+        held.notes.iter().for_each(|note| output::eprintln(note));
+        code
+    }
+
+    fn run_words(&self, name: &str, words: Vec<String>) -> ExitCode {
         let session = self.session.borrow();
         if stdlib::command_source(name).is_some() {
             return script_commands::run_words(session.host(), &self.reporter, name, words);

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
@@ -122,6 +123,7 @@ pub enum ClusterSource {
 #[derive(Default)]
 pub struct Clusters {
     current: Option<Cluster>,
+    has_left_current: AtomicBool,
     launcher: Option<Arc<dyn ClusterLauncher>>,
     launched: Mutex<Vec<Cluster>>,
     /// The time of the last call of [`Self::take_unsupported`]; `None` in a run that cannot have clusters.
@@ -133,18 +135,25 @@ impl Clusters {
     pub fn new(current: Option<Cluster>, launcher: Arc<dyn ClusterLauncher>) -> Self {
         Self {
             current,
+            has_left_current: AtomicBool::new(false),
             launcher: Some(launcher),
             launched: Mutex::default(),
             unsupported_taken: Mutex::new(Some(SystemTime::now())),
         }
     }
 
-    /// The cluster that the run was started with.
+    /// Records that the run has switched to another target. Its first cluster keeps running until the run ends.
+    pub fn leave_current(&self) {
+        self.has_left_current.store(true, Ordering::Relaxed);
+    }
+
+    /// The cluster that the run was started with, unless it has switched to another target.
     ///
     /// # Errors
     /// `cluster.not_ours`
     pub fn current(&self) -> Result<&Cluster> {
-        self.current.as_ref().ok_or_else(|| {
+        let has_left = self.has_left_current.load(Ordering::Relaxed);
+        self.current.as_ref().filter(|_| !has_left).ok_or_else(|| {
             let message = "this run has no cluster: start it with --simulated, --embedded, --processes or --topology";
             NativeError::arango("cluster.not_ours", ErrorCode::Forbidden, message)
         })
