@@ -4,6 +4,8 @@
 //! and end as soon as [`RunControl::check`] returns an error.
 
 use std::any::Any;
+use std::cell::Cell;
+use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
@@ -19,6 +21,9 @@ pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Longer sleeps consist of several waits, because timers have a limited range.
 const MAX_WAIT: Duration = Duration::from_secs(24 * 3600);
+
+/// A [`RunControl::cancel_check`] reads the clock once in this many calls.
+const CALLS_PER_CHECK: u64 = 64;
 
 /// Reason to end a run, or the script's current call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -385,6 +390,20 @@ impl RunControl {
         }
     }
 
+    /// Returns a callback that cancels a long computation when the run must end. It is cheap enough for each value that
+    /// a parser reads: it notices an interrupt at once, but checks the deadline and the memory only now and then.
+    pub fn cancel_check(&self) -> impl Fn() -> ControlFlow<()> {
+        let calls = Cell::new(0_u64);
+        move || {
+            let is_due = calls.replace(calls.get() + 1).is_multiple_of(CALLS_PER_CHECK);
+            if self.is_stopped() || is_due && self.check_run().is_err() {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        }
+    }
+
     /// Time since the script's own deadline passed.
     pub fn script_overdue(&self) -> Option<Duration> {
         let end = lock(&self.inner.state).script_end?;
@@ -576,6 +595,17 @@ mod tests {
             assert!(control.set_script_timeout(None));
             assert_eq!(control.check(), Ok(()));
         }
+    }
+
+    #[test]
+    fn a_cancel_check_notices_the_deadline_by_itself_and_stays_cancelled() {
+        let control = RunControl::default();
+        let cancel = control.cancel_check();
+        assert!(cancel().is_continue());
+
+        control.set_run_timeout(Some(Duration::ZERO));
+        assert!((1..CALLS_PER_CHECK).all(|_| cancel().is_continue()));
+        assert!((0..2).all(|_| cancel().is_break()));
     }
 
     #[test]

@@ -4,7 +4,7 @@ use agencysh_agency::LenientParseError;
 use agencysh_agency::json::parse_lenient;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
-use agencysh_runtime::{JsonParser, cancel_check, stop_error};
+use agencysh_runtime::{JsonParser, stop_error};
 
 /// Maximum nesting depth of JSON strings.
 const MAX_DEPTH: usize = 200;
@@ -25,7 +25,7 @@ pub(crate) fn parse_text(run: &Run, text: &[u8]) -> Result<Dynamic> {
 
 /// Parses JSON into a read-only tree.
 pub(crate) fn parse_tree(run: &Run, text: &[u8]) -> Result<Dynamic> {
-    match parse_lenient(text, &cancel_check(&run.control)) {
+    match parse_lenient(text, &run.control.cancel_check()) {
         Ok(value) => Ok(to_tree(&value)),
         Err(LenientParseError::Cancelled) => Err(stop_error(run)),
         Err(error) => Err(malformed(error.to_string())),

@@ -1,6 +1,5 @@
 //! State shared by the built-in functions of a run.
 
-use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
@@ -214,14 +213,6 @@ impl NativeContextBuilder {
             resolver: OnceLock::new(),
             extensions: Mutex::new(self.extensions),
         })
-    }
-}
-
-/// Returns a callback that cancels long operations when the run has to end.
-pub fn cancel_check(control: &RunControl) -> impl Fn() -> ControlFlow<()> {
-    || match control.check_run() {
-        Ok(()) => ControlFlow::Continue(()),
-        Err(_) => ControlFlow::Break(()),
     }
 }
 

@@ -82,7 +82,7 @@ use bounded_functions::too_large;
 pub use agencysh_agency::ErrorCode;
 pub use agencysh_os::lock;
 pub use agencysh_os::{causes, with_causes};
-pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, cancel_check, stop_error};
+pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, stop_error};
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};
 pub use engine_error::EngineError;

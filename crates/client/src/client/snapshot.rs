@@ -1,7 +1,5 @@
 //! Reads the leader's tree into the model.
 
-use std::ops::ControlFlow;
-
 use agencysh_agency::{LenientParseError, Value, absolute_path, json};
 use agencysh_model::{Snapshot, Tree, paths};
 
@@ -47,14 +45,7 @@ impl AgencyClient {
         response.check_value_count()?;
 
         let control = self.control();
-        let cancel = || {
-            if control.is_stopped() {
-                ControlFlow::Break(())
-            } else {
-                ControlFlow::Continue(())
-            }
-        };
-        let parsed = json::parse_lenient(&response.body, &cancel);
+        let parsed = json::parse_lenient(&response.body, &control.cancel_check());
         if matches!(parsed, Err(LenientParseError::Cancelled)) {
             control.check()?;
         }

@@ -1,7 +1,6 @@
 //! A dump, at its end or at a moment of its log.
 
 use std::cmp::Ordering;
-use std::ops::ControlFlow;
 use std::sync::OnceLock;
 use std::time::SystemTime;
 
@@ -99,14 +98,7 @@ impl DumpAt {
 
     /// Calls `read` with a callback that cancels it when the run is stopped.
     fn read<T>(&self, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T, SourceError> {
-        let cancel = || {
-            if self.control.check_run().is_err() {
-                ControlFlow::Break(())
-            } else {
-                ControlFlow::Continue(())
-            }
-        };
-        read(&cancel).map_err(|error| SourceError::of_dump(error, &self.control))
+        read(&self.control.cancel_check()).map_err(|error| SourceError::of_dump(error, &self.control))
     }
 
     fn log(&self) -> Result<&RecordedLog, SourceError> {

@@ -12,7 +12,7 @@ use agencysh_agency::{CancelCheck, LenientParseError, diff_trees};
 use agencysh_dump::DumpError;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::{script_value, to_tree};
-use agencysh_runtime::{argument, cancel_check, resolve, stop_error};
+use agencysh_runtime::{argument, resolve, stop_error};
 use rhai::serde::to_dynamic;
 
 use create::COMMON_OPTIONS;
@@ -20,7 +20,7 @@ pub(super) use create::before_shutdown;
 
 /// Reads one file of a dump. `read` gets a callback that tells it when to stop.
 pub(crate) fn read_part<T>(run: &Run, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T> {
-    read(&cancel_check(&run.control)).map_err(|error| read_error(run, error, NativeError::from))
+    read(&run.control.cancel_check()).map_err(|error| read_error(run, error, NativeError::from))
 }
 
 /// Explains a cancelled or forbidden read; `convert` is for all other errors.
@@ -65,7 +65,7 @@ pub(crate) fn open_dump_with(
     let run_permissions = run.with_same_permissions();
     let may_read =
         Arc::new(move |path: &Path| path == "-" || run_permissions.permitted_path(path, FinalSymlink::Follow).is_ok());
-    agencysh_dump::Dump::open_restricted(&path, may_read, &cancel_check(&run.control))
+    agencysh_dump::Dump::open_restricted(&path, may_read, &run.control.cancel_check())
         .map_err(|error| read_error(run, error, convert))
 }
 
@@ -173,7 +173,7 @@ pub mod natives {
         let before = tree_of(run, &before, "the first dump", agent.as_deref())?;
         let after = tree_of(run, &after, "the second dump", agent.as_deref())?;
 
-        let changes = diff_trees(&before, &after, &cancel_check(&run.control)).map_err(|_| stop_error(run))?;
+        let changes = diff_trees(&before, &after, &run.control.cancel_check()).map_err(|_| stop_error(run))?;
         let maps = changes.into_iter().map(|change| {
             let mut map = Map::new();
             map.insert("path".into(), change.path.into());

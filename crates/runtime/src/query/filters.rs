@@ -13,7 +13,6 @@ use rhai::ImmutableString;
 use super::arithmetic::{Error, Value};
 use super::budget;
 use super::value::JqValue;
-use crate::cancel_check;
 
 /// Filters of jaq that read the environment, or the log of the process.
 const EXCLUDED_FILTERS: [&str; 3] = ["env", "jn", "yn"];
@@ -126,7 +125,7 @@ fn from_json(value: JqValue) -> Value {
     };
 
     let control = budget::current_control();
-    parse_lenient(text.as_bytes(), &cancel_check(&control))
+    parse_lenient(text.as_bytes(), &control.cancel_check())
         .map(|value| JqValue::new(value, 0))
         .map_err(|error| Error::str(format!("cannot parse {value} as JSON: {error}")))
 }
