@@ -161,6 +161,30 @@ fn the_timeline_has_the_changes_and_failed_requests_of_a_test_with_their_lines()
 }
 
 #[test]
+fn the_timeline_file_has_the_write_that_succeeded_in_a_new_term_and_the_names_of_servers() {
+    let folder = Folder::new();
+    let script = r#"fn cluster() { #{ agents: 3 } }
+        fn test_it() {
+            let agency = agency::current();
+            agency.set("x", 1);
+            cluster::current().leader().kill();
+            agency.set("x", 2);
+            throw "no";
+        }
+    "#;
+    folder.file("a_test.rhai", script);
+
+    agencysh_in(&folder, &["test", "--seed", "1"]);
+    let text = std::fs::read_to_string(folder.path().join("out/a_test-test_it.timeline.txt")).unwrap();
+    let last_write = text.lines().rfind(|line| line.contains("/_api/agency/write")).unwrap();
+    assert!(
+        text.contains("status 412") && last_write.contains("status 200"),
+        "{text}"
+    );
+    assert!(text.contains(" is agent"), "{text}");
+}
+
+#[test]
 fn the_timeline_of_javascript_has_its_lines_and_is_written_beside_the_dump() {
     let folder = Folder::new();
     let script = r#"const jsunity = require("jsunity");

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Weak;
 use std::time::Duration;
 
-use agencysh_client::http::TlsOptions;
+use agencysh_client::http::{LostResponse, TlsOptions};
 use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientAuth};
 use agencysh_control::RunControl;
@@ -13,7 +13,7 @@ use agencysh_logging::server_log::ServerLog;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::{Action, ClusterError, Crash, Fault, LostResponse, Result, Role, Server};
+use crate::{Action, ClusterError, Crash, Fault, Result, Role, Server};
 
 /// Where the servers of a cluster run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -155,8 +155,8 @@ pub trait Backend: Send + Sync {
         Err(no_faults())
     }
 
-    /// The latest responses that the network has dropped, to clients and to other servers. Sends no request.
-    fn lost_responses(&self) -> Vec<LostResponse> {
+    /// The latest responses that the network has dropped, each with the name of its sender. Sends no request.
+    fn lost_responses(&self) -> Vec<(String, LostResponse)> {
         Vec::new()
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Once, Weak};
 use std::time::Duration;
 
-use agencysh_client::http::Endpoint;
+use agencysh_client::http::{Endpoint, LostResponse};
 use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_control::RunControl;
@@ -22,8 +22,8 @@ use crate::backend::agent_urls;
 use crate::readiness::member_problem;
 use crate::server::FIRST_PSEUDO_PID;
 use crate::{
-    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions, LostResponse, Result,
-    Role, Server, ServerAccess, State,
+    Action, Backend, BackendKind, Capabilities, ClusterError, Crash, Exit, Fault, LaunchOptions, Result, Role, Server,
+    ServerAccess, State,
 };
 
 /// Election timeouts: short, but long enough to prevent elections on a busy machine.
@@ -618,7 +618,7 @@ impl Backend for InProcess {
         Ok(running.driver.run(async { change() }, control)?)
     }
 
-    fn lost_responses(&self) -> Vec<LostResponse> {
+    fn lost_responses(&self) -> Vec<(String, LostResponse)> {
         let Phase::Running(running) = &*lock(&self.phase) else {
             return Vec::new();
         };
@@ -626,14 +626,8 @@ impl Backend for InProcess {
 
         let mut lost = Vec::new();
         for ((role, number), slot) in lock(&running.slots).iter() {
-            let dropped = network.dropped_responses(&slot.address);
-            lost.extend(dropped.into_iter().map(|response| LostResponse {
-                time: response.time,
-                server: format!("{role}{number}"),
-                method: response.method.to_string(),
-                path: response.path,
-                status: response.status,
-            }));
+            let responses = network.lost_responses(&slot.address).into_iter();
+            lost.extend(responses.map(|response| (format!("{role}{number}"), response)));
         }
         lost
     }

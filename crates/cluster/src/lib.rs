@@ -46,7 +46,7 @@ pub use error::ClusterError;
 pub use in_process::EmulatorSettings;
 #[cfg(feature = "emulator")]
 pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption};
-pub use server::{Action, Crash, Exit, Fault, LostResponse, Role, Server, State};
+pub use server::{Action, Crash, Exit, Fault, Role, Server, State};
 pub use tool::{ToolCall, ToolError, ToolProcess};
 pub use topology::{Topology, TopologyEndpoint, TopologyServer};
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -257,21 +257,6 @@ impl Fault {
             Self::Heal => Vec::new(),
         }
     }
-}
-
-/// A response that the network has dropped because of [`Fault::LoseResponses`].
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LostResponse {
-    /// When it was dropped, on the clock of the cluster.
-    pub time: SystemTime,
-    /// The name of the server that has sent it.
-    pub server: String,
-    /// The method of the request.
-    pub method: String,
-    /// The path of the request, without the query.
-    pub path: String,
-    /// The status of the response.
-    pub status: u16,
 }
 
 /// A crashed server.

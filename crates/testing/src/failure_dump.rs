@@ -9,8 +9,8 @@ use agencysh_dump::{DumpDestination, DumpOptions, discover_agents, dump_agency, 
 use agencysh_natives::NativeError;
 use agencysh_os::atomic_file;
 
+use crate::TestResult;
 use crate::test_host::TestHost;
-use crate::{TestResult, Timeline};
 
 /// Timeout for the state of the servers.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -55,7 +55,7 @@ pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Du
     }
 
     if !result.timeline.entries.is_empty() {
-        match write_timeline(host, &timeline_file, &result.timeline) {
+        match write_timeline(host, &timeline_file, result) {
             Ok(()) => result.timeline.file = Some(timeline_file),
             Err(problem) => result.notes.push(format!("cannot write the timeline: {problem}")),
         }
@@ -63,12 +63,14 @@ pub(crate) fn write_files(host: &TestHost, folder: &Path, file: &Path, limit: Du
 }
 
 #[expect(clippy::disallowed_methods, reason = "`permitted_host_path` comes first")]
-fn write_timeline(host: &TestHost, file: &Path, timeline: &Timeline) -> Result<(), String> {
+fn write_timeline(host: &TestHost, file: &Path, result: &TestResult) -> Result<(), String> {
     let permitted = host.context().permitted_host_path(file);
     let file = permitted.map_err(|error| error.message().to_owned())?;
 
+    // The notes say which server is which, and whether events are missing.
+    let notes: String = result.notes.iter().map(|note| format!("note: {note}\n")).collect();
     std::fs::create_dir_all(atomic_file::parent_folder(&file))
-        .and_then(|()| atomic_file::replace(&file, timeline.to_string()))
+        .and_then(|()| atomic_file::replace(&file, format!("{}{notes}", result.timeline)))
         .map_err(|error| error.to_string())
 }
 

@@ -45,7 +45,7 @@ mod test_host;
 mod test_markers;
 mod timeline;
 
-pub use agencysh_client::http::RequestOutcome;
+pub use agencysh_client::http::{LostResponse, RequestOutcome};
 pub use agencysh_natives::cluster::activity::ClusterChange;
 pub use discovery::{DiscoveryError, TEST_PREFIX, find_files, is_ported_suite};
 pub use file_tags::FileTags;

@@ -16,8 +16,8 @@ mod runner;
 
 pub use agencysh_testing::{
     CheckNameError, ClusterChange, DiscoveryError, EntryKind, Event, Failure, FileResult, FileTags, Glob, KeptCluster,
-    Observer, ParseShardError, Phase, RequestOutcome, Section, Selection, SourceLine, StopReason, TestRequest,
-    TestResult, TestRun, TestSettings, TestShard, Timeline, TimelineEntry, Verdict, find_files,
+    LostResponse, Observer, ParseShardError, Phase, RequestOutcome, Section, Selection, SourceLine, StopReason,
+    TestRequest, TestResult, TestRun, TestSettings, TestShard, Timeline, TimelineEntry, Verdict, find_files,
     validate_isolation_check,
 };
 pub use cluster_source::TestTarget;

@@ -3,7 +3,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::OnceLock;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use agencysh_agency::vpack;
 use serde::Serialize;
@@ -44,6 +44,19 @@ pub struct RequestRecord {
     pub outcome: RequestOutcome,
 }
 
+/// A response that the emulator's network has dropped after the server had executed the request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LostResponse {
+    /// When it was dropped, on the clock of the cluster.
+    pub time: SystemTime,
+    /// The method of the request.
+    pub method: String,
+    /// The path of the request, without the query.
+    pub path: String,
+    /// The status of the response.
+    pub status: u16,
+}
+
 /// The outcome of a request. Unless it is `NotSent`, the server may have executed the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[serde(tag = "outcome", rename_all = "kebab-case")]
@@ -69,6 +82,11 @@ impl RequestOutcome {
     /// Returns whether there was no response, or one with an error status.
     pub fn is_failure(self) -> bool {
         !matches!(self, Self::Response { status: ..400, .. })
+    }
+
+    /// Returns whether there was a response, with any status.
+    pub fn has_response(self) -> bool {
+        matches!(self, Self::Response { .. })
     }
 
     fn of(result: &Result<Response>) -> Self {

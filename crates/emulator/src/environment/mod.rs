@@ -44,7 +44,7 @@ use crate::web::Listener;
 use simulation::World;
 
 pub use disk::EmulatedDisk;
-pub use network::{Address, DroppedResponse, Network};
+pub use network::{Address, Network};
 pub(crate) use network::{Delivery, Ports, SimulatedError, deliver, transmit};
 pub(crate) use node::Node;
 pub use simulation::Simulation;

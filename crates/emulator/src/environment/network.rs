@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
-use agencysh_client::http::recorded_path;
+use agencysh_client::http::{LostResponse, recorded_path};
 use axum::body::Bytes;
 use axum::http::{Method, Request, Response, Uri, header};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -66,25 +66,12 @@ impl Faults {
     }
 }
 
-/// A response that was dropped because of [`Network::lose_responses`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DroppedResponse {
-    /// When it was dropped.
-    pub time: SystemTime,
-    /// The method of the request.
-    pub method: Method,
-    /// The path of the request, without the query.
-    pub path: String,
-    /// The status of the response.
-    pub status: u16,
-}
-
 /// The network faults between the servers of a cluster; at first there are none. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct Network {
     faults: watch::Sender<Faults>,
     /// The most recently dropped responses, each with the port of its server.
-    dropped: Arc<Mutex<VecDeque<(u16, DroppedResponse)>>>,
+    dropped: Arc<Mutex<VecDeque<(u16, LostResponse)>>>,
 }
 
 impl Network {
@@ -121,13 +108,13 @@ impl Network {
     }
 
     /// The recently dropped responses of a server, the oldest first.
-    pub fn dropped_responses(&self, server: &Address) -> Vec<DroppedResponse> {
+    pub fn lost_responses(&self, server: &Address) -> Vec<LostResponse> {
         let dropped = lock(&self.dropped);
         let own = dropped.iter().filter(|(port, _)| *port == server.port);
         own.map(|(_, response)| response.clone()).collect()
     }
 
-    fn record_drop(&self, port: u16, response: DroppedResponse) {
+    fn record_drop(&self, port: u16, response: LostResponse) {
         let mut dropped = lock(&self.dropped);
         if dropped.len() == MAX_DROPPED_RESPONSES {
             dropped.pop_front();
@@ -195,9 +182,9 @@ pub(crate) async fn deliver<B>(
         return Some(response);
     }
 
-    let dropped = DroppedResponse {
+    let dropped = LostResponse {
         time: system_now(),
-        method,
+        method: method.to_string(),
         path: recorded_path(target.path()),
         status: response.status().as_u16(),
     };
@@ -369,9 +356,9 @@ mod tests {
                 assert!(expected.contains(&lost), "{lost} at {probability}");
             }
 
-            let dropped = environment.network().dropped_responses(&a);
+            let dropped = environment.network().lost_responses(&a);
             assert_eq!((dropped[0].path.as_str(), dropped[0].status), ("/_api/version", 200));
-            assert!(environment.network().dropped_responses(&b).is_empty());
+            assert!(environment.network().lost_responses(&b).is_empty());
         });
     }
 }

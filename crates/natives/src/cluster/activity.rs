@@ -59,6 +59,8 @@ pub struct Recording {
     pub dropped: usize,
     /// The fingerprints of the requests that have failed, and not succeeded since.
     failed: VecDeque<u64>,
+    /// The script lines and paths of failed requests, until that line sends its next request to that path.
+    failed_at: VecDeque<(Option<ScriptLine>, String)>,
     /// The script line of the previous request, if that request got no response.
     unanswered_at: Option<ScriptLine>,
 }
@@ -83,19 +85,27 @@ impl Recording {
         let is_failure = record.outcome.is_failure();
         let is_repeat = self.failed.contains(&record.fingerprint);
         self.failed.retain(|fingerprint| *fingerprint != record.fingerprint);
+
+        // A retry may have another body. For example, a write that the agency has refused because its term has changed
+        // is sent again with the new term.
+        let origin = (line.clone(), record.path.clone());
+        let may_be_retry = line.is_some() && self.failed_at.contains(&origin);
+        self.failed_at.retain(|failed| *failed != origin);
+
         if is_failure {
+            self.failed_at.push_front(origin);
+            self.failed_at.truncate(MAX_FAILED_REQUESTS);
             self.failed.push_front(record.fingerprint);
             self.failed.truncate(MAX_FAILED_REQUESTS);
         }
 
         // Further requests from a script line that got no response show the recovery, for example by an inquiry.
         let is_recovery = line.is_some() && self.unanswered_at == line;
-        let has_response = matches!(record.outcome, RequestOutcome::Response { .. });
-        self.unanswered_at = line.clone().filter(|_| !has_response);
+        self.unanswered_at = line.clone().filter(|_| !record.outcome.has_response());
 
         // Failure points, maintenance and jobs are things that the script does to servers, too.
         let is_administration = record.method != "GET" && record.path.contains("/_admin/");
-        if is_failure || is_repeat || is_recovery || is_administration {
+        if is_failure || is_repeat || may_be_retry || is_recovery || is_administration {
             let step = self.next_step(time, line, NotableRequest { record, is_repeat });
             self.dropped += push_bounded(&mut self.requests, step);
         }

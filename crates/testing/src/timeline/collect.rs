@@ -2,8 +2,8 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_client::http::{RequestOutcome, RequestRecord};
-use agencysh_cluster::{LostResponse, Server};
+use agencysh_client::http::{LostResponse, RequestOutcome, RequestRecord};
+use agencysh_cluster::Server;
 use agencysh_natives::cluster::activity::{Activity, ClusterChange, NotableRequest, Step};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::Location;
@@ -31,7 +31,7 @@ impl TestStart {
         let recording = host.context().extension::<Activity>().recording();
         let clusters = host.clusters();
         let lost = clusters.iter().flat_map(|cluster| cluster.backend().lost_responses());
-        let mut lost: Vec<LostResponse> = lost.filter(|response| response.time > start).collect();
+        let mut lost: Vec<_> = lost.filter(|(_, response)| response.time > start).collect();
 
         let (events, note) = self.0.events_since(host);
         let notes = note.into_iter().chain(cluster_events::server_names(host, &events));
@@ -79,25 +79,10 @@ impl TestStart {
             .into_iter()
             .map(|event| entry(event.time, None, EntryKind::Event(event)));
         let mut entries: Vec<_> = events.chain(steps.into_iter().map(|(_, step)| step)).collect();
-        entries.extend(lost.into_iter().map(|response| {
-            let LostResponse {
-                time,
-                server,
-                method,
-                path,
-                status,
-            } = response;
-            entry(
-                Some(time),
-                None,
-                EntryKind::LostResponse {
-                    server,
-                    method,
-                    path,
-                    status,
-                },
-            )
-        }));
+        for (server, response) in lost {
+            let time = Some(response.time);
+            entries.push(entry(time, None, EntryKind::LostResponse(server, response)));
+        }
 
         // A failure alone needs no timeline.
         if !entries.is_empty() {
@@ -137,7 +122,7 @@ fn test_request(
     request: NotableRequest,
     end: SystemTime,
     names: &ServerNames,
-    lost: &mut Vec<LostResponse>,
+    lost: &mut Vec<(String, LostResponse)>,
 ) -> TestRequest {
     let RequestRecord {
         server,
@@ -149,13 +134,13 @@ fn test_request(
     } = request.record;
     let server = names.name(&server);
 
-    let is_own = |response: &LostResponse| {
+    let is_own = |(sender, response): &(String, LostResponse)| {
         let age = end.duration_since(response.time).unwrap_or(Duration::MAX);
         outcome == RequestOutcome::ConnectionClosed
             && age <= duration
-            && (&response.server, &response.method, &response.path) == (&server, &method, &path)
+            && (sender, &response.method, &response.path) == (&server, &method, &path)
     };
-    let lost_status = lost.iter().rposition(is_own).map(|index| lost.remove(index).status);
+    let lost_status = lost.iter().rposition(is_own).map(|index| lost.remove(index).1.status);
 
     // Services other than ArangoDB may have a token in their paths, as webhooks do.
     let path = if path.starts_with("/_") {

@@ -12,12 +12,8 @@ impl TimelineEntry {
         let mut entry = match &self.kind {
             EntryKind::Change(change) => change_json(change),
             EntryKind::Request(request) => request_json(request),
-            EntryKind::LostResponse {
-                server,
-                method,
-                path,
-                status,
-            } => {
+            EntryKind::LostResponse(server, response) => {
+                let (method, path, status) = (&response.method, &response.path, response.status);
                 json!({"kind": "lost-response", "server": server, "method": method, "path": path, "status": status})
             }
             EntryKind::Event(event) => json!(event),

@@ -14,7 +14,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use agencysh_client::http::RequestOutcome;
+use agencysh_client::http::{LostResponse, RequestOutcome};
 use agencysh_natives::cluster::activity::ClusterChange;
 
 pub(crate) use collect::TestStart;
@@ -65,17 +65,8 @@ pub enum EntryKind {
     Change(ClusterChange),
     /// A request of the test has ended.
     Request(TestRequest),
-    /// The network has dropped a response to another server, or to a writer in the background.
-    LostResponse {
-        /// The server that has sent the response.
-        server: String,
-        /// The method of the request.
-        method: String,
-        /// The path of the request.
-        path: String,
-        /// The status of the response.
-        status: u16,
-    },
+    /// The network has dropped this server's response to another server, or to a writer in the background.
+    LostResponse(String, LostResponse),
     /// An event as `agencysh events` shows it.
     Event(agencysh_doctor::Event),
     /// The test has ended with a failure.

@@ -5,6 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use agencysh_client::http::RequestOutcome;
+use agencysh_client::is_read_only_request;
 use agencysh_cluster::{Action, Fault};
 use agencysh_natives::cluster::activity::ClusterChange;
 use agencysh_runtime::ErrorCode;
@@ -15,7 +16,7 @@ use super::{EntryKind, SourceLine, TestRequest, Timeline, TimelineEntry};
 /// Number of entries in a summary.
 const SCREEN_LINES: usize = 24;
 
-/// Lines of a summary that are reserved for the latest of the test's changes, and for the latest of its requests.
+/// Lines of a summary that are reserved for each of these: the latest changes, unanswered requests, and requests.
 const RESERVED_LINES: usize = 8;
 
 /// Minimum number of equal entries that a summary collapses into one line.
@@ -123,16 +124,11 @@ fn repeat_key(entry: &TimelineEntry) -> Option<RepeatKey<'_>> {
             lost_status: request.lost_status,
             is_repeat: request.is_repeat,
         }),
-        EntryKind::LostResponse {
-            server,
-            method,
-            path,
-            status,
-        } => Some(RepeatKey {
+        EntryKind::LostResponse(server, response) => Some(RepeatKey {
             line: None,
-            request: [server, method, path],
+            request: [server, &response.method, &response.path],
             outcome: None,
-            lost_status: Some(*status),
+            lost_status: Some(response.status),
             is_repeat: false,
         }),
         _ => None,
@@ -141,18 +137,25 @@ fn repeat_key(entry: &TimelineEntry) -> Option<RepeatKey<'_>> {
 
 /// The rows that fit on a screen, in their order.
 fn select<'r, 'a>(rows: &'r [Row<'a>]) -> Vec<&'r Row<'a>> {
-    let (mut changes, mut requests) = (0, 0);
+    let (mut changes, mut unanswered, mut requests) = (0, 0, 0);
     let mut ranked = Vec::new();
     for (index, row) in rows.iter().enumerate().rev() {
-        changes += usize::from(matches!(row.first.kind, EntryKind::Change(_)));
-        requests += usize::from(matches!(row.first.kind, EntryKind::Request(_)));
-        let rank = match row.first.kind {
+        let kind = &row.first.kind;
+        let is_unanswered = matches!(kind, EntryKind::Request(request) if !request.outcome.has_response());
+        changes += usize::from(matches!(kind, EntryKind::Change(_)));
+        unanswered += usize::from(is_unanswered);
+        requests += usize::from(matches!(kind, EntryKind::Request(_)));
+
+        let rank = match kind {
             EntryKind::Failure => 0,
             EntryKind::Change(_) if changes <= RESERVED_LINES => 0,
-            EntryKind::Request(_) if requests <= RESERVED_LINES => 0,
+            EntryKind::Request(_) if is_unanswered && unanswered <= RESERVED_LINES => 0,
+            EntryKind::Request(_) if requests <= RESERVED_LINES => 1,
+            // The test has seen these responses and gone on, as after a 404 for a document that need not exist.
+            EntryKind::Request(request) if !is_unanswered && !request.is_repeat => 3,
             // Servers retry most of their requests, so these entries are the least informative.
-            EntryKind::LostResponse { .. } => 2,
-            _ => 1,
+            EntryKind::LostResponse(..) => 4,
+            _ => 2,
         };
         ranked.push((rank, index));
     }
@@ -182,7 +185,7 @@ impl EntryKind {
         match self {
             Self::Change(_) | Self::Failure => "test",
             Self::Request(_) => "request",
-            Self::LostResponse { .. } => "network",
+            Self::LostResponse(..) => "network",
             Self::Event(_) => "cluster",
         }
     }
@@ -195,12 +198,8 @@ impl fmt::Display for EntryKind {
             Self::Change(ClusterChange::Network(fault)) => formatter.write_str(&fault_text(fault)),
             Self::Change(ClusterChange::ServerAdded) => formatter.write_str("adds a DB-server"),
             Self::Request(request) => write!(formatter, "{request}"),
-            Self::LostResponse {
-                server,
-                method,
-                path,
-                status,
-            } => {
+            Self::LostResponse(server, response) => {
+                let (method, path, status) = (&response.method, &response.path, response.status);
                 write!(formatter, "lost the response {status} of {server} to {method} {path}")
             }
             Self::Event(event) => formatter.write_str(&event.text),
@@ -250,6 +249,11 @@ impl fmt::Display for TestRequest {
             write!(formatter, ", after {:.1} s", self.duration.as_secs_f64())?;
         }
 
+        let warning = if is_read_only_request(method, path) {
+            ""
+        } else {
+            "; it may have been executed"
+        };
         let outcome = match (self.lost_status, self.outcome) {
             (Some(status), _) => format!("executed with status {status}, but the network lost the response"),
             (
@@ -270,9 +274,9 @@ impl fmt::Display for TestRequest {
                 format!("status {status}, error {number}{}", message.unwrap_or_default())
             }
             (None, RequestOutcome::NotSent) => "no connection, so it was not executed".to_owned(),
-            (None, RequestOutcome::Timeout) => "no response in time; it may have been executed".to_owned(),
-            (None, RequestOutcome::ConnectionClosed) => "connection closed; it may have been executed".to_owned(),
-            (None, RequestOutcome::InvalidResponse) => "invalid response; it may have been executed".to_owned(),
+            (None, RequestOutcome::Timeout) => format!("no response in time{warning}"),
+            (None, RequestOutcome::ConnectionClosed) => format!("connection closed{warning}"),
+            (None, RequestOutcome::InvalidResponse) => format!("invalid response{warning}"),
         };
         write!(formatter, ": {outcome}")
     }
@@ -283,13 +287,17 @@ mod tests {
     use super::*;
 
     fn refused(path: &str) -> EntryKind {
+        request("GET", path, RequestOutcome::NotSent, false)
+    }
+
+    fn request(method: &str, path: &str, outcome: RequestOutcome, is_repeat: bool) -> EntryKind {
         EntryKind::Request(TestRequest {
             server: "agent1".to_owned(),
-            method: "GET".to_owned(),
+            method: method.to_owned(),
             path: path.to_owned(),
             duration: Duration::ZERO,
-            outcome: RequestOutcome::NotSent,
-            is_repeat: false,
+            outcome,
+            is_repeat,
             lost_status: None,
         })
     }
@@ -327,6 +335,29 @@ mod tests {
                 "+4.000 s  test     heals the network",
                 "+5.000 s  request  GET /a to agent1: no connection, so it was not executed",
                 "all 6 entries are in out/a.txt",
+            ]
+        );
+    }
+
+    #[test]
+    fn unanswered_and_repeated_requests_outrank_answered_ones() {
+        let status = |status| RequestOutcome::Response {
+            status,
+            error_num: None,
+        };
+        let causes = [
+            request("GET", "/a", RequestOutcome::ConnectionClosed, false),
+            request("POST", "/a", RequestOutcome::ConnectionClosed, false),
+            request("POST", "/a", status(202), true),
+        ];
+        let noise = (0..30).map(|number| request("GET", &format!("/{number}"), status(404), false));
+
+        assert_eq!(
+            summary(causes.into_iter().chain(noise))[..3],
+            [
+                "+0.000 s  request  GET /a to agent1: connection closed",
+                "+1.000 s  request  POST /a to agent1: connection closed; it may have been executed",
+                "+2.000 s  request  repeated POST /a to agent1: status 202",
             ]
         );
     }
