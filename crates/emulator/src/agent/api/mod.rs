@@ -4,10 +4,11 @@
 //! `web::error`.
 
 mod config;
+mod leadership;
 mod legacy_peers;
 mod peers;
 mod state;
-mod write;
+mod transactions;
 
 use std::sync::{Arc, LazyLock};
 
@@ -17,15 +18,15 @@ use axum::http::Request;
 use axum::response::Response;
 use serde_json::json;
 
+use super::Agent;
 use super::metrics::agent_metrics;
 use super::raft::network::{APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE};
-use super::{Agent, RaftRole};
 use crate::ARANGODB_VERSION;
 use crate::web::async_jobs::Next;
 use crate::web::routes::Segments;
 use crate::web::server_info::{self, Server, ServerInfo};
 use crate::web::statistics::Metric;
-use crate::web::{ApiError, ApiRequest, ApiResult, Routes, async_jobs, response, service, to_url};
+use crate::web::{ApiError, ApiRequest, ApiResult, Routes, async_jobs, response, service};
 
 pub(super) use peers::is_peer;
 
@@ -94,19 +95,19 @@ fn agency_routes() -> Routes<Agent> {
     let config = async |agent: Arc<Agent>, request| config::config(&agent, request).await;
     Routes::<Agent>::new()
         .post("/_api/agency/read", async |agent, request| {
-            write::read(&agent, request).await
+            transactions::read(&agent, request).await
         })
         .post("/_api/agency/write", async |agent, request| {
-            write::write(&agent, request).await
+            transactions::write(&agent, request).await
         })
         .post("/_api/agency/transact", async |agent, request| {
-            write::transact(&agent, request).await
+            transactions::transact(&agent, request).await
         })
         .post("/_api/agency/transient", async |agent, request| {
-            write::transient(&agent, request).await
+            transactions::transient(&agent, request).await
         })
         .post("/_api/agency/inquire", async |agent, request| {
-            write::inquire(&agent, request).await
+            transactions::inquire(&agent, request).await
         })
         .post("/_api/agency/store", async |agent, request| {
             state::store(&agent, request).await
@@ -195,51 +196,4 @@ fn shut_down(agent: &Agent) -> Response {
     tracing::info!("shutdown of agent {} requested", agent.config.id);
     agent.shutdown_requested.send_replace(true);
     response::ok(&json!("OK"))
-}
-
-/// The term of a leader. Other agents redirect the request for `path` to the leader, if they know it.
-fn term_or_redirect(role: &RaftRole, path: &str) -> ApiResult<u64> {
-    match role {
-        RaftRole::Leader { term } | RaftRole::Preparing { term } => Ok(*term),
-        RaftRole::Follower {
-            endpoint: Some(endpoint),
-            ..
-        } => Err(ApiError::Redirect {
-            location: format!("{}{path}", to_url(endpoint)),
-        }),
-        RaftRole::Follower { .. } | RaftRole::Leaderless => Err(ApiError::NoLeader),
-    }
-}
-
-/// The term in which this agent is the leader, even if it does not serve clients yet.
-fn leader_term(agent: &Agent, request: &ApiRequest) -> ApiResult<u64> {
-    term_or_redirect(&agent.role(), &request.path.text)
-}
-
-/// The term in which this agent is the leader and no other agent can be. Waits while a new leader
-/// prepares, and until a majority has confirmed the lease. A leader without a majority resigns.
-async fn serving_term(agent: &Agent, request: &ApiRequest) -> ApiResult<u64> {
-    let mut role = agent.role.subscribe();
-    loop {
-        let current = role.borrow_and_update().clone();
-        let term = term_or_redirect(&current, &request.path.text)?;
-        if current == (RaftRole::Leader { term }) {
-            if agent.holds_lease(term) {
-                return Ok(term);
-            }
-            if !agent.has_majority() {
-                agent.resign(term);
-                return Err(ApiError::NoLeader);
-            }
-        }
-
-        // no event reports the loss of the majority, hence the timer
-        tokio::select! {
-            biased;
-            _ = role.changed() => {}
-            () = agent.peers.wait_for_response() => {}
-            () = tokio::time::sleep(agent.config.heartbeat()) => {}
-            () = agent.tasks.shutdown.cancelled() => return Err(ApiError::ShuttingDown),
-        }
-    }
 }

@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use tokio::time::Instant;
 
-use super::{leader_term, serving_term};
+use super::leadership::{leader_term, serving_term};
 use crate::agent::Agent;
 use crate::agent::raft::{AgencySnapshot, CommittedEntry, CommittedState};
 use crate::lock;

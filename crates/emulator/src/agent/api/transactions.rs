@@ -11,7 +11,7 @@ use agencysh_agency::store::transaction::has_reserved_path;
 use agencysh_agency::{LogEntry, Object, OperationError, Store, Value};
 use axum::http::StatusCode;
 
-use super::{leader_term, serving_term};
+use super::leadership::{leader_term, serving_term};
 use crate::agent::{Agent, PATH_TOO_DEEP, TransactionResult, client_id, has_too_deep_path, now_millis};
 use crate::lock;
 use crate::web::{ApiError, ApiRequest, ApiResult, response};
