@@ -2,7 +2,9 @@
 
 use std::path::PathBuf;
 
-use agencysh_dump::{AgentProcessState, DumpDestination, DumpOptions, DumpTarget, cluster_dump_stem, dump_agency};
+use agencysh_dump::{
+    AgentProcessState, DumpDestination, DumpOptions, DumpProgress, DumpTarget, cluster_dump_stem, dump_agency,
+};
 
 use crate::{Cluster, Result, Role, Server, State};
 
@@ -25,8 +27,10 @@ impl Cluster {
 
         let client = self.agency()?;
         let agents = self.dump_targets()?;
-        let check = || self.control().check();
-        Ok(dump_agency(&client, &agents, Vec::new(), &options, &check, &mut |_| {})?.archive)
+        let more_secrets = Vec::new();
+        let check_stop = || self.control().check();
+        let ignore_progress = &mut |_: DumpProgress<'_>| {};
+        Ok(dump_agency(&client, &agents, more_secrets, &options, &check_stop, ignore_progress)?.archive)
     }
 
     /// The agents, with their states, for [`dump_agency`].

@@ -25,33 +25,43 @@ const STATE_KEYS: [(JobState, &str); 4] = [
 
 #[derive(Debug, Default)]
 pub(super) struct Jobs {
-    /// The latest event of each open job, by job id. If the next state follows at once, the event is withdrawn, so that
-    /// a quick job shows as one line instead of three.
-    passing: HashMap<String, OccurrenceId>,
+    /// The last "queued" or "started" event of each open job, by job id.
+    ///
+    /// If the next state follows at once, this event is withdrawn. A quick job then shows as one line, "job 7
+    /// finished", instead of three.
+    provisional_events: HashMap<String, OccurrenceId>,
+}
+
+/// The move of a job between `Target/ToDo`, `Pending`, `Finished` and `Failed` in one log entry.
+#[derive(Default)]
+struct Transition {
+    from: Option<Job>,
+    to: Option<Job>,
 }
 
 impl Jobs {
     /// Returns the jobs that have changed their state, or were deleted while they were open.
     pub(super) fn observe(&mut self, entry: &LogEntry<'_>, timeline: &mut Timeline) -> Vec<Job> {
-        // For each job id, the job in the state that it has left and in the state that it has entered.
-        let mut moves: BTreeMap<&str, (Option<Job>, Option<Job>)> = BTreeMap::new();
+        let mut transitions: BTreeMap<&str, Transition> = BTreeMap::new();
         for (state, key) in STATE_KEYS {
             for job in entry.children("Target", key) {
                 match (job.before, job.after) {
                     (Some(value), None) if JobState::OPEN.contains(&state) => {
-                        moves.entry(job.key).or_default().0 = Some(Job::read(state, job.key, value));
+                        transitions.entry(job.key).or_default().from = Some(Job::read(state, job.key, value));
                     }
-                    (None, Some(value)) => moves.entry(job.key).or_default().1 = Some(Job::read(state, job.key, value)),
+                    (None, Some(value)) => {
+                        transitions.entry(job.key).or_default().to = Some(Job::read(state, job.key, value));
+                    }
                     _ => {}
                 }
             }
         }
 
         let mut changed = Vec::new();
-        for (id, states) in moves {
-            let (job, occurrence) = match states {
+        for (id, Transition { from, to }) in transitions {
+            let (job, occurrence) = match (from, to) {
                 (_, Some(job)) => {
-                    let occurrence = is_reported(entry.after, &job).then(|| step(entry.after, &job));
+                    let occurrence = is_reported(entry.after, &job).then(|| describe_state(entry.after, &job));
                     (job, occurrence)
                 }
                 (Some(job), None) if !exists(entry.after, id) => {
@@ -62,19 +72,19 @@ impl Jobs {
                 _ => continue,
             };
 
-            if let Some(previous) = self.passing.remove(id) {
+            if let Some(previous) = self.provisional_events.remove(id) {
                 timeline.withdraw(previous);
             }
             if let Some(occurrence) = occurrence {
                 // The start of a job for a whole server is always shown, because it explains the lines that follow.
-                let is_passing = match occurrence.kind {
+                let is_provisional = match occurrence.kind {
                     EventKind::JobCreated => true,
                     EventKind::JobStarted => occurrence.affected.is_some(),
                     _ => false,
                 };
                 let added = timeline.add(occurrence);
-                if is_passing {
-                    self.passing.insert(id.to_owned(), added);
+                if is_provisional {
+                    self.provisional_events.insert(id.to_owned(), added);
                 }
             }
             changed.push(job);
@@ -90,21 +100,21 @@ fn exists(tree: &Tree, id: &str) -> bool {
         .any(|(_, key)| target.and_then(|target| target.get(key)?.get(id)).is_some())
 }
 
-fn is_part(tree: &Tree, job: &Job) -> bool {
+fn is_sub_job(tree: &Tree, job: &Job) -> bool {
     job.parent().is_some_and(|parent| exists(tree, parent))
 }
 
 fn is_reported(tree: &Tree, job: &Job) -> bool {
-    job.state == JobState::Failed || !is_part(tree, job)
+    job.state == JobState::Failed || !is_sub_job(tree, job)
 }
 
 /// The id under which the work of a job is reported. For a sub-job, this is the parent's id.
 pub(super) fn reported_id<'a>(tree: &Tree, job: &'a Job) -> &'a str {
-    job.parent().filter(|_| is_part(tree, job)).unwrap_or(&job.id)
+    job.parent().filter(|_| is_sub_job(tree, job)).unwrap_or(&job.id)
 }
 
 /// The occurrence for the state that a job has entered.
-fn step(tree: &Tree, job: &Job) -> Occurrence {
+fn describe_state(tree: &Tree, job: &Job) -> Occurrence {
     let (kind, severity, verb) = match job.state {
         JobState::ToDo => (EventKind::JobCreated, Severity::Notice, "queued"),
         JobState::Pending => (EventKind::JobStarted, Severity::Notice, "started"),
@@ -155,6 +165,7 @@ fn describe(tree: &Tree, job: &Job, kind: EventKind, severity: Severity, verb: &
         None => (job.type_name().to_owned(), String::new()),
     };
 
+    // The names of the affected shards or logs are inserted later, between these two halves of the sentence.
     Occurrence::new(kind, severity, format!("{verb} ({task}{unknown}"))
         .of(affected, format!("{rest})"))
         .by_job(&job.id)
@@ -174,18 +185,18 @@ fn affected(tree: &Tree, job: &Job) -> Option<Affected> {
     Some(Affected::shard(&collection.shard(job.string("shard")?)?))
 }
 
-/// The latest step of each job, dated by the job's own timestamps.
+/// The current state of each job, dated by the job's own timestamps.
 pub(super) fn from_timestamps(tree: &Tree) -> Vec<(SystemTime, Occurrence)> {
     let jobs = JobState::ALL.into_iter().flat_map(|state| Job::all(tree, state));
-    jobs.filter_map(|job| dated_step(tree, &job)).collect()
+    jobs.filter_map(|job| dated_state(tree, &job)).collect()
 }
 
-fn dated_step(tree: &Tree, job: &Job) -> Option<(SystemTime, Occurrence)> {
+fn dated_state(tree: &Tree, job: &Job) -> Option<(SystemTime, Occurrence)> {
     let key = match job.state {
         JobState::ToDo => "timeCreated",
         JobState::Pending => "timeStarted",
         JobState::Finished | JobState::Failed => "timeFinished",
     };
     let time = parse_timestamp(job.string(key)?)?;
-    is_reported(tree, job).then(|| (time, step(tree, job)))
+    is_reported(tree, job).then(|| (time, describe_state(tree, job)))
 }

@@ -9,7 +9,7 @@ use agencysh_runtime::argument;
 use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
 
-use super::{ArangoTarget, error, transport_error, transport_failure};
+use super::{ArangoTarget, error, to_number_and_message, to_script_error};
 
 /// Timeout of `arango::is_connected`.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -39,7 +39,7 @@ fn details(run: &Run) -> Result<ServerDetails> {
     let settings = target(run).connections.settings();
     let database = connection.database();
     let details = connection.details(&database, settings.timeout, settings, &run.control);
-    details.map_err(|error| transport_error(error, connection.configured_address(), None))
+    details.map_err(|error| to_script_error(error, connection.configured_address(), None))
 }
 
 /// The credentials for `arango::reconnect`, in the order of their priority.
@@ -164,7 +164,7 @@ pub mod natives {
             Ok(_) => Ok(true),
             Err(ConnectionError::Rejected { .. }) => Ok(false),
             // a transport error means "not connected"; the end of the run is still raised
-            Err(error) => transport_failure(error, "/").map(|_| false),
+            Err(error) => to_number_and_message(error, "/").map(|_| false),
         }
     }
 
@@ -385,7 +385,7 @@ pub mod natives {
 
         let endpoint = server.configured_address.clone();
         if let Err(error) = target.connections.reconnect(server, &run.control) {
-            let error = transport_error(error, &endpoint, Some(ErrorCode::BadParameter));
+            let error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
             // a deadline or an interrupt says nothing about the server
             if warn && error.stop().is_none() {
                 let text = format!("cannot connect to '{endpoint}': {}", error.message());

@@ -30,25 +30,26 @@ pub(super) fn tls_kind(error: &ConnectionError) -> Option<&'static str> {
 ///
 /// # Errors
 /// The request was invalid, or the run has to end.
-pub(super) fn transport_failure(error: ConnectionError, path: &str) -> Result<(INT, String)> {
+pub(super) fn to_number_and_message(error: ConnectionError, path: &str) -> Result<(INT, String)> {
     match error {
         ConnectionError::Http(error) => {
             let failure = TransportError::from_http(error, path)?;
             Ok((failure.error_num.into(), failure.message))
         }
-        other => Err(transport_error(other, path, None)),
+        other => Err(to_script_error(other, path, None)),
     }
 }
 
 /// Converts a connection error to a script error. `code`, if given, replaces its error number.
-pub(super) fn transport_error(error: ConnectionError, path: &str, code: Option<ErrorCode>) -> NativeError {
+pub(super) fn to_script_error(error: ConnectionError, path: &str, code: Option<ErrorCode>) -> NativeError {
     let tls_kind = tls_kind(&error);
     match error {
         ConnectionError::Http(error @ (HttpError::CaFile { .. } | HttpError::ClientCert(_))) => {
             NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error))
         }
-        ConnectionError::Http(_) => match transport_failure(error, path) {
-            Ok((error_num, message)) => {
+        ConnectionError::Http(error) => match TransportError::from_http(error, path) {
+            Ok(TransportError { error_num, message, .. }) => {
+                let error_num = INT::from(error_num);
                 let kind = tls_kind.or(transport_kind(error_num)).unwrap_or("arango.transport");
                 NativeError::arango(kind, code.map_or(error_num, INT::from), message)
             }

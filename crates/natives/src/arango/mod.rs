@@ -16,7 +16,7 @@ use agencysh_client::connection::{Connection, ConnectionOptions, Connections, Sh
 use agencysh_client::http::TlsOptions;
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
-use error::{transport_error, transport_failure};
+use error::{to_number_and_message, to_script_error};
 
 /// Returns the options of the run's first connection when a script first uses it.
 pub type ArangoConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> + Send + Sync>;
@@ -88,7 +88,7 @@ impl ArangoTarget {
     /// # Errors
     /// The options are invalid.
     pub fn replace(&self, options: ConnectionOptions) -> Result<()> {
-        let connection = Connection::new(options).map_err(|error| transport_error(error, "arango", None))?;
+        let connection = Connection::new(options).map_err(|error| to_script_error(error, "arango", None))?;
         self.connections.set_current(Arc::new(connection));
         self.has_reconnected.store(false, Ordering::Relaxed);
         Ok(())
@@ -121,7 +121,7 @@ impl ArangoTarget {
         };
 
         let connection = Connection::new(connector(control)?);
-        let connection = Arc::new(connection.map_err(|error| transport_error(error, "arango", None))?);
+        let connection = Arc::new(connection.map_err(|error| to_script_error(error, "arango", None))?);
 
         self.connections.set_current(Arc::clone(&connection));
         *first = None;

@@ -4,7 +4,7 @@ use agencysh_client::connection::{RequestBody, ResponseContent, ServerRequest, S
 use agencysh_runtime::prelude::*;
 
 use super::error::tls_kind;
-use super::{ArangoTarget, transport_failure};
+use super::{ArangoTarget, to_number_and_message};
 
 type Headers = Option<Map>;
 
@@ -42,7 +42,7 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
         Ok(response) => Ok(to_map(response)),
         Err(error) => {
             let kind = tls_kind(&error);
-            let (error_num, message) = transport_failure(error, path)?;
+            let (error_num, message) = to_number_and_message(error, path)?;
             let mut map = error_map(0, error_num, &message);
             if let Some(kind) = kind {
                 map.insert("error_kind".into(), kind.into());
