@@ -149,6 +149,10 @@ fn our_workarounds_give_the_expected_results() {
         (r#"let l = ["clear"]; l.index_of("clear"); print(l);"#, r#"[ "clear" ]"#),
         ("for byte in blob(1, 7) { print(byte + 1); }", "8"),
         (r#"import "wait" as w; fn f() {} print(Fn("f").to_debug());"#, "Fn(f)"),
+        (
+            r#"import "wait" as w; fn f() {} print(#{ a: Fn("f") }.to_json());"#,
+            r#"{"a":"f"}"#,
+        ),
         (r#"let text = "a"; text.pad(2, ""); print(text);"#, "a"),
         (
             r#"const job = "constant"; for job in ["variable"] { print(job); }"#,

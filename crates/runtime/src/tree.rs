@@ -7,10 +7,11 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use agencysh_agency::{Object, Value, equal};
-use rhai::{EvalAltResult, FuncRegistration, Module, Position, format_map_as_json};
+use rhai::{EvalAltResult, FnPtr, FuncRegistration, Module, Position, format_map_as_json};
 
 use crate::dispatch::add_function;
 use crate::large_integer::{LargeInteger, from_unsigned};
+use crate::link::written_name;
 use crate::prelude::*;
 use crate::{call, query};
 
@@ -231,7 +232,18 @@ fn add_map_functions(module: &mut Module) {
 fn map_to_json(map: Dynamic) -> EngineResult<String> {
     let mut map = expand_trees(map);
     let mut has_large_integer = false;
-    map.deep_scan(|part| has_large_integer |= part.is::<LargeInteger>());
+    map.deep_scan(|part| {
+        has_large_integer |= part.is::<LargeInteger>();
+
+        // A function is written as its name, which must not have the linker's suffix.
+        let function = part.read_lock::<FnPtr>().map(|function| function.clone());
+        if let Some(function) = function
+            && let Ok(mut renamed) = FnPtr::new(written_name(function.fn_name()))
+        {
+            renamed.set_curry(function.iter_curry().cloned());
+            *part = renamed.into();
+        }
+    });
 
     if has_large_integer {
         let json = to_json(&map).map_err(|error| error.into_engine_error(Position::NONE))?;
