@@ -18,6 +18,7 @@ const FILES: [(&str, &str); 3] = [
 #[derive(Debug, Args)]
 pub(super) struct InitArgs {
     /// Project directory; created if missing [default: the working directory]
+    #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
 }
 
