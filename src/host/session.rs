@@ -237,7 +237,7 @@ impl Session {
         result.inspect(|outcome| self.set_last_value(outcome))
     }
 
-    fn set_last_value(&self, outcome: &ScriptOutcome) {
+    pub(crate) fn set_last_value(&self, outcome: &ScriptOutcome) {
         if !outcome.value.is_unit() {
             lock(&self.scope).set_value(LAST_VALUE_VARIABLE, outcome.value.clone());
         }
@@ -349,7 +349,12 @@ impl Session {
     /// The names that are visible to JavaScript that continues this session.
     #[cfg(feature = "cli")]
     pub(crate) fn names(&self) -> agencysh_port::SessionNames {
-        let mut variables: Vec<String> = lock(&self.scope).iter_raw().map(|(name, ..)| name.to_owned()).collect();
+        let scope = lock(&self.scope);
+        let names_where = |test: fn(&Dynamic) -> bool| -> Vec<String> {
+            let names = scope.iter_raw().map(|(name, ..)| name.to_owned());
+            names.filter(|name| scope.get(name).is_some_and(test)).collect()
+        };
+        let mut variables = names_where(|_| true);
         variables.extend(Self::predefined_variables().map(|variable| variable.name.to_owned()));
 
         // A translation may import one of arangosh's modules again, under the same alias.
@@ -365,6 +370,10 @@ impl Session {
 
         agencysh_port::SessionNames {
             variables,
+            constants: names_where(Dynamic::is_read_only),
+            rhai_data: names_where(|value| {
+                value.is_array() || value.is_map() && agencysh_runtime::script_handle::kind(value).is_none()
+            }),
             functions: self
                 .functions
                 .iter_functions()

@@ -59,14 +59,19 @@ pub(crate) fn as_file(text: &str, session: Option<&SessionNames>) -> Result<Sour
 /// Splits text after each line that ends a statement, as a shell reads it. Functions stay with the statement that
 /// follows them, since they may call each other. Text that is not JavaScript stays whole.
 pub fn split_entries(text: &str) -> Vec<&str> {
-    let body = as_written(text).body;
+    let Program { body, comments } = as_written(text);
+    let is_in_comment = |at: usize| {
+        comments
+            .iter()
+            .any(|comment| (comment.span.start..comment.span.end).contains(&at))
+    };
 
     let mut entries = Vec::new();
     let mut start = 0;
     for (stmt, next) in body.iter().zip(body.iter().skip(1)) {
-        let line_end = text[stmt.span.end..next.span.start].rfind('\n');
-        if let Some(line_end) = line_end.filter(|_| !declares_function(stmt)) {
-            let end = stmt.span.end + line_end;
+        let line_end =
+            (stmt.span.end..next.span.start).rfind(|at| text.as_bytes()[*at] == b'\n' && !is_in_comment(*at));
+        if let Some(end) = line_end.filter(|_| !declares_function(stmt)) {
             entries.push(text[start..end].trim());
             start = end;
         }

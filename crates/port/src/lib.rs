@@ -85,6 +85,10 @@ pub struct Entry<'a> {
 pub struct SessionNames {
     /// Its variables.
     pub variables: Vec<String>,
+    /// The variables that are constants.
+    pub constants: Vec<String>,
+    /// The variables that hold a Rhai array or map.
+    pub rhai_data: Vec<String>,
     /// Its functions.
     pub functions: Vec<String>,
     /// The namespaces and aliases that an import must not hide.

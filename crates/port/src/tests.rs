@@ -296,6 +296,7 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
         variables: ["db", "count", "parts"].map(String::from).into(),
         functions: vec!["area".into()],
         modules: vec!["fs".into()],
+        ..SessionNames::default()
     };
     let search = Search {
         module_path: Vec::new(),
@@ -335,5 +336,7 @@ fn pasted_text_is_split_after_each_statement_but_a_function() {
         split_entries(text),
         ["function f() {}\nf(); f() // why", "var a = 1", "list\n  .map(f)"]
     );
-    assert_eq!(split_entries("fn f() {}\nf()"), ["fn f() {}\nf()"]);
+    for whole in ["fn f() {}\nf()", "var a = 1; /* x\ny */ var b = 2"] {
+        assert_eq!(split_entries(whole), [whole]);
+    }
 }

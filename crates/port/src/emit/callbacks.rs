@@ -4,7 +4,6 @@ use super::Emitter;
 use super::jumps::FrameKind;
 use super::loops::Head;
 use super::patterns::Mode;
-use crate::rhai::js;
 use crate::scopes::{FunctionId, Parent};
 use crate::syntax::{Body, Expr, ExprKind, Function, StmtKind};
 use crate::types::Kinds;
@@ -49,15 +48,12 @@ impl<'a> Emitter<'a> {
             callback,
             is_lodash,
         } = *iteration;
-        let list = self.value(collection);
+        let list = self.receiver(collection, "forEach");
         let list = if self.types.expr(collection).is(Kinds::ARRAY) {
             list
         } else if is_lodash {
             // lodash treats a missing collection as an empty one.
             self.call_builtin("lodash.values", [list].into())
-        } else if self.scopes.session.is_some() {
-            // In a session, the list may be a Rhai array, which has no `values` method.
-            js("value", [list]).method("values", [])
         } else {
             // a loop over a `Map` would get pairs
             list.method("values", [])

@@ -148,7 +148,7 @@ impl<'a> Emitter<'a> {
             return special;
         }
 
-        let receiver = self.value(object);
+        let receiver = self.receiver(object, name);
         if self.is_plain_list(object) {
             return self.plain_method(receiver, call, name, args);
         }

@@ -5,6 +5,7 @@
 //! * expressions: `expressions`, `operators`, `conditions`, `strings`, `literals`, `functions`, `classes`, `calls`
 //! * names defined by JavaScript, arangosh and other files: `modules`, `handles`
 //! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`
+//! * `rhai_data`: Rhai's arrays and maps in a session
 //! * `comments`: comments, blank lines and line breaks
 
 mod assignments;
@@ -27,6 +28,7 @@ mod modules;
 mod operators;
 mod patterns;
 mod plain;
+mod rhai_data;
 mod statements;
 mod strings;
 mod switch;
@@ -94,6 +96,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
     let mut script = emitter.block(|this| {
         this.heading();
         heading = this.out.block.len();
+        this.convert_session_variables();
         this.statements(
             &source.program.body,
             if has_value { Tail::Function } else { Tail::File },

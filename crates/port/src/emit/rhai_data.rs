@@ -1,0 +1,45 @@
+//! Converts Rhai's arrays and maps with `js::value` where they enter the JavaScript of a session.
+//!
+//! Unconverted, they would be copied instead of shared, and `list.filter(n => n % 2)` would call Rhai's `filter`, which
+//! keeps an element only for `true`.
+
+use agencysh_js::builtin;
+
+use super::Emitter;
+use crate::rhai::{self, js};
+use crate::syntax::{Expr, ExprKind};
+use crate::types::Kinds;
+
+impl<'a> Emitter<'a> {
+    /// Converts the session variables that the entry uses. They stay converted, so that changes to them last.
+    pub(super) fn convert_session_variables(&mut self) {
+        let scopes = self.scopes;
+        let Some(session) = scopes.session else { return };
+
+        for (id, binding) in scopes.bindings.iter().enumerate() {
+            let name = &binding.name;
+            if !scopes.is_top_level(id) || !session.rhai_data.contains(name) {
+                continue;
+            }
+
+            let converted = js("value", [rhai::Expr::name(name)]);
+            if session.constants.contains(name) {
+                self.push_let(name, converted);
+            } else {
+                // Unlike a new declaration, an assignment also reaches the closures that have captured the variable.
+                self.push_assign(rhai::Expr::name(name), converted);
+            }
+        }
+    }
+
+    /// Translates the receiver of a method. In a session, a call such as `cluster.servers()` may return a Rhai array.
+    pub(super) fn receiver(&mut self, object: &'a Expr, method: &str) -> rhai::Expr {
+        let may_be_rhai_array = self.scopes.session.is_some()
+            && matches!(object.kind, ExprKind::Call { .. })
+            && !self.types.expr(object).is(Kinds::ARRAY | Kinds::STRING)
+            && builtin(&format!("Array.prototype.{method}")).is_some();
+
+        let value = self.value(object);
+        if may_be_rhai_array { js("value", [value]) } else { value }
+    }
+}
