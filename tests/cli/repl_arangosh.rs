@@ -38,8 +38,11 @@ fn javascript_is_translated_and_shares_its_variables_with_rhai() {
             ("shifted(6)", "2003\n"),
             ("function Point(x) { this.x = x }", ""),
             ("new Point(4004).x", "4004\n"),
-            ("let list = [4000];", ""),
-            ("list.forEach(n => print(n + 5))", "4005\n"),
+            ("let list = [3, 10, 5]; const docs = [#{}]; fn pair() { [7, 8] }", ""),
+            ("list.filter(n => n % 2).join()", "\"3,5\"\n"),
+            ("pair().filter(n => n % 2).join()", "\"7\"\n"),
+            ("docs.forEach(doc => { doc.n = 4005 })", ""),
+            ("docs[0].n", "4005\n"),
             ("require('fs').exists('/no/such/file') || 4006", "4006\n"),
             ("fs::SEPARATOR", "\"/\"\n"),
             (
@@ -69,6 +72,9 @@ fn pasted_lines_each_show_their_value_and_go_on_after_an_error() {
     for output in ["3.5\r\n", "cannot read property 'x' of null", "\"1-2\"\r\n", READY] {
         repl.expect(output);
     }
+
+    repl.enter("\u{1b}[200~4000 + 1;\n4000 + 2;\u{1b}[201~");
+    repl.expect("4001\r\n4002\r\n");
 }
 
 #[test]

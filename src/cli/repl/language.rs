@@ -11,10 +11,10 @@ use crate::host::{HostError, Session, TranslatedEntry};
 /// The language of an entry.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Language {
-    /// Also used if neither language accepts the entry, since Rhai's error messages are more helpful.
+    /// Also used for most entries that neither language accepts, since Rhai's error messages are more helpful.
     Rhai,
     JavaScript,
-    /// Rhai, but with JavaScript's `{}` as a value.
+    /// Rhai, but with JavaScript's `{}` or `{name}` as a value.
     Mixed,
 }
 
@@ -22,7 +22,8 @@ pub(super) enum Language {
 enum Objection {
     Syntax,
     UnknownName(String),
-    EmptyBlock,
+    JavaScriptKeyword,
+    ObjectLiteral,
 }
 
 /// Returns the language in which an entry is meant.
@@ -33,8 +34,8 @@ pub(super) fn language_of(session: &Session, text: &str) -> Language {
     match (translate(session, text), objection) {
         // A name that JavaScript does not know either is a typo.
         (Ok(translated), Objection::UnknownName(name)) if translated.undeclared_names.contains(&name) => Language::Rhai,
-        (Ok(_), _) => Language::JavaScript,
-        (Err(_), Objection::EmptyBlock) => Language::Mixed,
+        (Ok(_), _) | (_, Objection::JavaScriptKeyword) => Language::JavaScript,
+        (Err(_), Objection::ObjectLiteral) => Language::Mixed,
         (Err(_), _) => Language::Rhai,
     }
 }
@@ -53,9 +54,16 @@ pub(super) fn translate(session: &Session, text: &str) -> Result<TranslatedEntry
 
 /// Returns whether an entry continues on the next line.
 pub(super) fn is_incomplete(session: &Session, text: &str) -> bool {
-    // Rhai stops at the first JavaScript keyword, before it can notice an unclosed bracket.
-    session.is_incomplete(text)
-        || has_open_end(text) && session.parse_error(text).is_some() && translate(session, text).is_err()
+    if session.is_incomplete(text) {
+        return true;
+    }
+
+    // Rhai stops at the first JavaScript keyword, before it can notice what is missing at the end: a bracket, an
+    // operand, a body, or the end of a comment.
+    let is_valid_with = |next_line: &str| translate(session, &format!("{text}\n{next_line}")).is_ok();
+    session.parse_error(text).is_some()
+        && !is_valid_with("")
+        && (has_open_end(text) || ["x", "{}", "*/"].into_iter().any(is_valid_with))
 }
 
 /// Returns whether a text ends inside brackets or a template string.
@@ -72,6 +80,11 @@ fn has_open_end(text: &str) -> bool {
 fn objection(session: &Session, text: &str) -> Option<Objection> {
     if let Some(error) = session.parse_error(text) {
         return Some(match error.err_type() {
+            ParseErrorType::Reserved(word) | ParseErrorType::VariableUndefined(word)
+                if ["class", "function", "var"].contains(&word.as_str()) =>
+            {
+                Objection::JavaScriptKeyword
+            }
             ParseErrorType::VariableUndefined(name) => Objection::UnknownName(name.to_string()),
             _ => Objection::Syntax,
         });
@@ -81,11 +94,15 @@ fn objection(session: &Session, text: &str) -> Option<Objection> {
     let tokens = tokenize(text).into_iter().filter(|token| !token.is_trivia());
     let words = tokens.map(|token| (token.kind, token.text(text)));
     let words: Vec<_> = [(TokenKind::Operator, ";")].into_iter().chain(words).collect();
-    words.windows(3).find_map(|window| match *window {
-        // In `orders.insert({})`, Rhai would read an empty block, whose value is `()`.
-        [(_, "(" | "[" | "," | "=" | ":"), (_, "{"), (_, "}")] => Some(Objection::EmptyBlock),
+    (0..words.len()).find_map(|start| match words[start..] {
+        // In `orders.insert({})`, Rhai would read a block whose value is `()`, and in `{doc}` one that is `doc`.
+        [(_, before), (_, "{"), (_, "}"), ..] | [(_, before), (_, "{"), (TokenKind::Word, _), (_, "}"), ..]
+            if ["(", "[", ",", "=", ":"].contains(&before) =>
+        {
+            Some(Objection::ObjectLiteral)
+        }
         // Rhai looks up a function such as `require` only when the call runs.
-        [(_, before), (TokenKind::Word, name), (_, "(")]
+        [(_, before), (TokenKind::Word, name), (_, "("), ..]
             if ![".", "?.", "::"].contains(&before)
                 && !KEYWORDS.contains(&name)
                 && !is_rhai_function(session, name) =>
@@ -125,6 +142,7 @@ mod tests {
             "hlaf(1)",
             "let x = ;",
             "if true {}",
+            "switch 1 { 1 => { count } }",
         ] {
             assert_eq!(language_of(&session, rhai), Language::Rhai, "{rhai}");
         }
@@ -136,6 +154,8 @@ mod tests {
             "JSON.stringify(count)",
             "require(\"no such module\")",
             "db.orders.insert({})",
+            "db.orders.insert({count})",
+            "var x = {a 1}",
             "db._create('orders', { numberOfShards: 3 })",
         ] {
             assert_eq!(language_of(&session, javascript), Language::JavaScript, "{javascript}");
@@ -144,9 +164,19 @@ mod tests {
     }
 
     #[test]
-    fn open_brackets_continue_an_entry_in_both_languages() {
+    fn an_unfinished_entry_continues_in_both_languages() {
         let session = session();
-        for open in ["half(", "1 +", "function f() {", "f({\n a: '}',", "var text = `a"] {
+        for open in [
+            "half(",
+            "1 +",
+            "function f() {",
+            "f({\n a: '}',",
+            "var text = `a",
+            "var y = 1 +",
+            "for (var j = 0; j < 2; j++)",
+            "function f()",
+            "var a; /* x",
+        ] {
             assert!(is_incomplete(&session, open), "{open}");
         }
         for complete in ["half(1)", "function f() {}", "var open = /\\(/", "half(\"a", "1 + )"] {

@@ -181,20 +181,31 @@ impl<'o> EntryRunner<'o> {
     /// Runs code in either language, and passes its value to `show`.
     fn run_code(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
         let language = language::language_of(&self.session.borrow(), code);
-        match language {
-            Language::Rhai => return self.run_rhai(code, &show),
-            Language::Mixed => {
-                self.fail("in Rhai, `{}` is an empty block", Some("write `#{}` for an empty map"));
-                return ControlFlow::Continue(());
-            }
-            Language::JavaScript => {}
+        if language == Language::Mixed {
+            let hint = "write `#{}` or `#{ name: name }` for a map";
+            self.fail("in Rhai, `{}` and `{name}` are blocks", Some(hint));
+            return ControlFlow::Continue(());
         }
 
-        // arangosh shows the value of each pasted line, and goes on after an error.
-        let mut entries = agencysh_port::split_entries(code).into_iter().peekable();
+        // arangosh shows the value of each pasted line. In Rhai, the end of a line does not end a statement.
+        let entries = agencysh_port::split_entries(code);
+        let is_rhai = language == Language::Rhai;
+        if is_rhai && !entries.iter().rev().skip(1).all(|entry| entry.ends_with(';')) {
+            return self.run_rhai(code, &show);
+        }
+
+        let mut entries = entries.into_iter().peekable();
         while let Some(entry) = entries.next().filter(|_| !interrupt::is_pressed()) {
             self.has_more_entries = entries.peek().is_some();
-            self.run_javascript(entry, &show)?;
+            if is_rhai {
+                self.run_rhai(entry, &show)?;
+            } else {
+                self.run_javascript(entry, &show)?;
+            }
+            // Only JavaScript goes on after an error, as it does in arangosh.
+            if is_rhai && self.code != ExitCode::OK {
+                break;
+            }
         }
         self.has_more_entries = false;
         ControlFlow::Continue(())
@@ -232,7 +243,7 @@ impl<'o> EntryRunner<'o> {
         // Run the declarations as separate entries, so that `:save` includes them.
         let declarations = self.session.borrow().missing_declarations(code);
         for declaration in declarations {
-            let result = self.session.borrow_mut().eval(&declaration);
+            let result = self.session.borrow_mut().eval_aside(&declaration);
             if result.is_err() {
                 return self.finish(result, show);
             }
