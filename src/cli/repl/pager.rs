@@ -14,8 +14,8 @@ const RESERVED_LINES: usize = 4;
 /// Maximum length of a line in characters.
 const MAX_LINE_CHARS: usize = 2000;
 
-/// With these flags, `less` shows colours and leaves the text on the screen when it exits.
-const DEFAULT_PAGER: &str = "less -FRX";
+/// With these flags, `less` shows colours, exits on Ctrl-C, and leaves the text on the screen.
+const DEFAULT_PAGER: &str = "less -FKRX '-Pspress Space for more, q to quit'";
 
 /// Exit code of `sh` if the program does not exist.
 const COMMAND_NOT_FOUND: i32 = 127;
