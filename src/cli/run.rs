@@ -14,11 +14,14 @@ use agencysh_testing::{ClusterRequirements, is_ported_suite};
 
 use super::inspect::SourceOptions;
 use super::project::{Project, ProjectHosts};
+use super::repl::show::print_handles;
 use super::script_files::scripts_below;
 use super::watch::FileWatch;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt, options, output};
 use crate::host::testing::{LaunchOverrides, find_files};
-use crate::host::{Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Target, read_script_from};
+use crate::host::{
+    Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Session, Target, read_script_from,
+};
 
 const STDIN: &str = "<stdin>";
 
@@ -226,14 +229,27 @@ pub(super) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> Comman
 
 /// Runs JavaScript from stdin, and prints the value of its last statement.
 pub(super) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResult {
-    let host = options.script_host()?;
-    let result = read_and_run(options, &host, read_stdin, |text| host.run_javascript(STDIN, text, &[]));
+    let mut builder = options.script_builder()?.leak_data();
+    builder.keeps_objects = matches!(options.format, OutputFormat::Text);
+    let host = options::build(builder)?;
+
+    let run = |text: &str| host.run_javascript(STDIN, without_exit_command(text), &[]);
+    let result = read_and_run(options, &host, read_stdin, run);
     let has_failed_tests = host.has_failed_suites();
-    drop(host);
+    let result = result.and_then(|outcome| print_handles(&mut Session::new(host), outcome));
 
     Ok(print_result(options, &result, |outcome| {
         exit_code_of_script(outcome, has_failed_tests)
     }))
+}
+
+/// Removes a last line `exit` or `quit`, which is a command of arangosh and not JavaScript.
+fn without_exit_command(text: &str) -> &str {
+    let (code, last_line) = text.trim_end().rsplit_once('\n').unwrap_or(("", text));
+    match last_line.trim().trim_end_matches(';') {
+        "exit" | "quit" => code,
+        _ => text,
+    }
 }
 
 /// Runs the code of `--javascript.execute-string`, whose value is the exit code.

@@ -69,6 +69,8 @@ pub struct HostBuilder {
     pub(super) uses_cli_option_names: bool,
     /// Whether the variables of scripts are leaked instead of freed, because the process is about to exit.
     pub(super) leaks_data: bool,
+    /// Whether the value of a script keeps its `js` objects, which are valid only as long as the host.
+    pub(crate) keeps_objects: bool,
 }
 
 impl HostBuilder {

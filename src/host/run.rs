@@ -510,6 +510,9 @@ impl Host {
         let (result, callable) = self.run_with_pauses(work, on_pause)?;
 
         *lock(&self.last_script) = Some(Arc::new(callable));
+        if self.builder.keeps_objects {
+            return self.to_outcome(name, result);
+        }
         self.to_outcome(name, result.map(without_objects))
     }
 

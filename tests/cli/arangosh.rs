@@ -90,6 +90,12 @@ fn code_is_javascript_where_arangosh_would_have_run_it() {
     }
     assert_eq!(run(&["--endpoint", "none"], "print(7 / 2)").0, "3\n");
 
+    let simulated = ["--simulated=1,1,1", "--server.database", "_system"];
+    assert_eq!(
+        run(&simulated, "db._query('FOR n IN 1..2 RETURN n')\nexit\n").0,
+        "1\n2\n"
+    );
+
     assert_contains(
         &run(&none, "var a = 1;\nthrow new Error('no');").1,
         "2 | throw new Error('no');",

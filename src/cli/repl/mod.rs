@@ -19,7 +19,7 @@ mod lookup;
 mod pager;
 mod prompt;
 mod runner;
-mod show;
+pub(super) mod show;
 mod tokens;
 
 use std::cell::RefCell;

@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::tokens::{Token, TokenKind, colorize};
 use crate::cli::{output, session};
-use crate::host::{HostError, Session};
+use crate::host::{HostError, RunResult, ScriptOutcome, Session};
 
 /// Maximum number of rows that a cursor shows, as in mongosh.
 const MAX_CURSOR_ROWS: usize = 20;
@@ -88,6 +88,19 @@ pub(super) fn last_value(session: &mut Session) -> Result<ShownValue, HostError>
         return Ok(ShownValue::plain(format!("[{}]", session.type_name(&value))));
     }
     Ok(ShownValue::data(natives::pretty(&value)))
+}
+
+/// Prints the value of a script if it is a handle or a list of them. Any other value is returned as plain data.
+pub(in crate::cli) fn print_handles(session: &mut Session, mut outcome: ScriptOutcome) -> RunResult {
+    if kind_of(session, &outcome.value).is_some() || kind_of_elements(session, &outcome.value).is_some() {
+        session.set_last_value(&outcome);
+        let shown = last_value(session)?;
+        shown.text.lines().for_each(|line| output::write(&format!("{line}\n")));
+        shown.notes.iter().for_each(|note| output::note(note));
+        outcome.value = Dynamic::UNIT;
+    }
+    outcome.value = natives::into_plain(outcome.value.flatten());
+    Ok(outcome)
 }
 
 /// Returns whether the value prints as its type name only, such as an agency.
