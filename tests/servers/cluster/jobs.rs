@@ -161,6 +161,7 @@ fn s45_resign_leadership_is_undone_afterwards() {
     for log in &logs {
         let state = log.state();
         assert_ne!(state.leader(), Some(&*servers[0]));
+        assert!(state.is_established());
         let path = format!("Target/ReturnLeadership/{}", log.id);
         assert!(cluster.client.exists(&path).unwrap(), "no {path}");
     }
@@ -175,6 +176,9 @@ fn s45_resign_leadership_is_undone_afterwards() {
             state.leader() == Some(&*servers[0]) && state.is_established()
         });
     }
+    cluster.wait("the removal of the undo entries", |tree| {
+        (tree["Target"]["ReturnLeadership"] == json!({})).then_some(())
+    });
 }
 
 #[test]

@@ -50,12 +50,14 @@ fn s15_an_invalid_leader_in_target_is_reported() {
     });
 
     log.edit_target(|target| target["leader"] = json!(follower));
-    log.wait("another status report", |state| {
+    let excluded = log.wait("another status report", |state| {
         state.is_established() && state.reports() == names(&["TargetLeaderExcluded"])
     });
+    assert_eq!(excluded.leader(), state.leader());
 
     let state = log.edit_and_wait(|target| target["participants"][&follower] = json!({}));
     assert_eq!(state.leader(), Some(&*follower));
+    log.wait("no status report", |state| state.reports().is_empty());
 }
 
 #[test]

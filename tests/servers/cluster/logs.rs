@@ -28,6 +28,9 @@ fn s4_a_target_becomes_a_plan_with_an_established_leader() {
 fn s5_the_leader_in_target_is_the_first_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
+    cluster.control.restart(&servers[1]).unwrap();
+    assert_eq!(cluster.reboot_id(&servers[1]), 2);
+
     for leader in &servers {
         let log = cluster.create_log(&servers, |target| target["leader"] = json!(leader));
         let state = log.wait_established();
@@ -88,13 +91,19 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
 fn s8_too_few_participants_are_reported_or_establish_no_leader() {
     let cluster = TestCluster::with_members(3, 0);
     let servers = cluster.dbservers();
-    let few = cluster.request_log(&servers[..1], |target| target["config"]["writeConcern"] = json!(3));
-    let state = few.wait("a status report", |state| !state.reports().is_empty());
+    let log = cluster.request_log(&servers[..1], |target| target["config"]["writeConcern"] = json!(3));
+    let state = log.wait("a status report", |state| !state.reports().is_empty());
     assert_eq!(state.reports(), names(&["TargetNotEnoughParticipants"]));
     assert_eq!(state.plan, Value::Null);
+    assert!(state.trace().is_empty());
 
-    let almost = cluster.request_log(&servers[..2], |target| target["config"]["writeConcern"] = json!(3));
-    let state = almost.wait("a leader that is not established", |state| {
+    let supervision = &state.current["supervision"];
+    assert_eq!(supervision["assumedWriteConcern"], 1);
+    assert_eq!(supervision["assumedWaitForSync"], false);
+    assert_eq!(supervision.get("lastTimeModified"), None);
+
+    log.edit_target(|target| target["participants"][&servers[1]] = json!({}));
+    let state = log.wait("a leader that is not established", |state| {
         state.current["leader"]["leadershipEstablished"] == false
             && state
                 .participants()
@@ -102,9 +111,12 @@ fn s8_too_few_participants_are_reported_or_establish_no_leader() {
                 .all(|id| state.current["localStatus"][id]["term"] == 1)
     });
     assert_eq!(state.term(), 1);
+    assert_eq!(state.trace(), ["AddLogToPlan"]);
+    assert_eq!(state.current["supervision"]["assumedWriteConcern"], 3);
+    log.wait("no status report", |state| state.reports().is_empty());
 
     // a third participant is sufficient
-    almost.edit_and_wait(|target| target["participants"][&servers[2]] = json!({}));
+    log.edit_and_wait(|target| target["participants"][&servers[2]] = json!({}));
 }
 
 #[test]

@@ -1,11 +1,13 @@
 //! S32 to S40: participants, flags and configuration (cluster-model.md).
 
-use std::collections::BTreeSet;
-
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;
 use crate::cluster::support::{Baseline, LogState, TestCluster, names};
+
+const ADD: &str = "AddParticipantToPlan";
+const FLAGS: &str = "UpdateParticipantFlags";
+const REMOVE: &str = "RemoveParticipantFromPlan";
 
 fn committed_flags(state: &LogState, server: &str) -> Value {
     state.current["leader"]["committedParticipantsConfig"]["participants"][server].clone()
@@ -27,10 +29,7 @@ fn s32_a_participant_is_added() {
 
     let flags = json!({ "forced": false, "allowedInQuorum": true, "allowedAsLeader": false });
     let state = log.edit_and_wait(|target| target["participants"][&servers[3]] = json!({ "allowedAsLeader": false }));
-    assert_eq!(
-        before.changes_to(&state),
-        (0, 1, names(&["AddParticipantToPlan", "ConvergedToTarget"]))
-    );
+    assert_eq!(before.changes_to(&state), (0, 1, names(&[ADD, "ConvergedToTarget"])));
     assert_eq!(state.plan["participantsConfig"]["participants"][&servers[3]], flags);
     assert_eq!(committed_flags(&state, &servers[3]), flags);
 
@@ -48,11 +47,7 @@ fn s33_a_follower_is_removed_with_two_generations() {
     let state = log.edit_and_wait(|target| {
         target["participants"].as_object_mut().unwrap().remove(&follower);
     });
-    let expected = [
-        "UpdateParticipantFlags",
-        "RemoveParticipantFromPlan",
-        "ConvergedToTarget",
-    ];
+    let expected = [FLAGS, REMOVE, "ConvergedToTarget"];
     assert_eq!(before.changes_to(&state), (0, 2, names(&expected)));
     assert_eq!(state.participants(), state.target_participants());
     assert!(state.current["localStatus"].get(&follower).is_some());
@@ -70,15 +65,17 @@ fn s34_a_leader_is_removed() {
         target["participants"].as_object_mut().unwrap().remove(&leader);
     });
     let state = log.wait("the target", has_reached_target);
-    let (terms, _, trace) = before.changes_to(&state);
+    let (terms, generations, mut trace) = before.changes_to(&log.wait_established());
+    assert_eq!((terms, generations), (1, 4));
+    trace[2..].sort();
     assert_eq!(
-        (terms, &trace[..2]),
-        (1, &names(&["UpdateParticipantFlags", "SwitchLeader"])[..])
+        trace,
+        [FLAGS, "SwitchLeader", "ConvergedToTarget", REMOVE, FLAGS, FLAGS]
     );
 
     let participants = state.plan["participantsConfig"]["participants"].as_object().unwrap();
     assert!(
-        !participants.values().any(|flags| flags["forced"] == true),
+        participants.values().all(|flags| flags["forced"] == false),
         "{participants:?}"
     );
 }
@@ -88,7 +85,7 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
     let cluster = TestCluster::with_members(6, 0);
     let servers = cluster.dbservers();
     let log = cluster.create_log(&servers[..3], |_| {});
-    log.wait_established();
+    let before = Baseline::new(&log.wait_established());
     let recorder = Recorder::start(&cluster.client);
 
     log.edit_target(|target| {
@@ -100,11 +97,18 @@ fn s35_all_participants_are_replaced_with_a_quorum_at_all_times() {
     });
     log.wait("the new participants", has_reached_target);
 
+    let (.., trace) = before.changes_to(&log.wait_established());
+    assert_eq!(trace[..3], [ADD; 3]);
+    assert_eq!(trace[3..9], [FLAGS, REMOVE, FLAGS, REMOVE, FLAGS, "SwitchLeader"]);
+    assert_eq!(trace.last().unwrap(), "ConvergedToTarget");
+    assert_eq!(trace.iter().filter(|action| *action == REMOVE).count(), 3);
+
     let values = recorder.values(&format!("{}/participantsConfig", log.path("Plan")));
     for config in &values {
-        let participants: BTreeSet<&String> = config["participants"].as_object().unwrap().keys().collect();
+        let participants = config["participants"].as_object().unwrap().values();
+        let in_quorum = participants.filter(|flags| flags["allowedInQuorum"] == true);
         let needed = config["config"]["effectiveWriteConcern"].as_u64().unwrap() as usize;
-        assert!(participants.len() >= needed, "{config}");
+        assert!(in_quorum.count() >= needed, "{config}");
     }
 
     let sizes: Vec<usize> = values
@@ -127,10 +131,7 @@ fn s36_flags_of_the_target_are_committed() {
     let flags = json!({ "forced": true, "allowedInQuorum": true, "allowedAsLeader": false });
     let requested = json!({ "forced": true, "allowedAsLeader": false });
     let state = log.edit_and_wait(|target| target["participants"][&follower] = requested.clone());
-    assert_eq!(
-        before.changes_to(&state),
-        (0, 1, names(&["UpdateParticipantFlags", "ConvergedToTarget"]))
-    );
+    assert_eq!(before.changes_to(&state), (0, 1, names(&[FLAGS, "ConvergedToTarget"])));
     assert_eq!(state.plan["participantsConfig"]["participants"][&follower], flags);
     assert_eq!(committed_flags(&state, &follower), flags);
 }
@@ -150,7 +151,7 @@ fn s37_flags_in_plan_are_reverted_to_target() {
     let state = log.wait("the reverted flag", |state| {
         state.generation() == before.generation + 2 && state.is_established()
     });
-    assert_eq!(before.changes_to(&state), (0, 2, names(&["UpdateParticipantFlags"])));
+    assert_eq!(before.changes_to(&state), (0, 2, names(&[FLAGS])));
     assert_eq!(committed_flags(&state, &follower)["allowedInQuorum"], true);
     log.wait_established();
 }
@@ -187,7 +188,7 @@ fn s38_the_write_concern_is_increased_and_decreased() {
     assert_eq!(before.changes_to(&state), (0, 1, names(&expected)));
     assert_eq!(assumed(&state), 2);
 
-    log.edit_target(|target| target["config"] = concern(4));
+    let version = log.edit_target(|target| target["config"] = concern(4));
     let state = log.wait("the commit status", |state| {
         state.commit_status() == Some("FewerParticipantsThanWriteConcern")
     });
@@ -197,9 +198,12 @@ fn s38_the_write_concern_is_increased_and_decreased() {
         (&json!(4), &json!(3))
     );
     assert!(!state.is_established());
+    assert_eq!((state.effective_write_concern(), assumed(&state)), (4, json!(2)));
+    assert_eq!(state.current["supervision"]["targetVersion"], version - 1);
 
     let state = log.edit_and_wait(|target| target["config"] = concern(2));
     assert_eq!(state.commit_status(), None);
+    assert_eq!((state.effective_write_concern(), assumed(&state)), (2, json!(2)));
 }
 
 #[test]
@@ -234,14 +238,16 @@ fn s40_a_suspended_forced_participant_blocks_commits() {
     let follower = log.follower();
 
     cluster.control.suspend(&follower).unwrap();
+    cluster.wait_status(&follower, "FAILED");
     let version = log.edit_target(|target| target["participants"][&follower] = json!({ "forced": true }));
     let state = log.wait("the commit status", |state| {
         state.commit_status() == Some("ForcedParticipantNotInQuorum")
     });
     assert_eq!(state.current["leader"]["commitStatus"]["who"], follower);
-    assert!(state.generation() > before.generation() && !state.is_established());
+    assert!(state.generation() == before.generation() + 1 && !state.is_established());
 
     cluster.control.resume(&follower).unwrap();
     let state = log.wait_converged(version);
     assert_eq!(state.commit_status(), None);
+    assert_eq!(log.wait_established().generation(), before.generation() + 1);
 }

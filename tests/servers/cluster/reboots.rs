@@ -85,6 +85,9 @@ fn s23_the_reboot_ids_of_others_change_nothing() {
 
     // a later log with the same servers is complete
     cluster.create_log(&servers, |_| {}).wait_established();
+    cluster.control.suspend(&servers[3]).unwrap();
+    cluster.wait_status(&servers[3], "FAILED");
+
     let after = log.state();
     assert_eq!((after.plan, after.current), (before.plan, before.current));
 }

@@ -93,11 +93,8 @@ fn s25_a_failed_leader_is_replaced() {
     let state = log.wait("another leader", |state| {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
     });
-    let (terms, _, trace) = before.changes_to(&state);
-    assert_eq!(
-        (terms, &trace[..2]),
-        (2, &names(&["WriteEmptyTerm", "LeaderElection"])[..])
-    );
+    let expected = names(&["WriteEmptyTerm", "LeaderElection"]);
+    assert_eq!(before.changes_to(&state), (2, 1, expected));
     assert_ne!(state.current["leader"]["serverId"], leader);
     assert!(state.target_participants().contains(&leader) && state.participants().contains(&leader));
     assert_eq!(state.current["localStatus"][&leader]["term"], 1);
@@ -105,6 +102,12 @@ fn s25_a_failed_leader_is_replaced() {
     // BAD changed nothing: the term was emptied when the server had failed
     let terms = recorder.values(&format!("{}/currentTerm/term", log.path("Plan")));
     assert_eq!(terms, [json!(1), json!(2), json!(3)]);
+
+    // S27: its return changes nothing in Plan
+    resume(&cluster, &leader);
+    let resumed = log.wait_established();
+    assert_eq!(resumed.plan, state.plan);
+    assert_eq!(resumed.current["localStatus"][&leader]["rebootId"], 2);
 }
 
 #[test]
@@ -125,6 +128,13 @@ fn s26_a_failed_follower_lowers_the_effective_write_concern() {
     let state = soft.wait("write concern 2", |state| state.effective_write_concern() == 2);
     assert_eq!(state.term(), 1);
     assert_eq!(strict.state().plan, plan);
+    assert_eq!(state.current["supervision"]["assumedWriteConcern"], 2);
+
+    resume(&cluster, &follower);
+    soft.wait("write concern 3 again", |state| {
+        state.effective_write_concern() == 3 && state.current["supervision"]["assumedWriteConcern"] == 3
+    });
+    soft.wait_established();
 }
 
 #[test]
@@ -161,14 +171,16 @@ fn s27_a_resumed_server_becomes_a_follower() {
     assert!(third.term() > term);
 
     log.edit_target(|target| target["leader"] = json!(second));
-    log.wait("a status report", |state| {
+    let reported = log.wait("a status report", |state| {
         state.reports() == names(&["TargetLeaderFailed"])
     });
+    assert_eq!(reported.plan, third.plan);
 
     resume(&cluster, &second);
     log.wait("the former leader", |state| {
         state.leader() == Some(&*second) && state.is_established()
     });
+    assert_eq!(log.wait_established().term(), third.term() + 1);
 }
 
 #[test]
@@ -269,18 +281,17 @@ fn s30_a_leader_without_a_quorum_stays() {
     let state = log.wait("the commit status", |state| state.commit_status().is_some());
     assert_eq!((state.leader(), state.term()), (Some(&*leader), before.term()));
     assert!(!state.is_established());
-    assert!(state.generation() > before.generation());
+    assert_eq!(state.generation(), before.generation() + 1);
 
     resume(&cluster, &others[0]);
-    resume(&cluster, &others[1]);
     log.wait("a commit", |state| {
-        state.is_established() && state.commit_status().is_none()
+        state.is_established() && state.is_operational(&others[0]) && state.commit_status().is_none()
     });
 }
 
 #[test]
 fn s31_maintenance_mode_postpones_all_actions() {
-    let cluster = TestCluster::with_members(3, 1);
+    let cluster = TestCluster::with_members(4, 1);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     log.wait_established();
     let leader = log.leader();
@@ -306,5 +317,6 @@ fn s31_maintenance_mode_postpones_all_actions() {
         state.health[&leader]["Status"] == "FAILED"
             && state.leader().is_some_and(|id| id != leader)
             && flags["allowedInQuorum"] == false
+            && state.is_established()
     });
 }

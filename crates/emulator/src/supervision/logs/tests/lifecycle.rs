@@ -7,19 +7,6 @@ use super::cluster::{Cluster, DATABASE, target};
 
 const SERVERS: [&str; 3] = ["a", "b", "c"];
 
-#[test]
-fn s5_a_target_leader_starts_with_its_current_incarnation() {
-    let mut cluster = Cluster::new(&SERVERS);
-    cluster.reboot("b");
-    let mut requested = target(&SERVERS);
-    requested["leader"] = json!("b");
-    cluster.set_target(requested);
-    cluster.settle();
-    let leader = json!({"serverId": "b", "rebootId": 2});
-    assert_eq!(cluster.get("Plan", "currentTerm/leader"), leader);
-    cluster.assert_established(&SERVERS);
-}
-
 fn with_soft_write_concern(soft_write_concern: u64) -> Json {
     let mut requested = target(&SERVERS);
     requested["config"]["softWriteConcern"] = json!(soft_write_concern);
@@ -63,31 +50,6 @@ fn s7_the_write_concern_dips_after_a_change_of_the_term_as_well() {
     let update = "UpdateEffectiveAndAssumedWriteConcern";
     assert_eq!(cluster.trace(), [update, update, "SetAssumedWriteConcern"]);
     assert_eq!(cluster.generation(), generation + 2);
-}
-
-#[test]
-fn s8_too_few_participants_are_reported_and_nothing_is_planned() {
-    let mut cluster = Cluster::new(&SERVERS);
-    let mut requested = target(&["a"]);
-    requested["config"]["writeConcern"] = json!(3);
-    cluster.set_target(requested);
-    cluster.settle();
-    assert_eq!(cluster.get("Plan", ""), Json::Null);
-    assert_eq!(cluster.reports(), ["TargetNotEnoughParticipants"]);
-
-    let supervision = cluster.get("Current", "supervision");
-    assert_eq!(supervision["assumedWriteConcern"], json!(1));
-    assert_eq!(supervision["assumedWaitForSync"], json!(false));
-    assert!(supervision.get("lastTimeModified").is_none());
-    assert!(cluster.trace().is_empty());
-
-    // with one more participant the log is planned, but the leadership is never established
-    cluster.set("Target", "participants/b", json!({}));
-    cluster.settle();
-    assert_eq!(cluster.trace(), ["AddLogToPlan"]);
-    assert_eq!(cluster.get("Current", "leader/leadershipEstablished"), json!(false));
-    assert_eq!(cluster.number("Current", "supervision/assumedWriteConcern"), 3);
-    assert!(cluster.reports().is_empty());
 }
 
 #[test]

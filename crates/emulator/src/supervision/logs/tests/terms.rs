@@ -1,7 +1,7 @@
 //! Scenarios: leaders and terms.
 
 use agencysh_model::{Transaction, paths};
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
 use super::cluster::{Cluster, target};
 
@@ -74,39 +74,6 @@ fn s14_a_soft_write_concern_dips_during_a_change_of_leader() {
     assert_eq!(without, [update, "SwitchLeader", update]);
     assert_eq!(cluster.number("Current", "supervision/assumedWriteConcern"), 3);
     cluster.assert_established(&SERVERS);
-}
-
-#[test]
-fn s15_an_ineligible_target_leader_is_reported_until_it_is_eligible() {
-    let mut cluster = cluster();
-    cluster.servers.suspend("b");
-    cluster.status("b", "FAILED");
-    cluster.settle();
-    let plan = cluster.get("Plan", "");
-    cluster.set("Target", "leader", json!("b"));
-    cluster.settle();
-    assert_eq!(cluster.reports(), ["TargetLeaderFailed"]);
-    assert_eq!(cluster.get("Plan", ""), plan);
-
-    cluster.recover("b");
-    cluster.settle();
-    assert_eq!(cluster.leader().as_deref(), Some("b"));
-
-    cluster.set("Target", "leader", json!("x"));
-    cluster.settle();
-    assert_eq!(cluster.reports(), ["TargetLeaderInvalid"]);
-
-    cluster.set("Target", "participants/c/allowedAsLeader", json!(false));
-    cluster.settle();
-    cluster.set("Target", "leader", json!("c"));
-    cluster.settle();
-    assert_eq!(cluster.reports(), ["TargetLeaderExcluded"]);
-    assert_eq!(cluster.leader().as_deref(), Some("b"));
-
-    cluster.set("Target", "participants/c/allowedAsLeader", json!(true));
-    cluster.settle();
-    assert_eq!(cluster.leader().as_deref(), Some("c"));
-    assert!(cluster.reports().is_empty());
 }
 
 #[test]
@@ -216,15 +183,4 @@ fn s19_changes_of_the_target_wait_for_a_leader() {
     assert_eq!(cluster.participants(), ["a", "b", "c", "d"]);
     assert_eq!(cluster.trace()[0], "LeaderElection");
     cluster.assert_established(&["a", "b", "c", "d"]);
-}
-
-#[test]
-fn s23_a_server_that_takes_no_part_changes_nothing() {
-    let mut cluster = Cluster::with_log(&["a", "b", "c", "d"], target(&SERVERS));
-    let before = (cluster.get("Plan", ""), cluster.get("Current", ""));
-    cluster.reboot("d");
-    cluster.status("d", "FAILED");
-    cluster.settle();
-    assert_eq!((cluster.get("Plan", ""), cluster.get("Current", "")), before);
-    assert_ne!(before.0, Json::Null);
 }
