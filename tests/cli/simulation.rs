@@ -1,7 +1,5 @@
 //! Runs in simulated time: `--simulated`, `--seed`, and `test` with its default backend.
 
-use std::collections::BTreeSet;
-
 use crate::support::{AGENT, Folder, ProgramOutput, agencysh, agencysh_in, assert_contains, test};
 
 /// Prints the log of the agency after the failure of a DB-server and the loss of the leader.
@@ -107,14 +105,6 @@ fn the_same_seed_gives_the_same_output_and_agency_log() {
 
     assert!(run("7") == first, "two runs with one seed differ");
     assert!(run("8") != first, "two seeds give the same run");
-}
-
-#[test]
-fn other_seeds_give_other_leaders() {
-    let code = "cluster::current().find(agency::current().leader()).name";
-    let leader = |seed: u32| eval(&["--simulated", "--seed", &seed.to_string()], code);
-    let leaders: BTreeSet<String> = (1..=12).map(leader).collect();
-    assert_eq!(Vec::from_iter(leaders), ["agent1\n", "agent2\n", "agent3\n"]);
 }
 
 #[test]

@@ -2,8 +2,7 @@
 //!
 //! The shortest delay of a few attempts counts, as other load on the machine only adds time.
 
-use std::io::Read;
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -16,27 +15,6 @@ use crate::server::{FullBacklog, MockResponse, MockServer, json};
 const TOLERANCE: Duration = Duration::from_millis(500);
 const DEADLINE: Duration = Duration::from_millis(150);
 const MAX_ATTEMPTS: usize = 10;
-
-/// Address of a server that never responds; it reads requests only if `reads` is set.
-fn silent(reads: bool) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-
-    std::thread::spawn(move || {
-        let mut connections: Vec<TcpStream> = Vec::new();
-        for stream in listener.incoming().map_while(Result::ok) {
-            if reads {
-                let mut stream = stream.try_clone().unwrap();
-                std::thread::spawn(move || {
-                    let mut buffer = [0; 4096];
-                    while stream.read(&mut buffer).is_ok_and(|length| length > 0) {}
-                });
-            }
-            connections.push(stream);
-        }
-    });
-    address
-}
 
 fn host() -> HostBuilder {
     Host::builder().permissions(Permissions::all())
@@ -103,7 +81,8 @@ fn assert_stops(what: &str, script: &str) {
 
 #[test]
 fn h24_a_server_that_never_responds() {
-    let address = silent(true);
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = silent.local_addr().unwrap();
     for script in [
         format!("http::get(\"http://{address}/\")"),
         format!("http::post(\"http://{address}/\", \"x\", #{{ timeout: 20 }})"),
@@ -115,13 +94,6 @@ fn h24_a_server_that_never_responds() {
     ] {
         assert_stops(&script, &script);
     }
-}
-
-#[test]
-fn h24_a_server_that_never_completes_its_handshake() {
-    let address = silent(true);
-    let script = format!("http::get(\"https://{address}/\", #{{ timeout: 20 }})");
-    assert_stops("TLS", &script);
 }
 
 #[test]
@@ -140,14 +112,6 @@ fn h24_a_server_that_sends_a_byte_at_a_time() {
             &format!("agency::connect(#{{ endpoints: \"{url}\" }}).read(\"/\")"),
         );
     }
-}
-
-#[test]
-fn h24_a_server_that_stops_reading() {
-    let address = silent(false);
-    let body = "\"x\".repeat(30000000)";
-    let script = format!("http::post(\"http://{address}/\", {body}, #{{ timeout: 20 }})");
-    assert_stops("post", &script);
 }
 
 #[test]

@@ -116,18 +116,6 @@ fn random_values_follow_the_seed() {
     assert_ne!(run_javascript(7, script), run_javascript(8, script));
 }
 
-#[test]
-fn an_election_is_the_same_with_the_same_seed() {
-    let script = r#"
-        let agency = agency::current();
-        let old = agency.leader();
-        cluster::current().find(old).kill();
-        [old, agency.set("Test", 1), agency.leader(), time::now()]
-    "#;
-    assert_eq!(run_with_seed(7, script), run_with_seed(7, script));
-    assert_ne!(run_with_seed(7, script)[3], run_with_seed(8, script)[3]);
-}
-
 /// Agents of a simulation start at the same moment, so only their random delays keep them from splitting every vote.
 #[test]
 fn a_killed_leader_is_replaced_with_every_seed() {

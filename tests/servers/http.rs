@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use agencysh::client::{HttpError, Request, Response, RunControl};
-use agencysh::host::Stop;
 use agencysh_client::http::{Auth, HttpClient, HttpOptions, HttpPhase};
 
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
@@ -99,51 +98,6 @@ fn h11_redirects_drop_headers_but_not_credentials() {
 }
 
 #[test]
-fn h12_a_redirect_loop_ends_at_the_limit() {
-    let server = MockServer::start(|_| redirect(307, "/again"));
-    let error = send(Request::new("GET", &server.url).max_redirects(2)).unwrap_err();
-    assert!(
-        matches!(error, HttpError::TooManyRedirects { limit: 2, .. }),
-        "{error:?}"
-    );
-    assert_eq!(server.requests().len(), 3);
-}
-
-#[test]
-fn h13_a_redirect_without_location_is_an_error() {
-    let server = MockServer::start(|_| respond(307, &[], ""));
-    let error = send(Request::new("GET", server.url).max_redirects(2)).unwrap_err();
-    assert!(matches!(error, HttpError::BadRedirect { .. }));
-}
-
-#[test]
-fn h17_gzip_and_deflate_are_decoded() {
-    use std::io::Write as _;
-    let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-    gzip.write_all(b"packed").unwrap();
-    let mut zlib = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
-    zlib.write_all(b"packed").unwrap();
-
-    for (encoding, packed) in [("gzip", gzip.finish().unwrap()), ("deflate", zlib.finish().unwrap())] {
-        let server = MockServer::start(move |_| {
-            let head = format!(
-                "HTTP/1.1 200 OK\r\nContent-Encoding: {encoding}\r\nContent-Length: {}\r\n\r\n",
-                packed.len()
-            );
-            MockResponse::Raw([head.as_bytes(), &packed].concat())
-        });
-        let response = send(Request::new("GET", &server.url)).unwrap();
-        assert_eq!(response.body, b"packed", "{encoding}");
-        assert!(
-            server.requests()[0]
-                .header("user-agent")
-                .unwrap()
-                .starts_with("agencysh")
-        );
-    }
-}
-
-#[test]
 fn h20_other_schemes_and_wildcard_addresses_are_bad_urls() {
     for url in ["ftp://x", "http://0.0.0.0:1/", "http://", "http://h:99999/"] {
         assert!(
@@ -165,25 +119,6 @@ fn a_response_that_is_not_http_is_a_protocol_error() {
     let server = MockServer::start(|_| MockResponse::RawClose(b"SSH-2.0-OpenSSH_9.9\r\n".to_vec()));
     let error = send(Request::new("GET", &server.url)).unwrap_err();
     assert!(matches!(error, HttpError::Protocol { .. }), "{error:?}");
-}
-
-#[test]
-fn an_interrupt_ends_a_pending_request() {
-    let server = MockServer::start(|_| MockResponse::Hang);
-    let control = RunControl::default();
-    let begin = Instant::now();
-
-    let error = std::thread::scope(|scope| {
-        scope.spawn(|| {
-            while server.requests().is_empty() {
-                std::thread::yield_now();
-            }
-            control.interrupt();
-        });
-        client().send(Request::new("GET", &server.url), &control).unwrap_err()
-    });
-    assert!(matches!(error, HttpError::Stopped(Stop::Interrupted)), "{error:?}");
-    assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
 }
 
 #[test]

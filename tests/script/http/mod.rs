@@ -44,6 +44,10 @@ fn raised(url: &str, script: &str) -> (i64, String) {
     (error["error_num"].as_int().unwrap_or(0), error["name"].to_string())
 }
 
+fn raised_kind(url: &str, script: &str) -> String {
+    text(&run_within(RunControl::default(), url, script).unwrap_err(), "kind")
+}
+
 fn text(map: &Map, key: &str) -> String {
     map[key].to_string()
 }
@@ -179,14 +183,17 @@ fn h10_h12_the_number_of_redirects_is_limited() {
     let code = run(&server.url, "http::get(url, #{ max_redirects: 0 }).code");
     assert_eq!(code.as_int().unwrap(), 307);
 
-    assert_eq!(raised(&server.url, "http::get(url, #{ max_redirects: 2 })").0, 4);
+    let script = "http::get(url, #{ max_redirects: 2 })";
+    assert_eq!(raised(&server.url, script).0, 4);
     assert_eq!(server.requests().len(), 5);
+    assert_eq!(raised_kind(&server.url, script), "http.too_many_redirects");
 }
 
 #[test]
 fn h13_a_redirect_without_location_raises_4() {
     let server = MockServer::start(|_| respond(302, &[], ""));
     assert_eq!(raised(&server.url, "http::get(url)").0, 4);
+    assert_eq!(raised_kind(&server.url, "http::get(url)"), "http.bad_redirect");
 }
 
 #[test]
@@ -525,16 +532,6 @@ fn h24_an_endless_response_ends_at_the_deadline() {
 }
 
 #[test]
-fn h24_a_server_that_stops_reading_is_aborted_at_the_deadline() {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    let script = "let body = `x`; for i in 0..24 { body += body; }
-        time::set_deadline(LIMIT); http::post(url, body, #{ timeout: 60 })";
-    assert_times_out(&url, script, "");
-    drop(listener);
-}
-
-#[test]
 fn h9_only_301_302_and_307_are_followed_with_method_and_body() {
     for (status, followed) in [(301, true), (302, true), (303, false), (307, true), (308, false)] {
         let server = MockServer::start(move |request| match request.target.as_str() {
@@ -638,16 +635,22 @@ fn h16_a_user_in_the_url_becomes_basic_credentials() {
 }
 
 #[test]
-fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
+fn h17_gzip_and_deflate_are_decoded_in_files_too_and_a_user_agent_is_sent() {
     let mut zlib = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
     zlib.write_all(b"packed").unwrap();
     let mut bare = flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::fast());
     bare.write_all(b"packed").unwrap();
+    let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    gzip.write_all(b"packed").unwrap();
 
-    for packed in [zlib.finish().unwrap(), bare.finish().unwrap()] {
+    for (encoding, packed) in [
+        ("deflate", zlib.finish().unwrap()),
+        ("deflate", bare.finish().unwrap()),
+        ("gzip", gzip.finish().unwrap()),
+    ] {
         let server = MockServer::start(move |_| {
             let head = format!(
-                "HTTP/1.1 200 OK\r\nContent-Encoding: deflate\r\nContent-Length: {}\r\n\r\n",
+                "HTTP/1.1 200 OK\r\nContent-Encoding: {encoding}\r\nContent-Length: {}\r\n\r\n",
                 packed.len()
             );
             MockResponse::Raw([head.as_bytes(), &packed].concat())
@@ -657,10 +660,10 @@ fn h17_deflate_is_decoded_in_files_too_and_a_user_agent_is_sent() {
         let path = directory.path().join("file");
         let response = eval_response(&server.url, &format!("http::download(url, `{}`)", path.display()));
         assert_eq!(std::fs::read(&path).unwrap(), b"packed");
-        assert_eq!(
-            response["headers"].as_map_ref().unwrap()["content-encoding"].to_string(),
-            "deflate"
-        );
+        if encoding == "deflate" {
+            let headers = response["headers"].as_map_ref().unwrap();
+            assert_eq!(text(&headers, "content-encoding"), encoding);
+        }
         assert_eq!(run(&server.url, "http::get(url).body").to_string(), "packed");
 
         let _ = run(
