@@ -21,9 +21,8 @@ pub struct ProgramOutput {
 
 /// The path of the binary that Cargo has built for the running test.
 pub(crate) fn binary() -> PathBuf {
-    // the test is TARGET/PROFILE/deps/TEST
-    let test = std::env::current_exe().unwrap();
-    test.ancestors().nth(2).unwrap().join("agencysh")
+    let path = std::env::var_os("CARGO_BIN_EXE_agencysh");
+    path.expect("`cargo test` sets CARGO_BIN_EXE_agencysh").into()
 }
 
 /// A command for the agencysh binary, without the environment variables that configure it.
