@@ -168,11 +168,13 @@ fn prefix_length(rest: &str, is_part: fn(char) -> bool) -> usize {
 
 /// Returns the length of the operator at the beginning of a text, if it has several characters.
 fn operator_length(rest: &str) -> Option<usize> {
-    // Compare the first byte before the whole string, which avoids most calls of `memcmp`.
-    let mut similar = OPERATORS
+    // Most operators are one character before a space or a name, as in `a.b = 1`, and need no search.
+    if !rest.as_bytes().get(1)?.is_ascii_punctuation() {
+        return None;
+    }
+
+    OPERATORS
         .iter()
-        .filter(|operator| operator.bytes().next() == rest.bytes().next());
-    similar
         .find(|operator| rest.starts_with(**operator))
         .map(|operator| operator.len())
 }
