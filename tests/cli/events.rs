@@ -11,17 +11,17 @@ use crate::support::{Folder, agencysh, agencysh_in, embedded};
 const INCIDENT: &str = r#"
     let c = cluster::current();
     arango::check(arango::post("/_api/collection", #{ name: "orders", numberOfShards: 28, replicationFactor: 2 }));
-    time::sleep(60);
+    time::sleep(10);
     let server = c.find("DBServer0002");
     server.kill();
-    time::sleep(120);
-    server.restart();
     time::sleep(60);
+    server.restart();
+    time::sleep(10);
     for agent in c.servers("agent") {
         agent.kill();
-        time::sleep(15);
+        time::sleep(5);
         agent.restart();
-        time::sleep(15);
+        time::sleep(5);
     }
     let taken = dump::agency(c, #{ output: "." });
     if doctor::events(dump::open(taken.archive)) != doctor::events(c.agency()) {
@@ -47,7 +47,7 @@ fn a_failover_reads_in_a_few_lines_and_can_be_filtered() {
             .collect()
     };
 
-    let failover = events(&["--since", "00:01:00", "--until", "00:02:00"]);
+    let failover = events(&["--since", "00:00:10", "--until", "00:01:10"]);
     let lines: Vec<&str> = failover.stdout.lines().collect();
     assert_eq!(failover.code, Some(0), "{failover:?}");
     assert!(
@@ -60,17 +60,17 @@ fn a_failover_reads_in_a_few_lines_and_can_be_filtered() {
     );
     assert!(failover.stdout.contains("the leader of _system/orders ("), "{lines:#?}");
 
-    let of_server = kinds(&["--server", "dbserver0002", "--since", "00:03:00"]);
+    let of_server = kinds(&["--server", "dbserver0002", "--since", "00:01:10"]);
     assert_eq!(of_server, ["server-restarted", "server-good"]);
     assert_eq!(
         kinds(&["--collection", "orders"]),
         kinds(&["--collection", "_system/orders"])
     );
     assert_eq!(
-        kinds(&["--collection", "orders", "--until", "00:00:30"]),
+        kinds(&["--collection", "orders", "--until", "00:00:10"]),
         ["collection-created"]
     );
-    assert!(kinds(&["--since", "3m"]).contains(&"election".to_owned()));
+    assert!(kinds(&["--since", "1m"]).contains(&"election".to_owned()));
 
     for (option, name, hint) in [
         ("--server", "DBServr0002", "DBServer0002"),

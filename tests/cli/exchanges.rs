@@ -2,6 +2,8 @@
 //!
 //! `tests/recordings/exchanges/README.md` describes the files.
 
+use agencysh_test_support::parallel::check_all;
+
 use crate::support::agencysh;
 
 const RECORDINGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/recordings/exchanges");
@@ -16,8 +18,11 @@ fn the_emulator_differs_from_arangodb_only_by_the_listed_exceptions() {
     assert!(!subjects.is_empty());
 
     // On a busy machine, one run for all subjects would exceed the time limit of a command.
-    for subject in &subjects {
+    check_all(2, &subjects, |subject| {
         let result = agencysh(&["run", "--simulated=1", "--seed=1", &player, "--filter", subject]);
-        assert_eq!(result.code, Some(0), "{subject}:\n{}{}", result.stdout, result.stderr);
-    }
+        match result.code {
+            Some(0) => Ok(()),
+            _ => Err(format!("{subject}:\n{}{}", result.stdout, result.stderr)),
+        }
+    });
 }

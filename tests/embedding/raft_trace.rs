@@ -91,7 +91,7 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
     let test = LoggingHost::simulated("agency=trace");
     let script = r#"
         let a = agency::current();
-        time::sleep(600);
+        time::sleep(60);
         let index = a.set("password", "hunter2");
         time::sleep(1);
         index
@@ -109,7 +109,7 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
     }
 
     let duration = records.last().unwrap().time.duration_since(records[0].time).unwrap();
-    assert!(duration >= Duration::from_secs(600), "{duration:?}");
+    assert!(duration >= Duration::from_secs(60), "{duration:?}");
     for LogRecord { message, .. } in &records {
         assert!(
             !message.contains("password") && !message.contains("hunter2"),

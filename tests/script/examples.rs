@@ -1,12 +1,10 @@
 //! Every built-in function is documented, and every example runs.
 
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
-
 use agencysh::LaunchOptions;
 use agencysh::host::{Host, Permissions, stdlib};
 use agencysh_natives::reference::{NativeDoc, find, reference};
 use agencysh_natives::required_permissions;
+use agencysh_test_support::parallel::check_all;
 use axum::Router;
 use axum::extract::{Path, Request};
 use axum::http::StatusCode;
@@ -257,20 +255,7 @@ fn every_example_runs() {
     // those that wait in real time first
     docs.sort_by_key(|doc| !needs_real_time(doc));
 
-    let failures = Mutex::new(Vec::new());
-    let next = AtomicUsize::new(0);
-    std::thread::scope(|scope| {
-        for _ in 0..8 {
-            scope.spawn(|| {
-                while let Some(doc) = docs.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    failures.lock().unwrap().extend(run_example(doc, &url).err());
-                }
-            });
-        }
-    });
-
-    let failures = failures.into_inner().unwrap();
-    assert!(failures.is_empty(), "examples that fail:\n{}", failures.join("\n"));
+    check_all(8, &docs, |doc| run_example(doc, &url));
     assert!(docs.len() > 100, "only {} functions are documented", docs.len());
 }
 

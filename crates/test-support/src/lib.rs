@@ -10,6 +10,7 @@ pub mod agents;
 pub mod engine;
 pub mod files;
 pub mod page;
+pub mod parallel;
 pub mod program;
 pub mod requirements;
 pub mod running_cluster;

@@ -19,12 +19,12 @@ pub fn violations(events: &[Event]) -> Vec<String> {
     }
 
     keys.into_iter()
-        .filter_map(|(key, events)| violation(key, &events))
+        .filter_map(|(key, events)| violation(key, &events, MAX_STEPS))
         .collect()
 }
 
-fn violation(key: Key, events: &[&Event]) -> Option<String> {
-    let (is_linearizable, is_exhausted) = with_step_limit(MAX_STEPS, || is_linearizable(events));
+fn violation(key: Key, events: &[&Event], max_steps: u64) -> Option<String> {
+    let (is_linearizable, is_exhausted) = with_step_limit(max_steps, || is_linearizable(events));
     if is_linearizable {
         return None;
     }
@@ -135,7 +135,8 @@ mod tests {
             .map(|n| event(Operation::Set(n), Outcome::Unknown, n, n))
             .collect();
         events.push(read(99, 50, 51));
-        assert!(violations(&events)[0].contains("has too many possible orders"));
+        let problem = violation(KEY, &Vec::from_iter(&events), 1000).unwrap();
+        assert!(problem.contains("has too many possible orders"));
     }
 
     #[test]

@@ -25,6 +25,7 @@ use std::time::Duration;
 use agencysh::{Cluster, LaunchOptions};
 use agencysh_cluster::EmulatorSettings;
 use agencysh_emulator::agent::CompactionRule;
+use agencysh_test_support::parallel::check_all;
 use nemesis::Nemesis;
 use rand::RngExt;
 use serde_json::Value;
@@ -91,11 +92,13 @@ fn run(seed: u64) -> Result<Value, String> {
 
 #[test]
 fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
-    for seed in seeds::fixed(DEFAULT_ROUNDS) {
-        if let Err(violations) = run(seed) {
-            panic!("{violations}\n\nAGENCYSH_FAULTS_SEED={seed} AGENCYSH_FAULTS_ROUNDS=1 repeats this");
-        }
-    }
+    let seeds: Vec<u64> = seeds::fixed(DEFAULT_ROUNDS).collect();
+    check_all(2, &seeds, |&seed| {
+        let hint = format!("AGENCYSH_FAULTS_SEED={seed} AGENCYSH_FAULTS_ROUNDS=1 repeats this");
+        run(seed)
+            .map(drop)
+            .map_err(|violations| format!("{violations}\n\n{hint}"))
+    });
 }
 
 #[test]
