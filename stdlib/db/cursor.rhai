@@ -1,4 +1,4 @@
-//! The methods of the result of `db::cursor`, which requests further batches as its rows are read.
+//! The methods of the cursor that `db::cursor` returns. A cursor requests further batches as its rows are read.
 //!
 //! A cursor is a map with these methods; its copies share one position.
 //!

@@ -55,7 +55,7 @@ pub struct PendingWrite {
     pub collection: String,
     /// The operation.
     pub kind: WriteKind,
-    /// Objects, as in a list of the document API. Except for inserts, each has the string `_key`.
+    /// The objects to write, as in a batch request to the document API. Except for inserts, each has the string `_key`.
     pub elements: Vec<Value>,
     /// The options of the operation.
     pub options: WriteOptions,

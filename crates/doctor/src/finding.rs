@@ -98,7 +98,7 @@ pub struct Finding {
     pub severity: Severity,
     /// Its impact on users.
     pub impact: Impact,
-    /// The consequence, with short names.
+    /// The consequence of the problem. It refers to servers by their short names.
     pub consequence: String,
     /// The cause of the problem.
     pub cause: String,
@@ -129,7 +129,7 @@ pub struct Finding {
     pub(crate) servers: Vec<String>,
 }
 
-/// The keys of something that holds data.
+/// Identifies the data that a problem affects.
 #[derive(Clone, Debug)]
 pub(crate) enum Affected {
     /// A shard, or else the collection as a whole.
@@ -150,7 +150,7 @@ pub(crate) struct Problem {
     path: String,
     subjects: Vec<Subject>,
     affected: Vec<Affected>,
-    /// If there is a subject, this completes its sentence and has to fit both singular and plural: `cannot be read`.
+    /// Printed after the names of the subjects, if any, so it must fit both singular and plural: `cannot be read`.
     pub(crate) consequence: String,
     pub(crate) cause: String,
     next_step: Option<String>,
@@ -227,7 +227,7 @@ impl Problem {
 
     /// Makes it a problem of the shards of a log, or of the log itself if it has none.
     pub(crate) fn of_log(self, log: &Log<'_>) -> Self {
-        // No fix depends on the names in its finding.
+        // These reads only supply names for the report. No fix depends on them, so they are not recorded.
         let tree = log.tree().without_recording();
         let shards = tree
             .log(log.database, log.id.clone())

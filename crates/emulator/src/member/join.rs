@@ -34,7 +34,7 @@ pub(super) async fn join_cluster(member: &Member, config: &MemberConfig, identit
         .await?;
     member.adopt_reboot_id(tree.number(&reboot_id).unwrap_or(1));
 
-    // the local tree must show the registration; if its index is unknown, at least the first poll must be complete
+    // Wait until the local tree shows the registration. If the log index is unknown (0), wait for the first poll.
     member.view.wait_for_index(registered.max(1)).await;
     Ok(heartbeat_interval(&tree))
 }

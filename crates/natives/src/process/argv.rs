@@ -7,7 +7,7 @@ use crate::program_arguments::scalar_to_string;
 /// Keys for arguments without a name.
 const SWITCHES: &str = "commandSwitches";
 const POSITIONAL: &str = "flatCommands";
-/// Levels of nested maps in a name with colons.
+/// Maximum number of colon-separated keys in an argument name such as `a:b:c`.
 const MAX_DEPTH: usize = 32;
 
 fn push_option(argv: &mut Vec<String>, name: &str, value: &Dynamic, equals: bool) -> Result<()> {
@@ -142,9 +142,10 @@ pub(crate) mod natives {
     ///
     /// `--name value` becomes a member, several with the same name an array, `--a:b value` a nested map. Booleans and
     /// integers are converted. `--name` without a value and the letters of `-xyz` are collected in the array
-    /// `commandSwitches`, everything else, and all arguments after `--`, in `flatCommands`; both are absent when empty.
+    /// `commandSwitches`. Everything else goes into `flatCommands`, including all arguments after `--`. Each of these
+    /// arrays is omitted if it is empty.
     /// Errors: `argument.invalid` (10) when `--a:b` follows a value of `--a`; `argument.type` (10).
-    /// arangosh equivalent: `internal.parseArgv(args, start)`, where a name at the end was an error.
+    /// arangosh equivalent: `internal.parseArgv(args, start)`, which fails if the last argument is a `--name`.
     ///
     /// ```rhai
     /// let parsed = process::parse_argv(["s", "--n", "5", "-v"]);

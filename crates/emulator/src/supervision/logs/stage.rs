@@ -9,7 +9,7 @@ use super::action::{removal_transaction, transactions};
 use super::{ReplicatedLog, TARGET_OWNER, decide};
 use crate::supervision::{HealthMap, InvalidEntry, Round, RoundResult};
 
-/// Supervises all logs. Between rounds it keeps what is needed to check only the logs for which something has changed.
+/// Supervises all logs. It remembers the previous round so that it can skip logs for which nothing has changed.
 #[derive(Debug, Default)]
 pub(crate) struct LogSupervisor {
     /// The tree of the last round.
@@ -28,7 +28,7 @@ impl LogSupervisor {
         let tree = round.tree()?;
         let health = HealthMap::read(&tree);
 
-        // The log of each transaction, and the transactions.
+        // `names[i]` is the log that `writes[i]` belongs to.
         let (mut names, mut writes) = (Vec::new(), Vec::new());
         for name in self.logs_to_check(&tree, &health) {
             writes.extend(self.check(&tree, &name, &health, round));
@@ -70,7 +70,7 @@ impl LogSupervisor {
 
         self.errors.remove(name);
         let Some(log) = log else {
-            // Logs that a script has created in the Plan have no such owner, and stay.
+            // Remove only logs that came from Target. Those that a script wrote directly to the Plan stay.
             let owner = tree.string(&format!("{}/owner", name.plan()));
             if owner == Some(TARGET_OWNER) {
                 return vec![removal_transaction(name)];

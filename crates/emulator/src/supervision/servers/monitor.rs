@@ -19,7 +19,7 @@ pub(crate) struct HealthMonitor {
     heartbeats: BTreeMap<ServerId, (Option<Value>, Option<Acknowledgement>)>,
     /// Age of the leadership at the last search for expired servers.
     last_expiry_check: Option<Duration>,
-    /// Set once enough heartbeats may have arrived at this leader.
+    /// Set once every planned server has sent this leader a heartbeat, or the wait for heartbeats has timed out.
     is_ready: bool,
     waiting_logged: bool,
     /// Servers whose missing short name or invalid id has been logged.
@@ -29,7 +29,7 @@ pub(crate) struct HealthMonitor {
 /// Time at which a new heartbeat was noticed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Acknowledgement {
-    /// Age of the leadership; ages of heartbeats are computed from it, as the system clock may be changed.
+    /// Time since this agent became leader. Used to compute a heartbeat's age, because the system clock can jump.
     leadership_age: Duration,
     time: SystemTime,
 }
@@ -40,7 +40,7 @@ const HEARTBEAT_TIMEOUT_SECONDS: f64 = 55.0;
 /// A second limit for that time, as a multiple of the grace period. The shorter of the two applies.
 const HEARTBEAT_TIMEOUT_GRACE_PERIODS: f64 = 5.5;
 
-/// Age of the leadership at the first search for expired servers; at most `1/12` of their grace period.
+/// Delay before a new leader first looks for expired servers; capped at `1/12` of `expired_servers_grace_period`.
 const FIRST_CHECK_SECONDS: f64 = 300.0;
 
 /// Time between two searches; at most the grace period of expired servers.
@@ -162,7 +162,7 @@ impl HealthMonitor {
     }
 
     /// Notes the heartbeat of a server. Returns whether this is the first call for the server, and when its heartbeat
-    /// was last renewed. Rewriting the same value renews it: timestamps have whole seconds only.
+    /// was last renewed. Every write counts as a renewal, because two heartbeats in the same second have equal values.
     fn observe(
         &mut self,
         id: &str,
@@ -205,7 +205,8 @@ fn stale_record_removal(id: &str) -> Transaction {
     transaction
 }
 
-/// Persists a changed record with the effect of its status. `None` if that needs a job id and there is none.
+/// Builds the transaction that stores a changed health record and applies `effect`. Returns `None` if the server is not
+/// in the Plan, or if the effect needs a job id and none is left.
 fn persist(
     round: &Round<'_>,
     ids: &mut IdPool,
