@@ -41,6 +41,11 @@ fn javascript_is_translated_and_shares_its_variables_with_rhai() {
             ("let list = [3, 10, 5]; const docs = [#{}]; fn pair() { [7, 8] }", ""),
             ("list.filter(n => n % 2).join()", "\"3,5\"\n"),
             ("pair().filter(n => n % 2).join()", "\"7\"\n"),
+            ("var stored = pair(); stored.filter(n => n % 2).join()", "\"7\"\n"),
+            (
+                "var again = pair(); again.forEach(n => print(n * 1001))",
+                "7007\n8008\n",
+            ),
             ("docs.forEach(doc => { doc.n = 4005 })", ""),
             ("docs[0].n", "4005\n"),
             ("require('fs').exists('/no/such/file') || 4006", "4006\n"),

@@ -10,6 +10,18 @@ use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind};
 use crate::types::Kinds;
 
+/// The methods that pass an array's elements to a callback without changing the array.
+const ITERATIONS: [&str; 8] = [
+    "every",
+    "filter",
+    "find",
+    "findIndex",
+    "forEach",
+    "map",
+    "reduce",
+    "some",
+];
+
 impl<'a> Emitter<'a> {
     /// Converts the session variables that the entry uses. They stay converted, so that changes to them last.
     pub(super) fn convert_session_variables(&mut self) {
@@ -34,8 +46,10 @@ impl<'a> Emitter<'a> {
 
     /// Translates the receiver of a method. In a session, a call such as `cluster.servers()` may return a Rhai array.
     pub(super) fn receiver(&mut self, object: &'a Expr, method: &str) -> rhai::Expr {
+        // The conversion makes a copy, so a method that changes a stored array must get the original.
+        let can_copy = matches!(object.kind, ExprKind::Call { .. }) || ITERATIONS.contains(&method);
         let may_be_rhai_array = self.scopes.session.is_some()
-            && matches!(object.kind, ExprKind::Call { .. })
+            && can_copy
             && !self.types.expr(object).is(Kinds::ARRAY | Kinds::STRING)
             && builtin(&format!("Array.prototype.{method}")).is_some();
 
