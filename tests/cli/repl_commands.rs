@@ -213,6 +213,7 @@ fn the_history_file_is_private_and_contains_no_secrets() {
         "require('@arangodb/users').save('eve', 'battery')",
         "var u2 = require('@arangodb/users'), text = 'ab'",
         "if (false) u2.replace(['b', 'ob'].join(''), 'battery')",
+        "if (false) { text = u2; text.save('eve', 'battery') }",
         "users.save({a: 1, b: 2}, {silent: true})",
         "text.replace('a', 'b')",
         "jwt::algorithm_name(\"none\")",

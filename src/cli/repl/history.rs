@@ -118,7 +118,7 @@ fn second_argument<'a>(entry: &'a str, tokens: &[Token]) -> Option<&'a str> {
 fn may_be_users_module(session: &Session, before: &str) -> bool {
     match cursor::context(before) {
         // The entry itself may assign the module to a variable that has another value now.
-        _ if before.contains("/users") => true,
+        _ if before.contains("/users") || before.contains('=') => true,
         Some((CursorContext::Member { receiver }, _)) => {
             namespace_of(session, &receiver).is_none_or(|namespace| namespace == "arangosh/users")
         }

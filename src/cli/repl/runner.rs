@@ -187,10 +187,12 @@ impl<'o> EntryRunner<'o> {
             return ControlFlow::Continue(());
         }
 
-        // arangosh shows the value of each pasted line. In Rhai, the end of a line does not end a statement.
+        // arangosh shows the value of each pasted line. In Rhai, the end of a line does not end a statement, and
+        // a `return` must skip the remaining lines.
         let entries = agencysh_port::split_entries(code);
         let is_rhai = language == Language::Rhai;
-        if is_rhai && !entries.iter().rev().skip(1).all(|entry| entry.ends_with(';')) {
+        let is_independent = |entry: &&str| entry.ends_with(';') && !entry.contains("return");
+        if is_rhai && !entries.iter().rev().skip(1).all(is_independent) {
             return self.run_rhai(code, &show);
         }
 
