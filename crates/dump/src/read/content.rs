@@ -14,7 +14,7 @@ pub(super) const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 const MAX_FILE_BYTES: u64 = u32::MAX as u64;
 
 /// Bytes that are read or decompressed between two checks for cancellation.
-const CHUNK_BYTES: u64 = 1 << 20;
+const CHUNK_BYTES: u64 = 1 << 14;
 
 /// Reads an input of unknown size.
 pub(super) fn read_all(path: &Path, mut from: impl Read, cancel: CancelCheck<'_>) -> Result<Vec<u8>> {
