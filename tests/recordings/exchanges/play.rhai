@@ -48,14 +48,11 @@ fn read_exceptions(subjects) {
     exceptions
 }
 
-fn launch(subject, arangod) {
+fn launch(arangod) {
     let options = #{ agents: 3, dbservers: 3, coordinators: 2, dump_agency_on_shutdown: false };
     if arangod != () {
         options.arangod = arangod;
         options.arguments = #{ coordinator: ["--cluster.default-replication-factor", "1"] };
-    } else if subject !in ["agency", "cluster"] {
-        // No response of this subject shows the agents, and three of them take much longer to simulate.
-        options.agents = 1;
     }
     cluster::launch(options)
 }
@@ -170,7 +167,7 @@ fn delete(coordinator, kind, name) {
 }
 
 fn play_subject(subject, arangod) {
-    let deployment = launch(subject, arangod);
+    let deployment = launch(arangod);
     let played = [];
     for scenario in read_scenarios(subject) {
         let servers = name_servers(deployment);

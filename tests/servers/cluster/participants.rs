@@ -232,13 +232,22 @@ fn s39_wait_for_sync_is_enabled_and_disabled() {
 
 #[test]
 fn s40_a_suspended_forced_participant_blocks_commits() {
+    force_a_suspended_participant("GOOD");
+}
+
+#[test]
+fn s40_a_failed_forced_participant_blocks_commits() {
+    force_a_suspended_participant("FAILED");
+}
+
+fn force_a_suspended_participant(status: &str) {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |_| {});
     let before = log.wait_established();
     let follower = log.follower();
 
     cluster.control.suspend(&follower).unwrap();
-    cluster.wait_status(&follower, "FAILED");
+    cluster.wait_status(&follower, status);
     let version = log.edit_target(|target| target["participants"][&follower] = json!({ "forced": true }));
     let state = log.wait("the commit status", |state| {
         state.commit_status() == Some("ForcedParticipantNotInQuorum")

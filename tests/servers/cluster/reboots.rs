@@ -1,9 +1,12 @@
 //! S21 to S23: new reboot ids (cluster-model.md).
 
+use std::time::Duration;
+
 use serde_json::json;
 
 use crate::cluster::recorder::Recorder;
 use crate::cluster::support::{Baseline, TestCluster, names};
+use crate::simulated::sleep;
 
 /// Increments the reboot id of a server in the agency, and returns the new one.
 fn bump(cluster: &TestCluster, server: &str) -> u64 {
@@ -87,6 +90,7 @@ fn s23_the_reboot_ids_of_others_change_nothing() {
     cluster.create_log(&servers, |_| {}).wait_established();
     cluster.control.suspend(&servers[3]).unwrap();
     cluster.wait_status(&servers[3], "FAILED");
+    sleep(Duration::from_secs(5));
 
     let after = log.state();
     assert_eq!((after.plan, after.current), (before.plan, before.current));

@@ -89,7 +89,12 @@ fn s25_a_failed_leader_is_replaced() {
     let leader = log.leader();
     let recorder = Recorder::start(&cluster.client);
 
-    fail(&cluster, &[&leader]);
+    cluster.control.suspend(&leader).unwrap();
+    cluster.wait_status(&leader, "BAD");
+    sleep(Duration::from_secs(1));
+    assert_eq!(before.changes_to(&log.state()), (0, 0, Vec::new()));
+
+    cluster.wait_status(&leader, "FAILED");
     let state = log.wait("another leader", |state| {
         state.leader().is_some_and(|id| id != leader) && state.is_established()
     });
@@ -99,7 +104,6 @@ fn s25_a_failed_leader_is_replaced() {
     assert!(state.target_participants().contains(&leader) && state.participants().contains(&leader));
     assert_eq!(state.current["localStatus"][&leader]["term"], 1);
 
-    // BAD changed nothing: the term was emptied when the server had failed
     let terms = recorder.values(&format!("{}/currentTerm/term", log.path("Plan")));
     assert_eq!(terms, [json!(1), json!(2), json!(3)]);
 
