@@ -65,6 +65,16 @@ fn healthy_cluster() -> (Cluster, String, Vec<String>) {
     agents.sort_by_key(|agent| agent.id.as_ref() != Some(&leader));
     let urls: Vec<String> = agents.into_iter().map(|agent| agent.url).collect();
 
+    // A follower learns of a commit only with the leader's next message.
+    let http = HttpClient::new(HttpOptions::default()).unwrap();
+    let commit_index = |url: &str| {
+        let request = Request::new("GET", format!("{url}/_api/agency/config"));
+        let response = http.send(request, &RunControl::default()).unwrap();
+        serde_json::from_slice::<Value>(&response.body).unwrap()["commitIndex"].as_u64()
+    };
+    let written = commit_index(&urls[0]);
+    wait_until("the followers", || urls.iter().all(|url| commit_index(url) >= written));
+
     wait_until("a healthy cluster", || run(&urls[0], "doctor").code == Some(0));
     (cluster, leader, urls)
 }
