@@ -75,7 +75,7 @@ enum Task {
     Book,
     /// Measure the program, and print the table of docs/performance.md
     ///
-    /// Takes about four minutes after the build. The peers are node, Python, curl and etcd, as far as they are
+    /// Takes about six minutes after the build. The peers are node, Python, curl and etcd, as far as they are
     /// installed.
     Bench(bench::Options),
 }
