@@ -235,7 +235,8 @@ fn following_continues_the_history_at_every_kind_of_server() {
     let agency = cluster.agency().unwrap();
     let coordinator = cluster.find("coordinator1").unwrap().url;
 
-    for (url, has_gap) in [(&urls[0], false), (&urls[1], true), (&coordinator, false)] {
+    let servers = [(&urls[0], false), (&urls[1], true), (&coordinator, false)];
+    for (round, (url, has_gap)) in servers.into_iter().enumerate() {
         let port = forward(url);
         let options = AgencyClient::builder().endpoint(Endpoint::parse(&port.url).unwrap());
         let control = RunControl::after(Some(std::time::Duration::from_secs(60)));
@@ -245,7 +246,8 @@ fn following_continues_the_history_at_every_kind_of_server() {
         let gap = source.history(&mut |revision| last = revision.clone()).unwrap();
         assert_eq!(gap.is_some(), has_gap, "{gap:?}");
 
-        let note = format!("after {}", last.index);
+        // A follower may still lack the note of the previous round, so each round needs its own.
+        let note = format!("round {round}");
         let written = agency.set("Note", json!(note)).unwrap();
         let mut indexes = Vec::new();
         let followed = source.follow(last.clone(), &mut |revision| {
