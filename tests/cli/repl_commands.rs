@@ -74,6 +74,18 @@ fn commands_of_the_program_run_in_the_session() {
 }
 
 #[test]
+fn a_coordinator_as_the_target_is_not_reported_as_unresponsive() {
+    let cluster = agencysh::Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
+    let url = cluster.find("coordinator1").unwrap().url;
+    let mut repl = Repl::start_with(&["--endpoint", &url]);
+
+    crate::wait::wait_until("the coordinator's response", || {
+        repl.run(":target").contains("shown only for the endpoint of an agent")
+    });
+    leave(repl);
+}
+
+#[test]
 fn the_predefined_variables_follow_the_target() {
     let other = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let url = &other.agent_urls().unwrap()[0];

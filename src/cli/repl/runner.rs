@@ -6,7 +6,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use agencysh_client::{AgencyClient, truncated};
+use agencysh_client::{AgencyClient, ClientError, truncated};
 use agencysh_natives as natives;
 use rhai::Dynamic;
 
@@ -424,6 +424,7 @@ fn agency_lines(client: &AgencyClient, target: &TargetSummary) -> String {
     endpoints.sort();
 
     let status = match client.leader_and_term() {
+        Err(ClientError::NotAnAgent { .. }) => "leader:    shown only for the endpoint of an agent\n".to_owned(),
         Err(error) => {
             let reason = natives::escape_control_characters(&natives::with_causes(&error));
             format!("no response: {reason}\n")
