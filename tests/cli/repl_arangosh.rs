@@ -83,6 +83,14 @@ fn pasted_lines_each_show_their_value_and_go_on_after_an_error() {
 }
 
 #[test]
+fn a_return_skips_the_remaining_pasted_lines() {
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.run("let count = 4000");
+    repl.run("\u{1b}[200~count += 1;\nif count > 0 { return; };\ncount += 1;\u{1b}[201~");
+    check(&mut repl, &[("count", "4001\n")]);
+}
+
+#[test]
 fn cursors_show_their_rows_without_moving() {
     let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
     check(
