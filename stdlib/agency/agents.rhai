@@ -40,6 +40,7 @@ fn wait_until_ready(options) {
 /// `agents::elect_new_leader(options?: map) -> Server`
 ///
 /// The leader is suspended until the others have replaced it. It is resumed afterwards, even if the election fails.
+/// A resumed arangod can call another election and win it. In that case, it is suspended again.
 /// Options: `timeout` (120 s for each step); `cluster` (the current one).
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.
 ///
@@ -59,16 +60,14 @@ fn elect_new_leader(options) {
         throw errors::of_kind("cluster.not_enough_servers", "an election needs a cluster with at least three agents");
     }
 
-    leader.suspend();
-    try {
-        wait_for_common_leader(followers, options.timeout);
-    } catch {
-        leader.resume();
-        throw;
-    }
-    leader.resume();
+    let successor = ();
+    wait::poll(|| {
+        suspend_until_replaced(leader, followers, options.timeout);
+        successor = wait_until_ready(options);
+        if successor == leader { `${leader.name} was elected again` } else { true }
+    }, #{ label: "a new leader of the agency", timeout: options.timeout });
 
-    wait_until_ready(options)
+    successor
 }
 
 /// Finds the credentials of a server in its command line, such as `server.arguments`.
@@ -97,6 +96,17 @@ fn credentials_in(arguments) {
     }
 
     #{ username: "root", password: "" }
+}
+
+private fn suspend_until_replaced(leader, followers, timeout) {
+    leader.suspend();
+    try {
+        wait_for_common_leader(followers, timeout);
+    } catch {
+        leader.resume();
+        throw;
+    }
+    leader.resume();
 }
 
 /// Waits until exactly one of these agents leads and all of them agree on that, and returns the leader.

@@ -3,6 +3,7 @@
 import "agency/agents" as agents;
 import "agency/servers" as servers;
 import "arangosh/agency_mgr" as agencyMgr;
+import "wait" as wait;
 
 fn cluster() { #{ agents: 3 } }
 
@@ -12,6 +13,38 @@ fn test_an_election_replaces_the_leader_and_leaves_it_running() {
     let old_leader = agents::wait_until_ready();
     assert(agents::elect_new_leader() != old_leader);
     assert::equal(old_leader.state, "running");
+}
+
+/// Lets a follower win an election, in which the only other candidate lacks the latest write.
+private fn make_leader(follower) {
+    let leader = agents::wait_until_ready();
+    let other = cluster::current().servers("agent").find(|agent| agent != leader && agent != follower);
+
+    other.kill();
+    agency::current().set("Test/latest", true);
+    leader.kill();
+    other.restart();
+    wait::poll(|| cluster::current().leader() == follower);
+    leader.restart();
+}
+
+fn test_an_election_is_repeated_if_the_old_leader_comes_back() {
+    let old_leader = agents::wait_until_ready();
+    let has_come_back = false;
+
+    // The first time that this cluster is asked for its servers under a new leader, it reinstates the old one.
+    let cluster = #{
+        servers: |role| {
+            if !has_come_back && agents::wait_until_ready() != old_leader {
+                make_leader(old_leader);
+                has_come_back = true;
+            }
+            cluster::current().servers(role)
+        },
+    };
+
+    assert(agents::elect_new_leader(#{ cluster: cluster }) != old_leader);
+    assert(has_come_back);
 }
 
 fn test_m74_a_dead_agent_ends_the_wait() {
