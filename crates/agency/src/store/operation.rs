@@ -89,7 +89,8 @@ impl Store {
                 let by = argument("by")?;
                 let holder = by.as_str().ok_or_else(failed)?;
                 let readers = node.and_then(Value::as_array).unwrap_or_default();
-                if &**op == "read-unlock" && readers.iter().any(|reader| reader.as_str().is_none()) {
+                let is_reader = readers.iter().any(|reader| reader.as_str() == Some(holder));
+                if &**op == "read-unlock" && is_reader && readers.iter().any(|reader| reader.as_str().is_none()) {
                     return Err(structural("Expecting type String"));
                 }
                 self.apply_lock(op, holder, path).ok_or_else(failed)?;

@@ -243,8 +243,10 @@ fn locked(op: &str, by: &Json, node: Option<&Json>) -> Result<Change, Failure> {
             readers.push(by.clone());
             Ok(Change::Becomes(Json::Array(readers)))
         }
-        ("read-unlock", Some(Json::Array(readers))) if !readers.iter().all(Json::is_string) => Err(Failure::Structural),
         ("read-unlock", Some(Json::Array(readers))) if readers.contains(by) => {
+            if !readers.iter().all(Json::is_string) {
+                return Err(Failure::Structural);
+            }
             let rest: Vec<Json> = readers.iter().filter(|reader| *reader != by).cloned().collect();
             Ok(if rest.is_empty() {
                 Change::Removed
