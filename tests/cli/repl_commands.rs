@@ -80,7 +80,7 @@ fn a_coordinator_as_the_target_is_not_reported_as_unresponsive() {
     let mut repl = Repl::start_with(&["--endpoint", &url]);
 
     crate::wait::wait_until("the coordinator's response", || {
-        repl.run(":target").contains("shown only for the endpoint of an agent")
+        repl.run(":target").contains("leader:    unknown")
     });
     leave(repl);
 }

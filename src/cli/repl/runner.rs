@@ -424,7 +424,7 @@ fn agency_lines(client: &AgencyClient, target: &TargetSummary) -> String {
     endpoints.sort();
 
     let status = match client.leader_and_term() {
-        Err(ClientError::NotAnAgent { .. }) => "leader:    shown only for the endpoint of an agent\n".to_owned(),
+        Err(ClientError::NotAnAgent { .. }) => "leader:    unknown (this endpoint is not an agent)\n".to_owned(),
         Err(error) => {
             let reason = natives::escape_control_characters(&natives::with_causes(&error));
             format!("no response: {reason}\n")
