@@ -1,11 +1,14 @@
 //! The ways into a cluster: forwarded ports, a coordinator, an agency without a leader, dumps at a moment.
 
 use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::Duration;
 
 use agencysh::client::{ClientError, Endpoint, Request, RunControl};
 use agencysh::cluster::Role;
-use agencysh::{AgencyClient, Cluster};
+use agencysh::{AgencyClient, Cluster, LaunchOptions};
 use agencysh_client::http::{HttpClient, HttpOptions};
+use agencysh_cluster::EmulatorSettings;
 use agencysh_dump::source::{Source, SourceError};
 use agencysh_model::{Revision, Tree};
 use flate2::Compression;
@@ -13,7 +16,7 @@ use flate2::write::GzEncoder;
 use serde_json::{Value, json};
 
 use crate::server::{MockResponse, MockServer, respond};
-use crate::support::{Folder, ProgramOutput, agencysh, embedded};
+use crate::support::{Folder, ProgramOutput, agencysh};
 use crate::wait::wait_until;
 
 /// The commands that read a whole cluster.
@@ -56,7 +59,15 @@ fn assert_output(output: &ProgramOutput, code: i32, stdout: &str, stderr: &str) 
 /// A healthy cluster of three agents with the key `Note`; its leader's id, and the URLs of the agents, the leader's
 /// first.
 fn healthy_cluster() -> (Cluster, String, Vec<String>) {
-    let cluster = embedded(3, 2, 1);
+    // The tests rely on the same leader throughout, so a stall of a busy machine must not cause an election.
+    let settings = EmulatorSettings {
+        configure_agent: Arc::new(|config| {
+            config.min_ping = Duration::from_secs(3);
+            config.max_ping = Duration::from_secs(6);
+        }),
+        ..EmulatorSettings::default()
+    };
+    let cluster = Cluster::launch_with(LaunchOptions::embedded(3, 2, 1), settings).unwrap();
     let client = cluster.agency().unwrap();
     client.set("Note", json!("first")).unwrap();
 
@@ -239,7 +250,7 @@ fn following_continues_the_history_at_every_kind_of_server() {
     for (round, (url, has_gap)) in servers.into_iter().enumerate() {
         let port = forward(url);
         let options = AgencyClient::builder().endpoint(Endpoint::parse(&port.url).unwrap());
-        let control = RunControl::after(Some(std::time::Duration::from_secs(60)));
+        let control = RunControl::after(Some(Duration::from_secs(60)));
         let source = Source::Live(options.build(control).unwrap());
 
         let mut last = Revision::default();

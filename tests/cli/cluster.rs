@@ -704,7 +704,7 @@ fn an_agent_that_has_moved_saves_the_new_endpoints() {
     for _ in 0..2 {
         let previous = pool();
         // another port each time
-        let endpoint = ["--server.endpoint", "tcp://127.0.0.1:0"];
+        let endpoint = ["--server.endpoint", &format!("tcp://127.0.0.1:{}", reserve_ports(1))];
         let result = agencysh(&[&agent[..], &files, &endpoint].concat());
         assert_eq!(result.code, Some(0), "{}", result.stderr);
         wait_until("the new endpoint", || pool() != previous);

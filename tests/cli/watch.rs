@@ -31,6 +31,12 @@ impl<'a> Watch<'a> {
         std::fs::read_to_string(self.folder.path().join(name)).unwrap()
     }
 
+    /// Writes a file atomically, because the program would run once more if it saw the file empty.
+    fn save(&self, name: &str, content: impl AsRef<[u8]>) {
+        let temporary = self.folder.file(&format!("{name}.tmp"), content);
+        std::fs::rename(temporary, self.folder.path().join(name)).unwrap();
+    }
+
     /// Waits for the end of this run, and returns stderr so far.
     fn wait_for_run(&self, number: usize) -> String {
         wait_for(&format!("end of run {number}"), || {
@@ -69,11 +75,11 @@ fn a_script_runs_again_after_a_change_of_its_module() {
         "{errors}"
     );
 
-    folder.file("inner.rhai", "fn text() {");
+    watch.save("inner.rhai", "fn text() {");
     let errors = watch.wait_for_run(2);
     assert!(errors.contains("changed: inner.rhai\nerror[script.syntax]"), "{errors}");
 
-    folder.file("inner.rhai", "fn text() { \"three\" }");
+    watch.save("inner.rhai", "fn text() { \"three\" }");
     watch.wait_for_run(3);
     assert_eq!(watch.interrupt(), Some(130));
 
@@ -102,7 +108,7 @@ fn test_files_run_again_when_they_are_affected() {
     let mut watch = Watch::start(&folder, &["test", "--watch"]);
     watch.wait_for_run(1);
 
-    folder.file("helper.rhai", "fn value() { 22 }");
+    watch.save("helper.rhai", "fn value() { 22 }");
     let errors = watch.wait_for_run(2);
     assert!(errors.contains("changed: helper.rhai\n"), "{errors}");
 
@@ -111,11 +117,11 @@ fn test_files_run_again_when_they_are_affected() {
     while !ends_with_repeated_line(&watch.read("agents")) {
         runs += 1;
         assert!(runs < 10, "{}", watch.read("agents"));
-        folder.file("helper.rhai", format!("fn value() {{ {} }}", "2".repeat(runs)));
+        watch.save("helper.rhai", format!("fn value() {{ {} }}", "2".repeat(runs)));
         watch.wait_for_run(runs);
     }
 
-    folder.file("new/c_test.rhai", "fn test_c() {}");
+    watch.save("new/c_test.rhai", "fn test_c() {}");
     watch.wait_for_run(runs + 1);
     assert_eq!(watch.interrupt(), Some(130));
 
@@ -156,11 +162,11 @@ fn a_suite_in_javascript_runs_again_after_a_change_of_its_module_or_project() {
     watch.wait_for_run(1);
     assert!(!watch.read("stdout").contains("FAILED"));
 
-    folder.file("helper.js", "exports.one = () => 22;\n");
+    watch.save("helper.js", "exports.one = () => 22;\n");
     assert!(watch.wait_for_run(2).contains("changed: helper.js\n"));
     assert!(watch.read("stdout").contains("FAILED"));
 
-    folder.file("agencysh.toml", "[cluster]\nagents = 1 # enough");
+    watch.save("agencysh.toml", "[cluster]\nagents = 1 # enough");
     assert!(watch.wait_for_run(3).contains("changed: agencysh.toml\n"));
     assert_eq!(watch.interrupt(), Some(130));
 }
