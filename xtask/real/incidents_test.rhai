@@ -5,6 +5,7 @@
 import "outcome" as outcome;
 import "shop" as shop;
 import "truth" as truth;
+import "wait" as wait;
 
 fn cluster() { shop::layout() }
 
@@ -101,6 +102,8 @@ fn test_read_only_mode() {
     assert::equal(failing, truth::collections());
 
     shop::change(["doctor", "--fix", "cluster-read-only"]);
+    // The servers take a moment to notice the change in the agency.
+    wait::poll(|| truth::probe(failing).working == failing, #{ label: "writes to succeed", timeout: 30 });
     judge_healthy("writable-again", "The fix has ended the read-only mode.");
 }
 
