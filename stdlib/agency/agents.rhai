@@ -39,8 +39,8 @@ fn wait_until_ready(options) {
 ///
 /// `agents::elect_new_leader(options?: map) -> Server`
 ///
-/// The leader is suspended until the others have replaced it. It is resumed afterwards, even if the election fails.
-/// A resumed arangod can call another election and win it. In that case, it is suspended again.
+/// The leader is suspended until the others have replaced it. It is resumed afterwards, even if the election fails,
+/// unless the script's deadline has passed. If it then wins another election, this is repeated until `timeout`.
 /// Options: `timeout` (120 s for each step); `cluster` (the current one).
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.
 ///

@@ -15,7 +15,7 @@ fn test_an_election_replaces_the_leader_and_leaves_it_running() {
     assert::equal(old_leader.state, "running");
 }
 
-/// Lets a follower win an election, in which the only other candidate lacks the latest write.
+/// Lets a follower win an election in which the only other candidate lacks the latest write.
 private fn make_leader(follower) {
     let leader = agents::wait_until_ready();
     let other = cluster::current().servers("agent").find(|agent| agent != leader && agent != follower);
