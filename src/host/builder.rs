@@ -357,7 +357,7 @@ impl HostBuilder {
         } else {
             Some(hints::replace_in_message)
         };
-        let server_log = Arc::downgrade(self.log_levels.server_log());
+        let log_queue = Arc::downgrade(self.log_levels.queue());
         let mut context = NativeContextBuilder {
             control,
             permissions: Some(permissions.clone()),
@@ -380,7 +380,7 @@ impl HostBuilder {
 
         let settings = SharedTargetSettings {
             hosts: permissions.hosts(),
-            server_log,
+            log_queue,
             ..self.target_settings
         };
         let context = self.target.register(context, settings)?.build();

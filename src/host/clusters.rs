@@ -30,7 +30,7 @@ impl SharedTargetSettings {
         }
 
         let cluster = Cluster::prepare(options, emulator, control.clone())?;
-        cluster.backend().add_host_log(self.server_log.clone());
+        cluster.backend().add_host_log(self.log_queue.clone());
         Ok(cluster.with_operation_timeout(self.operation_timeout))
     }
 }

@@ -221,7 +221,7 @@ impl Host {
         let result = self.stack.run(move || work(&interpreter), on_pause);
 
         // the lines that servers have logged since the last operation of the script
-        agencysh_runtime::log::log_server_lines(&self.context);
+        agencysh_runtime::log::log_queued_lines(&self.context);
         result
     }
 }

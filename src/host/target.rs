@@ -143,7 +143,7 @@ impl Target {
             #[cfg(feature = "emulator")]
             Self::Shared(cluster) => {
                 let cluster = cluster.with_control(context.control.clone());
-                cluster.backend().add_host_log(settings.server_log.clone());
+                cluster.backend().add_host_log(settings.log_queue.clone());
                 clusters::register(context, settings, cluster)
             }
         })

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
 use agencysh_client::http::{AllowedHosts, TlsOptions};
-use agencysh_logging::server_log::ServerLog;
+use agencysh_logging::queue::LogQueue;
 use agencysh_natives::arango::ArangoTarget;
 
 /// Settings of the host that apply to every target.
@@ -31,7 +31,7 @@ pub(super) struct SharedTargetSettings {
     /// Servers besides the target that scripts may connect to; `None` means all.
     pub(super) hosts: Option<Arc<AllowedHosts>>,
     /// Receives the Raft trace from agents in this process.
-    pub(super) server_log: Weak<ServerLog>,
+    pub(super) log_queue: Weak<LogQueue>,
 }
 
 impl SharedTargetSettings {

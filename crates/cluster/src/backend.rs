@@ -9,7 +9,7 @@ use agencysh_client::http::{LostResponse, TlsOptions};
 use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientAuth};
 use agencysh_control::RunControl;
-use agencysh_logging::server_log::ServerLog;
+use agencysh_logging::queue::LogQueue;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -168,7 +168,7 @@ pub trait Backend: Send + Sync {
     }
 
     /// Forwards the Raft trace to the log of a host. Only agents in this process do so, as the others have log files.
-    fn add_host_log(&self, _log: Weak<ServerLog>) {}
+    fn add_host_log(&self, _log: Weak<LogQueue>) {}
 
     /// Servers that have crashed so far.
     fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {

@@ -14,7 +14,7 @@ use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment,
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
 use agencysh_emulator::web::{UnsupportedRecorder, to_url};
 use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
-use agencysh_logging::server_log::ServerLog;
+use agencysh_logging::queue::LogQueue;
 use agencysh_os::lock;
 use serde_json::{Map, Value};
 
@@ -643,7 +643,7 @@ impl Backend for InProcess {
         Ok(format!("{}{number}", Role::DbServer))
     }
 
-    fn add_host_log(&self, log: Weak<ServerLog>) {
+    fn add_host_log(&self, log: Weak<LogQueue>) {
         self.host_logs.add(log);
     }
 

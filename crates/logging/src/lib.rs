@@ -1,9 +1,9 @@
 //! Logging as ArangoDB does it, for scripts and emulated servers alike.
 //!
-//! Start with [`TopicLevels`], which decides whether a message is logged. [`server_log`] carries the messages of
+//! Start with [`TopicLevels`], which decides whether a message is logged. [`queue`] carries the messages of
 //! servers in this process to the log of a script.
 
 mod levels;
-pub mod server_log;
+pub mod queue;
 
 pub use levels::{LogLevel, LogLevelError, TopicLevels};

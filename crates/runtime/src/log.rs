@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 use agencysh_logging::TopicLevels;
-use agencysh_logging::server_log::{self, ServerLog, ServerLogLine};
+use agencysh_logging::queue::{self, LogQueue, QueuedLine};
 
 use crate::NativeContext;
 use crate::prelude::*;
@@ -72,7 +72,7 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
     let Some(sink) = &sink.0 else { return Ok(()) };
 
     // Log pending server lines first, since they are older than this message.
-    log_server_lines(run);
+    log_queued_lines(run);
 
     match message.read_lock::<Array>() {
         Some(lines) => {
@@ -102,19 +102,19 @@ fn write_record(run: &Run, sink: &LogFunction, level: LogLevel, topic: &str, mes
 /// Logs the lines that servers in this process have written since the last call. Must be called on the thread of the
 /// script, like everything that reaches the sink.
 #[cold]
-pub fn log_server_lines(run: &NativeContext) {
+pub fn log_queued_lines(run: &NativeContext) {
     // Drain the lines even if there is no sink, so that they do not pile up.
     let lines = run.extension::<LogLevels>().servers.take();
     let Some(sink) = &run.extension::<LogSink>().0 else {
         return;
     };
 
-    for ServerLogLine { time, level, text } in lines {
+    for QueuedLine { time, level, text } in lines {
         if run.count_output(text.len()) {
             sink(&LogRecord {
                 time,
                 level,
-                topic: server_log::TOPIC.to_owned(),
+                topic: queue::TOPIC.to_owned(),
                 message: text,
             });
         }
@@ -129,14 +129,14 @@ pub const GENERAL_TOPIC: &str = "general";
 pub struct LogLevels {
     topics: Mutex<TopicLevels>,
     /// The servers' log. It has its own copy of its topic's level, so that servers can check it without locking.
-    servers: Arc<ServerLog>,
+    servers: Arc<LogQueue>,
 }
 
 impl Clone for LogLevels {
     fn clone(&self) -> Self {
         let topics = lock(&self.topics).clone();
-        let servers = Arc::new(ServerLog::default());
-        servers.set_level(topics.level_of(server_log::TOPIC));
+        let servers = Arc::new(LogQueue::default());
+        servers.set_level(topics.level_of(queue::TOPIC));
         Self {
             topics: Mutex::new(topics),
             servers,
@@ -163,12 +163,12 @@ impl LogLevels {
 
         let mut topics = lock(&self.topics);
         topics.apply_setting(if is_general { level } else { spec })?;
-        self.servers.set_level(topics.level_of(server_log::TOPIC));
+        self.servers.set_level(topics.level_of(queue::TOPIC));
         Ok(())
     }
 
     /// The log to which servers in this process write for this run.
-    pub fn server_log(&self) -> &Arc<ServerLog> {
+    pub fn queue(&self) -> &Arc<LogQueue> {
         &self.servers
     }
 }

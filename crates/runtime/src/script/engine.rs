@@ -11,7 +11,7 @@ use super::operands::{self, Operands};
 use super::resolver::{Resolver, ResolverHandle};
 use super::runtime_checks::RuntimeChecks;
 use crate::link::Linker;
-use crate::log::{LogLevels, log_server_lines};
+use crate::log::{LogLevels, log_queued_lines};
 use crate::{Limits, MAX_CALL_DEPTH, NativeContext, lock};
 
 /// Maximum nesting depth of expressions.
@@ -129,10 +129,10 @@ fn register_run_hooks(
 ) {
     let operations = Arc::clone(&checks);
     let run = Arc::clone(context);
-    let server_log = Arc::clone(run.extension::<LogLevels>().server_log());
+    let log_queue = Arc::clone(run.extension::<LogLevels>().queue());
     engine.on_progress(move |_| {
-        if server_log.has_lines() {
-            log_server_lines(&run);
+        if log_queue.has_lines() {
+            log_queued_lines(&run);
         }
         operations.on_operation()
     });

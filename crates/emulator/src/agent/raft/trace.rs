@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_logging::server_log::{ServerLog, ServerLogLine};
+use agencysh_logging::queue::{LogQueue, QueuedLine};
 use openraft::EntryPayload;
 use openraft::raft::{AppendEntriesResponse, VoteRequest, VoteResponse};
 
@@ -21,11 +21,11 @@ const SHORT_ID_CHARS: usize = 13;
 
 /// The logs of the hosts that use agents in this process. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct HostLogs(Arc<Mutex<Vec<Weak<ServerLog>>>>);
+pub struct HostLogs(Arc<Mutex<Vec<Weak<LogQueue>>>>);
 
 impl HostLogs {
     /// Adds a log for as long as its host exists.
-    pub fn add(&self, log: Weak<ServerLog>) {
+    pub fn add(&self, log: Weak<LogQueue>) {
         let mut logs = lock(&self.0);
         logs.retain(|known| known.strong_count() > 0);
         logs.push(log);
@@ -33,7 +33,7 @@ impl HostLogs {
 
     /// Selects a single log for a line, because hosts often share their sink. That is the newest log that wants this
     /// level or, if the agent's own level enables the line, the newest of all.
-    fn receiver(&self, level: LogLevel, is_agent_enabled: bool) -> Option<Arc<ServerLog>> {
+    fn receiver(&self, level: LogLevel, is_agent_enabled: bool) -> Option<Arc<LogQueue>> {
         let logs = lock(&self.0);
         let mut newest_first = logs.iter().rev().filter_map(Weak::upgrade);
         match newest_first.clone().find(|log| log.is_enabled(level)) {
@@ -80,7 +80,7 @@ impl RaftTrace {
             self.0.log.log_agency_detail(level, &text);
         }
         if let Some(host_log) = host_log {
-            host_log.push(ServerLogLine {
+            host_log.push(QueuedLine {
                 time: environment::system_now(),
                 level,
                 text,

@@ -20,7 +20,7 @@ const MAX_LINES: usize = 100_000;
 
 /// One log line of a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ServerLogLine {
+pub struct QueuedLine {
     /// The time on the server's clock.
     pub time: SystemTime,
     /// Severity.
@@ -31,7 +31,7 @@ pub struct ServerLogLine {
 
 /// The lines that a host has not logged yet, and the level that it wants.
 #[derive(Debug, Default)]
-pub struct ServerLog {
+pub struct LogQueue {
     level: AtomicU8,
     /// True if the queue is not empty; can be checked without a lock.
     has_lines: AtomicBool,
@@ -40,11 +40,11 @@ pub struct ServerLog {
 
 #[derive(Debug, Default)]
 struct LineQueue {
-    lines: VecDeque<ServerLogLine>,
+    lines: VecDeque<QueuedLine>,
     dropped: usize,
 }
 
-impl ServerLog {
+impl LogQueue {
     /// Sets the host's level of [`TOPIC`].
     pub fn set_level(&self, level: LogLevel) {
         self.level.store(level as u8, Ordering::Relaxed);
@@ -56,7 +56,7 @@ impl ServerLog {
     }
 
     /// Adds a line; the oldest one is dropped if there are too many.
-    pub fn push(&self, line: ServerLogLine) {
+    pub fn push(&self, line: QueuedLine) {
         let mut queue = lock(&self.queue);
         queue.lines.push_back(line);
         if queue.lines.len() > MAX_LINES {
@@ -73,7 +73,7 @@ impl ServerLog {
     }
 
     /// Removes all lines, the oldest first. If earlier ones were dropped, a warning before them says so.
-    pub fn take(&self) -> VecDeque<ServerLogLine> {
+    pub fn take(&self) -> VecDeque<QueuedLine> {
         let mut queue = lock(&self.queue);
         self.has_lines.store(false, Ordering::Relaxed);
         let LineQueue { mut lines, dropped } = std::mem::take(&mut *queue);
@@ -82,7 +82,7 @@ impl ServerLog {
             && let Some(first) = lines.front()
         {
             let text = format!("{dropped} earlier log lines of the agents were dropped");
-            lines.push_front(ServerLogLine {
+            lines.push_front(QueuedLine {
                 time: first.time,
                 level: LogLevel::Warning,
                 text,
@@ -98,10 +98,10 @@ mod tests {
 
     #[test]
     fn dropped_lines_are_reported() {
-        let log = ServerLog::default();
+        let log = LogQueue::default();
         for number in 0..MAX_LINES + 2 {
             let (time, text) = (SystemTime::UNIX_EPOCH, number.to_string());
-            log.push(ServerLogLine {
+            log.push(QueuedLine {
                 time,
                 level: LogLevel::Trace,
                 text,
