@@ -45,7 +45,8 @@ pub(super) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
 }
 
 fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode, Failure> {
-    let control = RunControl::after(options.deadline);
+    let control = host.independent_control();
+    control.set_run_timeout(options.deadline);
     let handle = host.interrupt_handle();
     let interrupted = control.clone();
     interrupt::on_first_ctrl_c(move || {

@@ -199,7 +199,9 @@ impl Host {
     /// This thread runs one, or the host belongs to another process.
     fn lock_run(&self) -> Result<RunGuard<'_>, HostError> {
         self.owner.check()?;
-        self.run_lock.lock()
+        let guard = self.run_lock.lock()?;
+        agencysh_runtime::log::log_on_this_thread(&self.context);
+        Ok(guard)
     }
 
     fn last_script(&self) -> Option<Arc<rhai::AST>> {
@@ -220,7 +222,7 @@ impl Host {
         let interpreter = Arc::clone(&self.interpreter);
         let result = self.stack.run(move || work(&interpreter), on_pause);
 
-        // the lines that servers have logged since the last operation of the script
+        // the lines that other threads have logged since the last operation of the script
         agencysh_runtime::log::log_queued_lines(&self.context);
         result
     }

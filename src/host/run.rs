@@ -342,6 +342,12 @@ impl Host {
         }
     }
 
+    /// A control without a deadline, for clients that write to the log of this host.
+    #[cfg(feature = "cli")]
+    pub(crate) fn independent_control(&self) -> agencysh_control::RunControl {
+        self.context.control.independent()
+    }
+
     /// Runs Rust code like a script: with the agency, the output, the permissions and the `RunControl` of a run.
     #[cfg(feature = "cli")]
     pub(crate) fn run_native<T>(
@@ -350,7 +356,9 @@ impl Host {
     ) -> Result<T, HostError> {
         let _running = self.lock_run()?;
         self.start_run(None, self.timeout);
-        work(&self.context).map_err(|error| self.script_error(error.into()))
+        let result = work(&self.context);
+        agencysh_runtime::log::log_queued_lines(&self.context);
+        result.map_err(|error| self.script_error(error.into()))
     }
 
     /// As [`Self::call`], with Rhai values.

@@ -9,6 +9,8 @@
 // tests start in alphabetical order: these wait longest, while the others compute
 #[cfg(feature = "emulator")]
 mod bundled_tests;
+#[cfg(feature = "emulator")]
+mod client_log;
 mod cluster;
 mod db_requests;
 mod deadlines;

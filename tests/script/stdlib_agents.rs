@@ -44,13 +44,14 @@ fn md35_each_redirect_is_logged_at_debug_level() {
 
     let (values, records) = run(
         &network,
-        &format!("log::set_level(\"agency=debug\"); let m = {connect}; [m.get(\"x\"), m.get(\"x\")]"),
+        &format!("log::set_level(\"agencycomm=debug\"); let m = {connect}; [m.get(\"x\"), m.get(\"x\")]"),
     );
     assert_eq!(values, value!([1, 1]));
-    assert_eq!(records.len(), 1, "the leader is remembered: {records:?}");
+    assert_eq!(records.len(), 2, "the leader is remembered: {records:?}");
+    assert_eq!(records[1].message, format!("the leader is {}", leader.url));
     assert_eq!(
         (records[0].level, records[0].topic.as_str()),
-        (LogLevel::Debug, "agency")
+        (LogLevel::Debug, "agencycomm")
     );
 
     for part in [follower.url.as_str(), leader.url.as_str(), "/_api/agency/read"] {

@@ -12,6 +12,7 @@ pub mod auth;
 pub mod client;
 pub mod connection;
 pub mod http;
+mod log;
 pub mod simulation;
 pub mod unsupported;
 

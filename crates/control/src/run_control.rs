@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
+use agencysh_logging::queue::LogQueue;
 use agencysh_os::detached::run_detached;
 use agencysh_os::memory::MemoryMeter;
 use agencysh_os::{POLL_INTERVAL, lock};
@@ -141,6 +142,7 @@ struct ControlInner {
     operations: AtomicU64,
     max_operations: OnceLock<u64>,
     real_limit: OnceLock<Instant>,
+    log: OnceLock<Arc<LogQueue>>,
     memory: OnceLock<MemoryMeter>,
     wait_hook: OnceLock<Arc<dyn Fn() + Send + Sync>>,
     extensions: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
@@ -176,6 +178,7 @@ impl RunControl {
         let (environment, wait_hook) = (self.environment().clone(), self.inner.wait_hook.clone());
         Self {
             inner: Arc::new(ControlInner {
+                log: self.inner.log.clone(),
                 environment,
                 wait_hook,
                 ..ControlInner::default()
@@ -189,6 +192,18 @@ impl RunControl {
         let control = self.independent();
         control.set_run_timeout(Some(timeout));
         control
+    }
+
+    /// Sets the log of the clients that use this control or an independent one; a second log is ignored.
+    #[doc(hidden)]
+    pub fn set_log(&self, log: Arc<LogQueue>) {
+        self.inner.log.get_or_init(|| log);
+    }
+
+    /// The log of the host that this control belongs to.
+    #[doc(hidden)]
+    pub fn log(&self) -> Option<&LogQueue> {
+        self.inner.log.get().map(Arc::as_ref)
     }
 
     /// Limits the operations of each run; a second limit is ignored.

@@ -1,7 +1,7 @@
 //! Logging as ArangoDB does it, for scripts and emulated servers alike.
 //!
 //! Start with [`TopicLevels`], which decides whether a message is logged. [`queue`] carries the messages of
-//! servers in this process to the log of a script.
+//! the client and of servers in this process to the log of a script.
 
 mod levels;
 pub mod queue;

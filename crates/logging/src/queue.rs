@@ -1,41 +1,79 @@
-//! Log lines of servers in this process, on their way to the log of a host.
+//! Log lines of the client and of servers in this process, on their way to the log of a host.
 //!
-//! Servers run on other threads, but a host calls its log sink only on the thread of its script. So the lines wait
-//! here.
+//! They may come from any thread, but a host calls its log sink only on the thread that has called the host. So the
+//! lines wait here.
 
 use std::collections::VecDeque;
-use std::sync::Mutex;
+use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::{Arc, Mutex};
+use std::thread::{self, ThreadId};
 use std::time::SystemTime;
 
 use agencysh_os::lock;
 
-use crate::LogLevel;
+use crate::{LogLevel, TopicLevels};
 
-/// Log topic of the lines.
-pub const TOPIC: &str = "agency";
+/// The topics of ArangoDB under which the client and the servers log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LogTopic {
+    /// The Raft trace of agents.
+    Agency,
+    /// Redirects, changes of leader, retries and pauses of the agency client.
+    AgencyComm,
+    /// HTTP requests.
+    HttpClient,
+}
+
+impl LogTopic {
+    const ALL: [Self; 3] = [Self::Agency, Self::AgencyComm, Self::HttpClient];
+
+    /// The name in settings and in log lines.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Agency => "agency",
+            Self::AgencyComm => "agencycomm",
+            Self::HttpClient => "httpclient",
+        }
+    }
+}
 
 /// Bounds the memory used while the host runs no script, and so takes no lines.
 const MAX_LINES: usize = 100_000;
 
-/// One log line of a server.
+/// One log line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueuedLine {
-    /// The time on the server's clock.
+    /// The time of the event, real or simulated.
     pub time: SystemTime,
     /// Severity.
     pub level: LogLevel,
-    /// The message, which names the server.
+    /// Topic.
+    pub topic: LogTopic,
+    /// The message.
     pub text: String,
 }
 
-/// The lines that a host has not logged yet, and the level that it wants.
+/// The lines that a host has not logged yet, and the levels that it wants.
 #[derive(Debug, Default)]
 pub struct LogQueue {
-    level: AtomicU8,
+    levels: [AtomicU8; LogTopic::ALL.len()],
     /// True if the queue is not empty; can be checked without a lock.
     has_lines: AtomicBool,
     queue: Mutex<LineQueue>,
+    consumer: Mutex<Option<Consumer>>,
+}
+
+#[derive(Clone)]
+struct Consumer {
+    thread: ThreadId,
+    drain: Arc<dyn Fn() + Send + Sync>,
+}
+
+impl fmt::Debug for Consumer {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.thread.fmt(formatter)
+    }
 }
 
 #[derive(Debug, Default)]
@@ -45,14 +83,32 @@ struct LineQueue {
 }
 
 impl LogQueue {
-    /// Sets the host's level of [`TOPIC`].
-    pub fn set_level(&self, level: LogLevel) {
-        self.level.store(level as u8, Ordering::Relaxed);
+    /// Copies the host's levels, so that they can be checked without a lock.
+    pub fn set_levels(&self, levels: &TopicLevels) {
+        for topic in LogTopic::ALL {
+            self.levels[topic as usize].store(levels.level_of(topic.name()) as u8, Ordering::Relaxed);
+        }
     }
 
-    /// Returns whether the host wants lines of this level.
-    pub fn is_enabled(&self, level: LogLevel) -> bool {
-        level as u8 <= self.level.load(Ordering::Relaxed)
+    /// Returns whether the host wants lines of this topic and level.
+    pub fn is_enabled(&self, topic: LogTopic, level: LogLevel) -> bool {
+        level as u8 <= self.levels[topic as usize].load(Ordering::Relaxed)
+    }
+
+    /// Makes the current thread the one on which [`Self::flush`] calls `drain`.
+    pub fn set_consumer(&self, drain: impl Fn() + Send + Sync + 'static) {
+        *lock(&self.consumer) = Some(Consumer {
+            thread: thread::current().id(),
+            drain: Arc::new(drain),
+        });
+    }
+
+    /// Lets the host log the lines now, if this is its thread.
+    pub fn flush(&self) {
+        let consumer = lock(&self.consumer).clone();
+        if let Some(consumer) = consumer.filter(|consumer| consumer.thread == thread::current().id()) {
+            (consumer.drain)();
+        }
     }
 
     /// Adds a line; the oldest one is dropped if there are too many.
@@ -81,10 +137,11 @@ impl LogQueue {
         if dropped > 0
             && let Some(first) = lines.front()
         {
-            let text = format!("{dropped} earlier log lines of the agents were dropped");
+            let text = format!("{dropped} earlier log lines were dropped");
             lines.push_front(QueuedLine {
                 time: first.time,
                 level: LogLevel::Warning,
+                topic: first.topic,
                 text,
             });
         }
@@ -104,12 +161,13 @@ mod tests {
             log.push(QueuedLine {
                 time,
                 level: LogLevel::Trace,
+                topic: LogTopic::Agency,
                 text,
             });
         }
 
         let lines = log.take();
-        assert_eq!(lines[0].text, "2 earlier log lines of the agents were dropped");
+        assert_eq!(lines[0].text, "2 earlier log lines were dropped");
         assert_eq!((lines[1].text.as_str(), lines.len()), ("2", MAX_LINES + 1));
         assert!(!log.has_lines() && log.take().is_empty());
     }

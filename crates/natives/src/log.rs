@@ -160,6 +160,7 @@ pub(super) mod natives {
     ///
     /// `spec` is `level` for the topic `general`, `topic=level`, or `all=level`; case-insensitive.
     /// `agency=debug` and `agency=trace` also log the Raft trace from simulated and embedded agents.
+    /// `httpclient=debug` logs each request, and `agencycomm=debug` each redirect, change of leader, retry and pause.
     /// Errors: `log.unknown_level`, `log.unknown_topic` (number 10); then nothing changes.
     /// arangosh equivalent: `internal.logLevel(spec)`.
     ///

@@ -12,6 +12,7 @@ use super::permissions::Permissions;
 use super::random;
 use crate::limits::Limits;
 use crate::lock;
+use crate::log::{LogLevels, log_on_this_thread};
 use crate::script::resolver::Resolver;
 
 /// Receives the output of `print` and `term::write`, including newlines.
@@ -199,7 +200,7 @@ impl NativeContextBuilder {
             random.seed(seed);
         }
 
-        Arc::new(NativeContext {
+        let run = Arc::new(NativeContext {
             control: self.control,
             color: self.color,
             pretty: self.pretty,
@@ -212,7 +213,10 @@ impl NativeContextBuilder {
             random,
             resolver: OnceLock::new(),
             extensions: Mutex::new(self.extensions),
-        })
+        });
+        run.control.set_log(Arc::clone(run.extension::<LogLevels>().queue()));
+        log_on_this_thread(&run);
+        run
     }
 }
 

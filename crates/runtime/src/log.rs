@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
 use agencysh_logging::TopicLevels;
-use agencysh_logging::queue::{self, LogQueue, QueuedLine};
+use agencysh_logging::queue::{LogQueue, QueuedLine};
 
 use crate::NativeContext;
 use crate::prelude::*;
@@ -71,7 +71,7 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
     }
     let Some(sink) = &sink.0 else { return Ok(()) };
 
-    // Log pending server lines first, since they are older than this message.
+    // Log queued lines first, since they are older than this message.
     log_queued_lines(run);
 
     match message.read_lock::<Array>() {
@@ -99,22 +99,39 @@ fn write_record(run: &Run, sink: &LogFunction, level: LogLevel, topic: &str, mes
     }
 }
 
-/// Logs the lines that servers in this process have written since the last call. Must be called on the thread of the
-/// script, like everything that reaches the sink.
+/// Lets the client log at once on the current thread, so that its lines appear while it waits.
+pub fn log_on_this_thread(run: &Arc<NativeContext>) {
+    // A client may outlive the run.
+    let weak = Arc::downgrade(run);
+    run.extension::<LogLevels>().queue.set_consumer(move || {
+        if let Some(run) = weak.upgrade() {
+            log_queued_lines(&run);
+        }
+    });
+}
+
+/// Logs the lines that the client and the servers in this process have written since the last call. Must be called on
+/// the thread of the script, like everything that reaches the sink.
 #[cold]
 pub fn log_queued_lines(run: &NativeContext) {
     // Drain the lines even if there is no sink, so that they do not pile up.
-    let lines = run.extension::<LogLevels>().servers.take();
+    let lines = run.extension::<LogLevels>().queue.take();
     let Some(sink) = &run.extension::<LogSink>().0 else {
         return;
     };
 
-    for QueuedLine { time, level, text } in lines {
+    for QueuedLine {
+        time,
+        level,
+        topic,
+        text,
+    } in lines
+    {
         if run.count_output(text.len()) {
             sink(&LogRecord {
                 time,
                 level,
-                topic: queue::TOPIC.to_owned(),
+                topic: topic.name().to_owned(),
                 message: text,
             });
         }
@@ -128,18 +145,17 @@ pub const GENERAL_TOPIC: &str = "general";
 #[derive(Debug, Default)]
 pub struct LogLevels {
     topics: Mutex<TopicLevels>,
-    /// The servers' log. It has its own copy of its topic's level, so that servers can check it without locking.
-    servers: Arc<LogQueue>,
+    queue: Arc<LogQueue>,
 }
 
 impl Clone for LogLevels {
     fn clone(&self) -> Self {
         let topics = lock(&self.topics).clone();
-        let servers = Arc::new(LogQueue::default());
-        servers.set_level(topics.level_of(queue::TOPIC));
+        let queue = Arc::new(LogQueue::default());
+        queue.set_levels(&topics);
         Self {
             topics: Mutex::new(topics),
-            servers,
+            queue,
         }
     }
 }
@@ -163,13 +179,13 @@ impl LogLevels {
 
         let mut topics = lock(&self.topics);
         topics.apply_setting(if is_general { level } else { spec })?;
-        self.servers.set_level(topics.level_of(queue::TOPIC));
+        self.queue.set_levels(&topics);
         Ok(())
     }
 
-    /// The log to which servers in this process write for this run.
+    /// The log to which the client and the servers in this process write for this run.
     pub fn queue(&self) -> &Arc<LogQueue> {
-        &self.servers
+        &self.queue
     }
 }
 

@@ -29,7 +29,8 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     options.connection.announce_target();
 
     let dump_options = dump_options(options, args);
-    let control = RunControl::default();
+    let host = options.offline_host()?;
+    let control = host.independent_control();
     let handle = control.clone();
     interrupt::on_first_ctrl_c(move || handle.interrupt());
 
@@ -82,6 +83,10 @@ fn take(
         progress.show(state)
     });
     progress.clear();
+    // The agents were read by other threads, whose log lines are still queued.
+    if let Some(log) = control.log() {
+        log.flush();
+    }
 
     Ok((dump?, missing.iter().any(|agent| agent.is_leader)))
 }

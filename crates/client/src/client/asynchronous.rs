@@ -14,6 +14,7 @@ use serde_json::Value;
 use super::status::{CONFIG_PATH, LEADER_STATE_PATH};
 use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction, WriteOutcome};
 use crate::http::{HttpError, Request, Response};
+use crate::log;
 use agencysh_control::{RunControl, Stop};
 
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -57,7 +58,10 @@ impl Runtime<'_> {
 
     pub(super) async fn sleep(self, duration: Duration) -> Result<(), Stop> {
         match self {
-            Self::Blocking(control) => control.sleep(duration).and_then(|()| control.check()),
+            Self::Blocking(control) => {
+                log::agency(control, || format!("pausing for {:.3} s", duration.as_secs_f64()));
+                control.sleep(duration).and_then(|()| control.check())
+            }
             Self::Async(transport) => {
                 transport.sleep(duration).await;
                 Ok(())

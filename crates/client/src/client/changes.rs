@@ -28,11 +28,7 @@ impl AgencyClient {
         let paths = paths.iter().map(|path| absolute_path(path)).collect();
 
         // a poll that ends without a response must not change this client's idea of the leader
-        let redirect_listener = self.redirect_listener.clone();
-        let client = Self {
-            redirect_listener,
-            ..self.with_control(self.control().clone())
-        };
+        let client = self.with_control(self.control().clone());
         ChangeSubscription {
             client,
             paths,

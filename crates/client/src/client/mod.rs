@@ -90,13 +90,11 @@ pub struct AgencyClient {
     uses_velocypack: bool,
     /// Overrides [`ClientOptions::timeout`].
     timeout: Option<Duration>,
-    redirect_listener: Option<RedirectListener>,
+    /// The agent that last responded as the leader; only the log uses it.
+    last_leader: Arc<Mutex<Option<Endpoint>>>,
     /// Answers all reads instead of a server.
     recorded: Option<Arc<Snapshot>>,
 }
-
-/// Called with the redirecting agent, the leader that it names, and the requested path.
-type RedirectListener = Arc<dyn Fn(&Endpoint, &Endpoint, &str) + Send + Sync>;
 
 /// State that the clones of a client share.
 struct ClientInner {
@@ -147,7 +145,7 @@ impl AgencyClient {
             read_only: false,
             uses_velocypack: false,
             timeout: None,
-            redirect_listener: None,
+            last_leader: Arc::default(),
             recorded: None,
         })
     }
@@ -166,13 +164,6 @@ impl AgencyClient {
             recorded: Some(Arc::new(snapshot)),
             ..client
         })
-    }
-
-    /// Before following a redirect, calls `listener` with the redirecting agent, the leader that it names, and the
-    /// path.
-    pub fn on_redirect(mut self, listener: impl Fn(&Endpoint, &Endpoint, &str) + Send + Sync + 'static) -> Self {
-        self.redirect_listener = Some(Arc::new(listener));
-        self
     }
 
     /// Sets whether requests and responses are VelocyPack instead of JSON, the default. The results are the same; the
@@ -254,7 +245,7 @@ impl AgencyClient {
         Ok(self.with_options(self.inner.options.clone(), agents, self.control().clone()))
     }
 
-    /// Shares the connections, but neither the likely leader nor the redirect listener.
+    /// Shares the connections, but not the likely leader.
     fn with_options(&self, options: ClientOptions, endpoints: Vec<Endpoint>, control: RunControl) -> Self {
         let endpoints = Endpoints::new(endpoints);
         Self {
@@ -265,7 +256,6 @@ impl AgencyClient {
                 control,
                 owner: self.inner.owner,
             }),
-            redirect_listener: None,
             ..self.clone()
         }
     }

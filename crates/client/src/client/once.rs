@@ -154,6 +154,7 @@ impl AgencyClient {
             if done.results.len() == items.len() {
                 return Ok((done.status, done.results));
             }
+            crate::log::agency(self.control(), || "retrying a write that was not applied".to_owned());
         }
     }
 

@@ -194,6 +194,7 @@ impl AgencyClient {
             if !finish(budget.backoff()).map_err(ClientError::from)? {
                 return Err(ClientError::CasExhausted { path, tries, last }.into());
             }
+            crate::log::agency(self.control(), || "retrying an update after a conflict".to_owned());
         }
     }
 

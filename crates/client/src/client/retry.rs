@@ -1,16 +1,19 @@
 //! Sends requests with retries, until an agent has responded.
 
 use std::collections::HashSet;
+use std::fmt;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
+use agencysh_os::lock;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::error::unknown_outcome;
 use super::write::{TRANSACT_PATH, WRITE_PATH};
 use super::{AgencyClient, ClientError, Result, Runtime, classify, velocypack};
-use crate::http::{Endpoint, HttpError, Request, Response};
+use crate::http::{Endpoint, HttpError, Request, Response, recorded_path};
+use crate::log;
 use agencysh_control::Stop;
 
 /// Minimum timeout of one attempt, unless the operation has less time left.
@@ -71,6 +74,18 @@ impl<'a> ApiCall<'a> {
     pub(super) fn is_write(&self) -> bool {
         matches!(self.target, WRITE_PATH | TRANSACT_PATH)
     }
+
+    /// Returns whether a follower would have redirected this call.
+    fn needs_leader(&self) -> bool {
+        let name = self.target.strip_prefix("/_api/agency/");
+        matches!(name, Some("read" | "write" | "transact" | "transient" | "inquire")) || self.poll_until.is_some()
+    }
+}
+
+impl fmt::Display for ApiCall<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} {}", self.method, recorded_path(self.target))
+    }
 }
 
 pub(super) enum Attempt {
@@ -93,6 +108,16 @@ pub(super) enum AttemptError {
 }
 
 impl AttemptError {
+    /// Describes the error for the log, without any text from the request or the response.
+    fn summary(&self) -> &str {
+        match self {
+            Self::NoLeader(None) => "no leader",
+            Self::RedirectLoop => "too many redirects",
+            Self::NoLeader(Some(error)) | Self::Http(error) => error.kind(),
+            Self::Status(error) => error.kind(),
+        }
+    }
+
     /// Returns whether the request cannot have reached the agent.
     fn is_unreachable(&self) -> bool {
         matches!(self, Self::Http(error) if !error.may_have_arrived())
@@ -140,7 +165,12 @@ impl AgencyClient {
             let is_cut_short = budget.remaining() < self.attempt_timeout(call);
 
             let mut error = match self.attempt(call, &endpoint, budget).await? {
-                Attempt::Done(response) => return Ok(response),
+                Attempt::Done(response) => {
+                    if call.needs_leader() {
+                        self.log_leader(&endpoint);
+                    }
+                    return Ok(response);
+                }
                 Attempt::Rejected(error) => {
                     if matches!(error, ClientError::Http(_)) {
                         // the next request may find another leader
@@ -150,9 +180,9 @@ impl AgencyClient {
                 }
                 Attempt::Redirected(leader) => {
                     only_unreachable = false;
-                    if let Some(listener) = &self.redirect_listener {
-                        listener(&endpoint, &leader, call.target);
-                    }
+                    log::agency(self.control(), || {
+                        format!("{} redirects {call} to {}", endpoint.url(), leader.url())
+                    });
                     self.follow(&endpoint, leader)?;
 
                     redirected_by = Some(endpoint.clone());
@@ -164,6 +194,9 @@ impl AgencyClient {
                     AttemptError::RedirectLoop
                 }
                 Attempt::MaybeExecuted(error) if !call.is_idempotent => {
+                    log::agency(self.control(), || {
+                        format!("{} may have executed {call}: {}", endpoint.url(), error.summary())
+                    });
                     endpoints.rotate(&endpoint);
                     return Err(unknown_outcome(Vec::new(), self.give_up(error, budget)));
                 }
@@ -204,8 +237,28 @@ impl AgencyClient {
             if is_hopeless || !budget.backoff().await? {
                 return Err(self.give_up(error, budget));
             }
+            log::agency(self.control(), || {
+                format!(
+                    "retrying {call}, which failed at {}: {}",
+                    endpoint.url(),
+                    error.summary()
+                )
+            });
             previous_error = Some(error);
         }
+    }
+
+    /// Logs the leader, unless it is the same as last time.
+    pub(super) fn log_leader(&self, leader: &Endpoint) {
+        let former = lock(&self.last_leader).replace(leader.clone());
+        if former.as_ref() == Some(leader) {
+            return;
+        }
+
+        log::agency(self.control(), || match &former {
+            Some(former) => format!("the leader has changed from {} to {}", former.url(), leader.url()),
+            None => format!("the leader is {}", leader.url()),
+        });
     }
 
     /// Makes the leader named by `from` the current endpoint.

@@ -120,11 +120,13 @@ impl AgencyClient {
             if let Some(leader) = leader {
                 // If this agent is the leader, keep the endpoint at which it responded, which may be a forwarded port.
                 if config.pointer("/configuration/id").and_then(Value::as_str) == Some(&*leader.id) {
+                    self.log_leader(&response.endpoint);
                     return Ok(leader);
                 }
                 if let Ok(endpoint) = self.pool_endpoint(&leader)
                     && self.is_leader(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
                 {
+                    self.log_leader(&endpoint);
                     endpoints.promote(endpoint);
                     return Ok(leader);
                 }

@@ -4,6 +4,7 @@ use std::io::{Read, Write};
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_logging::LogLevel;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use ureq::Agent;
 use ureq::config::Config;
@@ -11,12 +12,12 @@ use ureq::http::{self, HeaderValue, header};
 use ureq::unversioned::transport::Connector;
 
 use super::current_request::CurrentRequest;
-use super::record::recorded;
+use super::record::{logged_url, recorded};
 use super::{
     AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver, PollingConnector, Request, Response,
     Result, current_request, tls,
 };
-use crate::unsupported;
+use crate::{log, unsupported};
 use agencysh_control::RunControl;
 
 /// Longer timeouts could exceed the range of `Instant`.
@@ -165,6 +166,9 @@ impl HttpClient {
                 });
             }
 
+            log::http(control, LogLevel::Debug, || {
+                format!("{} redirects to {}", logged_url(&request.url), logged_url(&location))
+            });
             followed += 1;
             // each redirect has its own connect timeout
             start = control.environment().now();

@@ -1,15 +1,18 @@
-//! The record that a listener receives for each request. Headers, query and body are left out, as they may hold
-//! secrets.
+//! The log lines of each request, and the record that a listener receives. Headers, query and body are left out, as
+//! they may hold secrets.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
 use agencysh_agency::vpack;
+use agencysh_logging::LogLevel;
+use agencysh_logging::queue::LogTopic;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::{Endpoint, HttpError, Request, Response, Result};
+use crate::log;
 use agencysh_control::RunControl;
 
 /// Longer paths are cut off.
@@ -105,13 +108,15 @@ impl RequestOutcome {
     }
 }
 
-/// Calls `send` with a request, and tells the listener of `control` about it, if there is one.
+/// Calls `send` with a request, logs it, and tells the listener of `control` about it, if there is one.
 pub(super) fn recorded(
     request: Request,
     control: &RunControl,
     send: impl FnOnce(Request) -> Result<Response>,
 ) -> Result<Response> {
     control.check().map_err(HttpError::Stopped)?;
+    let send = |request| logged(request, control, send);
+
     let listener = control.extension::<Listener>();
     let Some(listener) = listener.0.get() else {
         return send(request);
@@ -135,6 +140,35 @@ pub(super) fn recorded(
         outcome: RequestOutcome::of(&result),
     });
     result
+}
+
+fn logged(request: Request, control: &RunControl, send: impl FnOnce(Request) -> Result<Response>) -> Result<Response> {
+    if !log::is_enabled(control, LogTopic::HttpClient) {
+        return send(request);
+    }
+
+    let subject = format!("{} {}", request.method, logged_url(&request.url));
+    log::http(control, LogLevel::Trace, || {
+        format!("{subject}: sending {} bytes", request.body.len())
+    });
+
+    let start = control.environment().now();
+    let result = send(request);
+    let seconds = control.environment().since(start).as_secs_f64();
+
+    log::http(control, LogLevel::Debug, || match &result {
+        Ok(response) => format!("{subject}: status {} after {seconds:.3} s", response.status),
+        Err(error) => format!("{subject}: {} after {seconds:.3} s", error.kind()),
+    });
+    result
+}
+
+/// A URL without its credentials and its query.
+pub(super) fn logged_url(url: &str) -> String {
+    match Endpoint::split_url(url) {
+        Ok((endpoint, target)) => format!("{}{}", endpoint.url(), recorded_path(target)),
+        Err(_) => "an invalid URL".to_owned(),
+    }
 }
 
 /// The part of a request's target that may be recorded: its path, up to a maximum length.

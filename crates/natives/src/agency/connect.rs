@@ -6,14 +6,10 @@ use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, JwtSecret, JwtSecretError};
 use agencysh_cluster::Cluster;
 use agencysh_control::RunControl;
-use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::{NativeContext, resolve};
 
 use crate::transport::read_tls_options;
-
-/// Log topic of redirects.
-const TOPIC: &str = "agency";
 
 pub(super) const CONNECT_OPTIONS: &[&str] = &[
     "endpoints",
@@ -32,7 +28,7 @@ pub(super) const CONNECT_OPTIONS: &[&str] = &[
     "velocypack",
 ];
 
-/// Applies the permissions of the run to a client, and logs each redirect.
+/// Applies the permissions of the run to a client.
 pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<AgencyClient> {
     Ok(with_permissions(&NativeContext::of(ctx)?, client))
 }
@@ -70,19 +66,10 @@ fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyCli
     let client = if may_write { client } else { client.read_only() };
 
     // Without network access, the client may contact only the servers of the agency.
-    let client = match run.hosts().unwrap_or_else(|_| Some(Arc::default())) {
+    match run.hosts().unwrap_or_else(|_| Some(Arc::default())) {
         Some(hosts) => client.restrict_hosts(&hosts),
         None => client,
-    };
-
-    // the client may outlive the run
-    let run = Arc::downgrade(run);
-    client.on_redirect(move |from, leader, path| {
-        let Some(run) = run.upgrade() else { return };
-        let text = format!("{} redirects {path} to {}", from.url(), leader.url());
-        // fails for unknown topics only
-        let _ = log(&run, LogLevel::Debug, TOPIC, &text.into());
-    })
+    }
 }
 
 /// Body of `agency::connect`.

@@ -119,7 +119,7 @@ fn standard_package() -> Shared<Module> {
     Shared::clone(PACKAGE.get_or_init(|| StandardPackage::new().as_shared_module()))
 }
 
-/// Calls `checks` for each operation and each use of a variable, and `linker` for each use of a variable. Server log
+/// Calls `checks` for each operation and each use of a variable, and `linker` for each use of a variable. Queued log
 /// lines are also written between operations, because that happens on the script's thread.
 fn register_run_hooks(
     engine: &mut Engine,

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_logging::queue::{LogQueue, QueuedLine};
+use agencysh_logging::queue::{LogQueue, LogTopic, QueuedLine};
 use openraft::EntryPayload;
 use openraft::raft::{AppendEntriesResponse, VoteRequest, VoteResponse};
 
@@ -36,7 +36,7 @@ impl HostLogs {
     fn receiver(&self, level: LogLevel, is_agent_enabled: bool) -> Option<Arc<LogQueue>> {
         let logs = lock(&self.0);
         let mut newest_first = logs.iter().rev().filter_map(Weak::upgrade);
-        match newest_first.clone().find(|log| log.is_enabled(level)) {
+        match newest_first.clone().find(|log| log.is_enabled(LogTopic::Agency, level)) {
             None if is_agent_enabled => newest_first.next(),
             enabled => enabled,
         }
@@ -83,6 +83,7 @@ impl RaftTrace {
             host_log.push(QueuedLine {
                 time: environment::system_now(),
                 level,
+                topic: LogTopic::Agency,
                 text,
             });
         }
