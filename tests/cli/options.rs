@@ -50,7 +50,7 @@ fn unknown_options_and_bad_values_are_usage_errors() {
         (&["--topology", "/no/such", "eval", "1"], "/no/such"),
         (&["--module-path", "/no/such", "eval", "1"], "/no/such"),
         (&["--log-level", "loud", "eval", "1"], "loud"),
-        (&["--log-level", "nothing=info", "eval", "1"], "nothing"),
+        (&["--log-level", "agnecy=info", "eval", "1"], "agnecy"),
         (&["--color", "blue", "eval", "1"], "blue"),
         (&["eval"], "<CODE>"),
     ] {

@@ -182,7 +182,10 @@ pub mod natives {
     fn console_topic(ctx: &Call, topic: Dynamic, values: Rest) -> Result<()> {
         let setting = to_string(ctx, &topic)?;
         let (topic, level) = setting.split_once('=').unwrap_or((&setting, ""));
-        let is_known = run_of(ctx)?.extension::<LogLevels>().level(topic).is_ok();
+        let is_known = run_of(ctx)?
+            .extension::<LogLevels>()
+            .all()
+            .contains_key(&topic.to_ascii_lowercase());
         let topic = if is_known { topic } else { GENERAL_TOPIC };
         write_log(ctx, level.parse().unwrap_or(LogLevel::Info), topic, &values.0)
     }

@@ -1,7 +1,7 @@
 //! `log`: log messages of scripts by topic and level.
 
 use agencysh_runtime::argument::string;
-use agencysh_runtime::log::{GENERAL_TOPIC, log, topic_levels};
+use agencysh_runtime::log::{GENERAL_TOPIC, log};
 use agencysh_runtime::prelude::*;
 
 pub use agencysh_runtime::log::{LogFunction, LogLevel, LogLevelError, LogLevels, LogRecord, LogSink};
@@ -29,8 +29,9 @@ pub(super) mod natives {
     /// `log::fatal(topic?: string, message: any) -> ()`
     ///
     /// The topic comes first, `general` by default; an array as `message` logs one line per element. Values other than
-    /// strings are written as `term::compact` does.
-    /// Errors: `log.unknown_topic` (number 10).
+    /// strings are written as `term::compact` does. Besides ArangoDB's topics, any word will do that does not look like
+    /// a typo of one. Such a topic has the level of `general` until `log::set_level` gives it another.
+    /// Errors: `logging.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG`, `console.fatal(message)`.
     ///
     /// ```rhai
@@ -46,7 +47,7 @@ pub(super) mod natives {
     /// `log::error(topic?: string, message: any) -> ()`
     ///
     /// Arguments as for `log::fatal`.
-    /// Errors: `log.unknown_topic` (number 10).
+    /// Errors: `logging.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG`, `console.error(message)`.
     ///
     /// ```rhai
@@ -62,7 +63,7 @@ pub(super) mod natives {
     /// `log::warn(topic?: string, message: any) -> ()`
     ///
     /// Arguments as for `log::fatal`.
-    /// Errors: `log.unknown_topic` (number 10).
+    /// Errors: `logging.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG`, `console.warn(message)`.
     ///
     /// ```rhai
@@ -78,7 +79,7 @@ pub(super) mod natives {
     /// `log::info(topic?: string, message: any) -> ()`
     ///
     /// Arguments as for `log::fatal`.
-    /// Errors: `log.unknown_topic` (number 10).
+    /// Errors: `logging.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG`, `console.info(message)`.
     ///
     /// ```rhai
@@ -94,7 +95,7 @@ pub(super) mod natives {
     /// `log::trace(topic?: string, message: any) -> ()`
     ///
     /// Arguments as for `log::fatal`.
-    /// Errors: `log.unknown_topic` (number 10).
+    /// Errors: `logging.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG`, `console.trace(message)`.
     ///
     /// ```rhai
@@ -110,7 +111,7 @@ pub(super) mod natives {
     /// `log::at(level: string, topic?: string, message: any) -> ()`
     ///
     /// `level` is case-insensitive; the topic is `general` by default.
-    /// Errors: `log.unknown_level`, `log.unknown_topic` (number 10).
+    /// Errors: `logging.unknown_level`, `logging.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG`, `console.topic("topic=level", message)`.
     ///
     /// ```rhai
@@ -125,7 +126,7 @@ pub(super) mod natives {
     /// `log::level(topic?: string) -> string`
     ///
     /// `FATAL`, `ERROR`, `WARNING`, `INFO`, `DEBUG` or `TRACE`; the topic is `general` by default.
-    /// Errors: `log.unknown_topic` (number 10).
+    /// Errors: `logging.unknown_topic` (number 10).
     /// arangosh equivalent: `SYS_LOG_LEVEL`, `internal.logLevel()`.
     ///
     /// ```rhai
@@ -147,11 +148,10 @@ pub(super) mod natives {
     /// assert::equal(log::levels().requests, "FATAL");
     /// ```
     fn levels(run: &Run) -> Result<Map> {
-        let topics = topic_levels(&run.extension::<LogLevels>());
-        let levels = topics
-            .iter()
-            .map(|(topic, _)| (topic.into(), topics.level_of(topic).to_string().into()));
-        Ok(levels.collect())
+        let levels = run.extension::<LogLevels>().all().into_iter();
+        Ok(levels
+            .map(|(topic, level)| (topic.into(), level.to_string().into()))
+            .collect())
     }
 
     /// Sets log levels.
@@ -161,7 +161,7 @@ pub(super) mod natives {
     /// `spec` is `level` for the topic `general`, `topic=level`, or `all=level`; case-insensitive.
     /// `agency=debug` and `agency=trace` also log the Raft trace from simulated and embedded agents.
     /// `httpclient=debug` logs each request, and `agencycomm=debug` each redirect, change of leader, retry and pause.
-    /// Errors: `log.unknown_level`, `log.unknown_topic` (number 10); then nothing changes.
+    /// Errors: `logging.unknown_level`, `logging.unknown_topic` (number 10); then nothing changes.
     /// arangosh equivalent: `internal.logLevel(spec)`.
     ///
     /// ```rhai
@@ -177,7 +177,7 @@ pub(super) mod natives {
     /// `log::is_enabled(level: string, topic?: string) -> boolean`
     ///
     /// The topic is `general` by default.
-    /// Errors: `log.unknown_level`, `log.unknown_topic` (number 10).
+    /// Errors: `logging.unknown_level`, `logging.unknown_topic` (number 10).
     ///
     /// ```rhai
     /// assert(log::is_enabled("info"));

@@ -106,8 +106,8 @@ impl From<DumpError> for NativeError {
 impl From<LogLevelError> for NativeError {
     fn from(error: LogLevelError) -> Self {
         let kind = match &error {
-            LogLevelError::Topic { .. } => "log.unknown_topic",
-            _ => "log.unknown_level",
+            LogLevelError::Topic { .. } => "logging.unknown_topic",
+            _ => "logging.unknown_level",
         };
         Self::arango(kind, ErrorCode::BadParameter, error.to_string())
     }

@@ -1,5 +1,6 @@
 //! Log messages of scripts, and the levels of their topics.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
@@ -145,6 +146,8 @@ pub const GENERAL_TOPIC: &str = "general";
 #[derive(Debug, Default)]
 pub struct LogLevels {
     topics: Mutex<TopicLevels>,
+    /// The levels that were set for topics which ArangoDB does not have.
+    custom: Mutex<BTreeMap<String, LogLevel>>,
     queue: Arc<LogQueue>,
 }
 
@@ -155,6 +158,7 @@ impl Clone for LogLevels {
         queue.set_levels(&topics);
         Self {
             topics: Mutex::new(topics),
+            custom: Mutex::new(lock(&self.custom).clone()),
             queue,
         }
     }
@@ -164,21 +168,47 @@ impl LogLevels {
     /// Returns the level of a topic.
     ///
     /// # Errors
-    /// `log.unknown_topic` (number 10).
+    /// `logging.unknown_topic` (number 10).
     pub fn level(&self, topic: &str) -> Result<LogLevel> {
-        Ok(lock(&self.topics).get(topic)?)
+        let topics = lock(&self.topics);
+        if let Ok(level) = topics.get(topic) {
+            return Ok(level);
+        }
+
+        let level = lock(&self.custom).get(&custom_topic(topic, &topics)?).copied();
+        Ok(level.unwrap_or_else(|| topics.level_of(GENERAL_TOPIC)))
+    }
+
+    /// Returns the levels of ArangoDB's topics, and of the custom topics that have one.
+    pub fn all(&self) -> BTreeMap<String, LogLevel> {
+        let topics = lock(&self.topics);
+        let mut levels = lock(&self.custom).clone();
+        levels.extend(
+            topics
+                .iter()
+                .map(|(topic, _)| (topic.to_owned(), topics.level_of(topic))),
+        );
+        levels
     }
 
     /// Applies `level`, `topic=level` or `all=level`. Topics without a level of their own follow `general`.
     ///
     /// # Errors
-    /// Fails with `log.unknown_level` or `log.unknown_topic` (number 10), in which case no level changes.
+    /// Fails with `logging.unknown_level` or `logging.unknown_topic` (number 10), in which case no level changes.
     pub fn set(&self, spec: &str) -> Result<()> {
         let (topic, level) = spec.split_once('=').unwrap_or((GENERAL_TOPIC, spec));
         let is_general = topic.trim().eq_ignore_ascii_case(GENERAL_TOPIC);
 
         let mut topics = lock(&self.topics);
-        topics.apply_setting(if is_general { level } else { spec })?;
+        let mut custom = lock(&self.custom);
+        match topics.apply_setting(if is_general { level } else { spec }) {
+            Err(LogLevelError::Topic { topic }) => {
+                custom.insert(custom_topic(&topic, &topics)?, level.parse()?);
+                custom.retain(|_, level| *level != LogLevel::Default);
+            }
+            Ok(()) if topic.trim().eq_ignore_ascii_case("all") => custom.clear(),
+            result => result?,
+        }
         self.queue.set_levels(&topics);
         Ok(())
     }
@@ -189,7 +219,29 @@ impl LogLevels {
     }
 }
 
-/// Returns the levels of all topics.
-pub fn topic_levels(levels: &LogLevels) -> TopicLevels {
-    lock(&levels.topics).clone()
+/// Checks the name of a custom topic, and returns it in lower case.
+fn custom_topic(name: &str, built_in: &TopicLevels) -> Result<String> {
+    let name = name.to_ascii_lowercase();
+    let invalid = |advice: &str| {
+        let message = format!("unknown log topic '{name}': {advice}");
+        NativeError::arango("logging.unknown_topic", ErrorCode::BadParameter, message)
+    };
+
+    let is_word = name
+        .chars()
+        .all(|letter| letter.is_alphanumeric() || "_-.".contains(letter));
+    if !is_word || name.is_empty() || name == "all" {
+        return Err(invalid(
+            "the topic comes before the message, and is one word other than 'all'",
+        ));
+    }
+
+    // A wider search would reject ordinary words, such as `sql` for `aql` or `restart` for `restore`.
+    let is_typo_of = |topic: &str| name.len() > 3 && strsim::damerau_levenshtein(topic, &name) == 1;
+    if let Some((topic, _)) = built_in.iter().find(|(topic, _)| is_typo_of(topic)) {
+        return Err(invalid(&format!(
+            "did you mean '{topic}'? Your own topic needs a less similar name"
+        )));
+    }
+    Ok(name)
 }

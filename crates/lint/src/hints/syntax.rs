@@ -12,6 +12,10 @@ pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) ->
     let at = index.token_at(offset);
     let diagnostic = |offset| source.diagnostic("script.syntax", offset, error.to_string());
 
+    if at >= 2 && [at - 2, at - 1, at].map(|at| index.token(at)) == ["log", "::", "debug"] {
+        let hint = Hint::new("'debug' is a reserved word: write log::at(\"debug\", message)");
+        return diagnostic(offset).with_hint(hint);
+    }
     if let Some(hint) = reserved_key_hint(error, index, at).or_else(|| javascript::construct_hint(index, offset)) {
         return diagnostic(offset).with_hint(hint);
     }
@@ -115,6 +119,7 @@ mod tests {
         assert_hints(&[
             ("let x = try { 1 } catch { 2 };", "`try` is no value"),
             ("let x = (); x || \"none\"", "??"),
+            ("log::debug(1);", "log::at(\"debug\""),
             ("if true print(1);", "braces"),
             ("fn f(a = 1) {}", "default values"),
             ("let a = 1; #{ a }", "a: a"),

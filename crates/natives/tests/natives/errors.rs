@@ -113,7 +113,7 @@ fn er1_all_errors_of_functions_have_all_members_and_a_position() {
         (r#"http::get("/x")"#, "http::get"),
         ("http::endpoint_to_url(5)", "http::endpoint_to_url"),
         (r#"term::color("pink")"#, "term::color"),
-        (r#"log::info("nowhere", 1)"#, "log::info"),
+        (r#"log::info("agnecy", 1)"#, "log::info"),
         (r#"errors::make("x", "y")"#, "errors::make"),
         ("net::port_free(0)", "net::port_free"),
         (r#"env::set("", 1)"#, "env::set"),

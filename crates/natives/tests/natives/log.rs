@@ -76,10 +76,37 @@ fn l6_level_names_ignore_case_and_have_short_forms() {
 #[test]
 fn l7_unknown_level_or_topic_raises_10_and_changes_nothing() {
     let engine = TestEngine::new();
-    for spec in ["loud", "agency=loud", "nowhere=info", "all=loud", "a=b=c", ""] {
+    for spec in [
+        "loud",
+        "agency=loud",
+        "agnecy=info",
+        "request=info",
+        "a b=info",
+        "=info",
+        "all=loud",
+        "a=b=c",
+        "",
+    ] {
         assert_eq!(engine.error_num(&format!(r#"log::set_level("{spec}")"#)), 10, "{spec}");
     }
     engine.assert_true(r#"log::level() == "INFO" && log::level("agency") == "INFO""#);
+}
+
+#[test]
+fn a_custom_topic_follows_general_until_it_has_a_level() {
+    let lines = logged(
+        r#"
+        log::info("restart", "a");
+        log::trace("restart", "hidden");
+        log::set_level("Restart=trace");
+        log::trace("restart", log::levels().restart);
+        log::trace("sql", "hidden");
+        log::set_level("all=error");
+        log::warn("restart", "hidden");
+        "#,
+    );
+    let seen: Vec<(&str, &str)> = lines.iter().map(|line| (&*line.topic, &*line.message)).collect();
+    assert_eq!(seen, [("restart", "a"), ("restart", "TRACE")]);
 }
 
 #[test]
