@@ -131,6 +131,26 @@ fn without_process_control_no_request_can_stop_a_server() {
     }
 }
 
+#[cfg(feature = "emulator")]
+#[test]
+fn servers_inside_the_process_are_controlled_without_a_permission() {
+    let script = r#"
+        let cluster = cluster::current();
+        let server = cluster.add_dbserver();
+        server.suspend();
+        server.resume();
+        server.kill();
+        server.restart();
+        cluster.partition([[server]]);
+        cluster.heal();
+        assert::throws(|| cluster::launch(#{ backend: "processes" }), "permission.processes");
+        cluster.shutdown().clean
+    "#;
+    for target in [LaunchOptions::simulated(1, 1, 0), LaunchOptions::embedded(1, 1, 0)] {
+        assert_eq!(eval_json(host(Permissions::none()).target(target), script), true);
+    }
+}
+
 #[test]
 fn only_permitted_servers_can_be_reached() {
     let server = MockServer::start(|_| json(200, "1"));
@@ -653,7 +673,8 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
 #[test]
 fn all_functions_match_the_table_of_permissions() {
     let options = LaunchOptions {
-        backend: BackendKind::Embedded,
+        backend: BackendKind::Processes,
+        program: Some(env!("CARGO_BIN_EXE_agencysh").into()),
         agents: 1,
         dbservers: 1,
         coordinators: 1,

@@ -39,11 +39,16 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ("arango", &[Network], &[], "reconnect"),
     (
         "cluster",
+        &[],
+        &[Processes],
+        "add_dbserver cut delay heal lose_responses partition shutdown",
+    ),
+    (
+        "cluster",
         &[Processes],
         &[],
-        "add_dbserver cut delay heal launch lose_responses partition shutdown",
+        "launch run_tool start_tool stop_tool wait_tool",
     ),
-    ("cluster", &[Processes], &[], "run_tool start_tool stop_tool wait_tool"),
     ("cluster", &[Network, Processes], &[Files], "adopt"),
     ("cluster", &[AgencyWrites], &[], "configure_agents set_log_level"),
     ("dump", &[Files], &[], "agency agent if_not_yet open"),
@@ -90,8 +95,8 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ("http", &[Files, Network], &[AgencyWrites, Processes], "download"),
     (
         "server",
-        &[Processes],
         &[],
+        &[Processes],
         "kill power_off restart resume stop suspend",
     ),
     ("server", &[], &[AgencyWrites, Processes], "request"),

@@ -37,6 +37,14 @@ const AGENT_SETTINGS: [(&str, &str); 5] = [
     ("okThreshold", "supervision ok threshold"),
 ];
 
+/// Checks that the run may control the servers of a cluster. Those inside this process need no permission.
+pub(super) fn require_control(run: &Run, cluster: &Cluster) -> Result<()> {
+    if cluster.backend().kind().is_in_process() {
+        return Ok(());
+    }
+    run.require(Permission::Processes)
+}
+
 fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHandle>> {
     let mut servers = cluster.servers()?;
     servers.retain(|server| server.state == State::Running && role.is_none_or(|role| server.role == role));
@@ -205,6 +213,7 @@ fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Resul
 
 /// Changes the network of a cluster.
 fn inject(run: &Run, cluster: &Cluster, fault: Fault) -> Result<()> {
+    require_control(run, cluster)?;
     let change = ClusterChange::Network(fault.clone());
     Ok(Activity::change(run, change, || cluster.inject(fault))?)
 }
@@ -394,7 +403,7 @@ pub mod natives {
     /// assert::equal(cluster::current().add_dbserver().name, "dbserver2");
     /// ```
     fn add_dbserver(run: &Run, cluster: &mut Cluster) -> Result<ServerHandle> {
-        run.require(Permission::Processes)?;
+        require_control(run, cluster)?;
         let server = Activity::change(run, ClusterChange::ServerAdded, || cluster.add_dbserver())?;
         Ok(ServerHandle::new(cluster, &server))
     }
@@ -420,7 +429,6 @@ pub mod natives {
     /// cluster.heal();
     /// ```
     fn partition(run: &Run, cluster: &mut Cluster, groups: Array) -> Result<()> {
-        run.require(Permission::Processes)?;
         let groups = groups.iter().map(server_names).collect::<Result<_>>()?;
         inject(run, cluster, Fault::Partition(groups))
     }
@@ -443,7 +451,6 @@ pub mod natives {
     /// assert(cluster.agency().leader() != leader.id);
     /// ```
     fn cut(run: &Run, cluster: &mut Cluster, from: Dynamic, to: Dynamic) -> Result<()> {
-        run.require(Permission::Processes)?;
         inject(
             run,
             cluster,
@@ -469,7 +476,6 @@ pub mod natives {
     /// assert(time::now() - start >= 0.2);
     /// ```
     fn delay(run: &Run, cluster: &mut Cluster, server: Dynamic, seconds: Dynamic) -> Result<()> {
-        run.require(Permission::Processes)?;
         let server = identifier(&server)?;
         let delay = argument::seconds(&seconds, "the delay")?;
         inject(run, cluster, Fault::Delay { server, delay })
@@ -490,7 +496,6 @@ pub mod natives {
     /// cluster.heal();
     /// ```
     fn lose_responses(run: &Run, cluster: &mut Cluster, server: Dynamic, probability: Option<Dynamic>) -> Result<()> {
-        run.require(Permission::Processes)?;
         let probability = probability.map_or(Ok(1.0), |given| argument::number(&given, "the probability"))?;
         inject(
             run,
@@ -517,7 +522,6 @@ pub mod natives {
     /// assert(cluster.agency().exists("Plan"));
     /// ```
     fn heal(run: &Run, cluster: &mut Cluster) -> Result<()> {
-        run.require(Permission::Processes)?;
         inject(run, cluster, Fault::Heal)
     }
 
@@ -562,7 +566,7 @@ pub mod natives {
     /// ```
     #[options("dump", "maintenance", "timeout")]
     fn shutdown(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
-        run.require(Permission::Processes)?;
+        require_control(run, cluster)?;
         let with_dump = options.bool("dump", true)?;
         let maintenance = options.bool("maintenance", true)?;
         let timeout = options.duration("timeout")?.unwrap_or(SHUTDOWN_TIMEOUT);

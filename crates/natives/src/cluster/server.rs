@@ -12,7 +12,7 @@ use crate::response::text_response;
 
 /// Changes the state of a server, if the run has permission to.
 fn act(run: &Run, server: &ServerHandle, action: Action) -> Result<()> {
-    run.require(Permission::Processes)?;
+    super::methods::require_control(run, server.cluster())?;
     run.control.check()?;
 
     let change = ClusterChange::Server(server.name().to_owned(), action.clone());

@@ -42,7 +42,7 @@ pub enum Permission {
     Ports,
     /// Reading and changing environment variables.
     Environment,
-    /// Starting, monitoring and signalling programs and cluster servers.
+    /// Starting, monitoring and signalling programs, and servers outside this process.
     Processes,
     /// Writing to an agency, directly or through DB-servers and coordinators.
     AgencyWrites,
