@@ -177,3 +177,9 @@ fn test_jsunity_and_chai_list_differences_by_their_own_equality() {
         ".b: 2, expected 3",
     ]);
 }
+
+fn test_a_thrown_value_has_the_kind_that_a_report_shows() {
+    for value in ["busy", 7, #{ message: "busy" }] {
+        assert::throws(|| throw value, "script.thrown");
+    }
+}

@@ -42,11 +42,11 @@ pub(super) mod natives {
     fn normalize(error: Dynamic) -> Map {
         let error = expand_trees(error);
         if let Some(text) = error.read_lock::<ImmutableString>() {
-            return plain("script.error", text.as_str()).to_map();
+            return plain("script.thrown", text.as_str()).to_map();
         }
 
         let Some(map) = error.read_lock::<Map>().map(|map| map.clone()) else {
-            return plain("script.error", error.to_string())
+            return plain("script.thrown", error.to_string())
                 .with_context("value", error.clone())
                 .to_map();
         };
@@ -64,7 +64,7 @@ pub(super) mod natives {
         }
 
         let kind = map.get("kind").and_then(|kind| kind.clone().into_string().ok());
-        let kind = kind.unwrap_or_else(|| "script.error".to_owned());
+        let kind = kind.unwrap_or_else(|| "script.thrown".to_owned());
         let name = map.get("name").filter(|name| name.is_string()).cloned();
         let message = message.unwrap_or_else(|| error.to_string());
         let mut normalized = plain(&kind, message).with_context("value", map).to_map();

@@ -63,7 +63,7 @@ fn test_helper_throws() {
 }
 
 fn test_error_did_not_come() {
-    assert::throws(|| leader_of(#{ s1: ["DB1"] }, "s1"), "script.error");
+    assert::throws(|| leader_of(#{ s1: ["DB1"] }, "s1"), "script.thrown");
 }
 
 fn test_floats() {
