@@ -191,7 +191,7 @@ pub(super) fn register(
 ) -> NativeContextBuilder {
     let shared = settings.connection_settings();
     let clusters = clusters_of_run(Some(cluster.clone()), &settings);
-    let tls = settings.reconnect_tls();
+    let tls = settings.tls.clone();
     let first_connection = {
         let cluster = cluster.clone();
         move |_: &_| {
@@ -202,10 +202,11 @@ pub(super) fn register(
         }
     };
     let connector = Arc::new(move |_: &_| Ok(cluster.agency()?));
+    let arango = ArangoTarget::lazy(Arc::new(first_connection), shared, tls).verifying_only_with_ca_file();
 
     context
         .extension(Arc::new(AgencyTarget::lazy(connector)))
-        .extension(Arc::new(ArangoTarget::lazy(Arc::new(first_connection), shared, tls)))
+        .extension(Arc::new(arango))
         .extension(Arc::new(clusters))
 }
 

@@ -124,8 +124,8 @@ impl Target {
 
         Ok(match self {
             Self::None => {
-                let arango = ArangoTarget::none(settings.connection_settings(), settings.reconnect_tls());
-                context.extension(Arc::new(arango))
+                let arango = ArangoTarget::none(settings.connection_settings(), settings.tls.clone());
+                context.extension(Arc::new(arango.verifying_only_with_ca_file()))
             }
             Self::Running {
                 agency, coordinator, ..

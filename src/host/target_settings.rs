@@ -7,7 +7,6 @@ use std::time::Duration;
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
 use agencysh_client::http::{AllowedHosts, TlsOptions};
 use agencysh_logging::queue::LogQueue;
-use agencysh_natives::arango::ArangoTarget;
 
 /// Settings of the host that apply to every target.
 #[derive(Clone, Default)]
@@ -42,11 +41,6 @@ impl SharedTargetSettings {
             force_json: self.force_json,
             ..defaults
         }
-    }
-
-    /// Certificate verification of `arango::reconnect`, unless the target is running agents.
-    pub(super) fn reconnect_tls(&self) -> TlsOptions {
-        ArangoTarget::tls_options(self.tls.clone())
     }
 
     pub(super) fn with_database(&self, connection: ConnectionOptions) -> ConnectionOptions {

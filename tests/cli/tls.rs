@@ -327,9 +327,9 @@ fn scripts_can_use_their_own_ca() {
         print(agency::connect(#{ endpoints: [endpoint], insecure: true }).get("x"));
         try { agency::connect(#{ endpoints: [endpoint] }).get("x"); } catch (error) { print(error.kind); }
         let url = http::endpoint_to_url(endpoint) + "/_api/version";
-        print(http::get(url).code);
-        print(http::get(url, #{ verify_certificates: true, ca_file: ca_file }).code);
-        print(http::get(url, #{ verify_certificates: true }).transport_error);
+        print(http::get(url, #{ insecure: true }).code);
+        print(http::get(url, #{ ca_file: ca_file }).code);
+        print(http::get(url).transport_error);
         "#,
     );
 

@@ -343,7 +343,7 @@ fn other_namespaces_need_the_file_permission_for_files_as_well() {
         .build()
         .unwrap();
     for code in [
-        "http::get(\"https://127.0.0.1:1/\", #{ ca_file: \"/etc/hostname\", verify_certificates: true })",
+        "http::get(\"https://127.0.0.1:1/\", #{ ca_file: \"/etc/hostname\" })",
         "agency::connect(#{ endpoints: \"ssl://127.0.0.1:1\", ca_file: \"/etc/hostname\" })",
         "agency::connect(#{ endpoints: \"tcp://127.0.0.1:1\", jwt_secret_file: \"/etc/hostname\" })",
         "http::download(\"http://127.0.0.1:1/\", \"/tmp/x\")",

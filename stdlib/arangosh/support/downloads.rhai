@@ -2,7 +2,7 @@
 //!
 //! ```rhai
 //! import "arangosh/support/downloads" as downloads;
-//! assert::equal(downloads::native_options(#{ followRedirects: false }), #{ follow_redirects: false });
+//! assert::equal(downloads::native_options(#{ followRedirects: false }).follow_redirects, false);
 //! ```
 
 import "arangosh/support/values" as values;
@@ -11,14 +11,13 @@ import "arangosh/support/values" as values;
 const NATIVE_NAMES = #{
     followRedirects: "follow_redirects",
     headers: "headers",
-    jwt: "jwt",
+    jwt: "jwt_token",
     maxRedirects: "max_redirects",
     password: "password",
     returnBodyAsBuffer: "as_blob",
     returnBodyOnError: "body_on_error",
     timeout: "timeout",
     username: "username",
-    verifyCertificates: "verify_certificates",
     verifyDepth: "verify_depth",
 };
 
@@ -29,10 +28,11 @@ const NATIVE_NAMES = #{
 /// Errors: `argument.invalid` for an unknown option.
 fn native_options(options) {
     let names = global::NATIVE_NAMES;
-    let given = values::options(options, names.keys() + ["method"]);
+    let given = values::options(options, names.keys() + ["method", "verifyCertificates"]);
     given.remove("method");
 
-    let native = #{};
+    // Unlike `http::request`, arangosh accepts any certificate by default.
+    let native = #{ insecure: !js::truthy(given.remove("verifyCertificates")) };
     for name in given.keys() {
         native[names[name]] = if name == "headers" { values::headers(given[name]) } else { given[name] };
     }

@@ -175,7 +175,7 @@ fn h24_an_incomplete_tls_handshake() {
 
     // the header of a handshake record, whose bytes arrive slowly
     let slow = trickle(b"\x16\x03\x03\x40\x00\x02", b"\0", SLOW).replace("http://", "https://");
-    caller.assert_all_stop(&slow, &["http::get(url, #{ verify_certificates: true })"]);
+    caller.assert_all_stop(&slow, &["http::get(url)"]);
 }
 
 #[test]

@@ -208,7 +208,7 @@ fn h14_bodies_must_be_strings_or_blobs() {
 #[test]
 fn h16_a_token_takes_precedence_over_a_user_name() {
     let server = MockServer::start(|_| json(200, "{}"));
-    let _ = run(&server.url, "http::get(url, #{ jwt: `T`, username: `root` })");
+    let _ = run(&server.url, "http::get(url, #{ jwt_token: `T`, username: `root` })");
     let _ = run(&server.url, "http::get(url, #{ username: `root`, password: `pw` })");
     let requests = server.requests();
     assert_eq!(requests[0].header("authorization"), Some("bearer T"));
@@ -321,10 +321,20 @@ fn h22_downloads_are_written_completely_or_not_at_all() {
 }
 
 #[test]
-fn h23_a_self_signed_server_works_unless_certificates_are_verified() {
+fn h23_a_self_signed_server_needs_the_option_insecure_except_in_arangosh() {
     let url = start_tls(|_| respond(200, &[], "hi"));
-    assert_eq!(run(&url, "http::get(url).body").to_string(), "hi");
-    let response = eval_response(&url, "http::get(url, #{ verify_certificates: true })");
+    assert_eq!(run(&url, "http::get(url, #{ insecure: true }).body").to_string(), "hi");
+
+    let host = agencysh::Host::builder()
+        .permissions(agencysh::Permissions::all())
+        .build()
+        .unwrap();
+    for (options, code) in [("#{}", 200), ("#{ verifyCertificates: true }", 500)] {
+        let script = format!("import `arangosh/internal` as shell; shell::download(`{url}`, ``, {options}).code");
+        assert_eq!(host.eval(&script).unwrap().value.as_int(), Ok(code));
+    }
+
+    let response = eval_response(&url, "http::get(url)");
     assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
 }
 
@@ -335,7 +345,7 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
     use agencysh::host::{Host, Permissions, Target};
 
     let url = start_tls(|_| respond(200, &[], "hi"));
-    let script = "arango::reconnect(url, #{ jwt: `T` }); arango::get_raw(`/x`)";
+    let script = "arango::reconnect(url, #{ jwt_token: `T` }); arango::get_raw(`/x`)";
     assert_eq!(
         eval_response(&url, script)["code"].as_int(),
         Ok(200),
@@ -365,7 +375,7 @@ fn a_token_for_https_is_not_sent_after_a_redirect_to_http() {
     let plain = MockServer::start(|_| respond(200, &[], "hi"));
     let location = plain.url.clone();
     let secure = start_tls(move |_| redirect(307, &location));
-    let response = eval_response(&secure, "http::get(url, #{ jwt: `T` })");
+    let response = eval_response(&secure, "http::get(url, #{ insecure: true, jwt_token: `T` })");
     assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
     assert!(
         text(&response, "message").contains("must lead to https://"),
@@ -559,7 +569,7 @@ fn h11_after_a_redirect_only_content_type_and_credentials_are_sent() {
     let server = MockServer::start(move |_| redirect(307, &target));
     let headers = "headers: #{ \"X-A\": 1, Authorization: `own`, \"Content-Type\": `text/x` }";
 
-    for (options, credentials) in [("", None), (", jwt: `T`", Some("bearer T"))] {
+    for (options, credentials) in [("", None), (", jwt_token: `T`", Some("bearer T"))] {
         let _ = run(&server.url, &format!("http::post(url, `x`, #{{ {headers}{options} }})"));
         let last = end.requests().pop().unwrap();
         assert_eq!(last.header("x-a"), None);
@@ -628,7 +638,7 @@ fn h16_a_user_in_the_url_becomes_basic_credentials() {
         "the URL in the response has no password"
     );
 
-    let _ = run(&url, "http::get(url, #{ jwt: `T` })");
+    let _ = run(&url, "http::get(url, #{ jwt_token: `T` })");
     let requests = server.requests();
     assert_eq!(requests[0].header("authorization"), Some("Basic cm9vdDpwdw=="));
     assert_eq!(requests[1].header("authorization"), Some("bearer T"));
@@ -729,7 +739,7 @@ fn queries_are_percent_encoded() {
 #[test]
 fn a_ca_file_without_certificates_is_reported() {
     for path in ["/none", "/etc/passwd"] {
-        let script = format!("http::get(url, #{{ ca_file: `{path}`, verify_certificates: true }})");
+        let script = format!("http::get(url, #{{ ca_file: `{path}` }})");
         let error = run_within(RunControl::default(), "https://127.0.0.1:1", &script).unwrap_err();
         assert_eq!(error["kind"].to_string(), "http.ca_file");
         assert!(text(&error, "message").contains(path), "{error:?}");

@@ -187,7 +187,7 @@ fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
     let address = format!("127.0.0.1:{}", reserve_ports(1));
     let first = respond_once(TcpListener::bind(&address).unwrap());
     let engine = TestEngine::new();
-    engine.exec(&format!("arango::reconnect(`tcp://{address}`, #{{ jwt: `T` }})"));
+    engine.exec(&format!("arango::reconnect(`tcp://{address}`, #{{ jwt_token: `T` }})"));
     first.join().unwrap();
 
     let response = map(&engine, "arango::get_raw(`/x`)");
@@ -273,7 +273,7 @@ fn a6_a_reconnect_to_an_unreachable_endpoint_raises_10_and_changes_nothing() {
         (resetting.url.clone(), "Connection reset by peer"),
         (rejecting.url.clone(), "starting up"),
     ] {
-        for options in ["#{ jwt: `T` }", "#{ database: `x`, warn: false }"] {
+        for options in ["#{ jwt_token: `T` }", "#{ database: `x`, warn: false }"] {
             let error = engine.error(&format!("arango::reconnect(`{url}`, {options})"));
             assert_eq!(int(&error, "error_num"), 10);
             assert!(error["message"].to_string().contains(text), "{error:?}");
@@ -305,10 +305,12 @@ fn a6_a_failed_reconnect_is_logged_by_default() {
     let engine = TestEngine::with(|builder| builder.extension(Arc::new(sink)));
     let url = closed_port();
 
-    drop(engine.error(&format!("arango::reconnect(`{url}`, #{{ jwt: `T`, warn: false }})")));
+    drop(engine.error(&format!(
+        "arango::reconnect(`{url}`, #{{ jwt_token: `T`, warn: false }})"
+    )));
     assert!(lines.lock().unwrap().is_empty());
 
-    drop(engine.error(&format!("arango::reconnect(`{url}`, #{{ jwt: `SECRET` }})")));
+    drop(engine.error(&format!("arango::reconnect(`{url}`, #{{ jwt_token: `SECRET` }})")));
     let lines = lines.lock().unwrap();
     assert!(
         lines.len() == 1 && lines[0].contains("WARNING") && lines[0].contains(&url),
@@ -518,7 +520,7 @@ fn servers_return_version_role_and_mode() {
         "/_db/_system/_api/version?details=true" => respond_json(200, "{}"),
         _ => respond_json(403, "{}"),
     });
-    engine.exec(&format!("arango::reconnect(`{}`, #{{ jwt: `T` }})", silent.url));
+    engine.exec(&format!("arango::reconnect(`{}`, #{{ jwt_token: `T` }})", silent.url));
     engine.assert_true("arango::version() == `` && arango::role() == `` && arango::mode() == ``");
 }
 

@@ -62,7 +62,7 @@ fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: S
     let limit = Duration::from_millis(200);
     let control = RunControl::default();
     let engine = TestEngine::with(|builder| builder.control(control.clone()));
-    engine.exec(&format!("arango::reconnect(`{}`, #{{ jwt: `T` }})", current.url));
+    engine.exec(&format!("arango::reconnect(`{}`, #{{ jwt_token: `T` }})", current.url));
 
     let before = hanging.requests().len();
     let start = Instant::now();

@@ -150,7 +150,7 @@ fn a_token_takes_precedence_over_a_secret_and_headers_over_all() {
     let server = server(|_| respond_json(200, "1"));
     let engine = TestEngine::new();
     engine.exec(&format!(
-        "arango::reconnect(`{}`, #{{ jwt: `T`, jwt_secret: `s`, username: `u` }});
+        "arango::reconnect(`{}`, #{{ jwt_token: `T`, jwt_secret: `s`, username: `u` }});
          arango::get(`/x`, #{{ Authorization: `own` }})",
         server.url
     ));

@@ -47,7 +47,7 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
     if options.bool("keep_credentials", false)? && target(run).has_server() {
         return Ok(connection(run)?.auth().clone());
     }
-    if let Some(token) = options.string("jwt")? {
+    if let Some(token) = options.string("jwt_token")? {
         return Ok(ClientAuth::Token(token));
     }
     if let Some(secret) = options.string("jwt_secret")? {
@@ -346,9 +346,9 @@ pub mod natives {
     ///
     /// `arango::reconnect(endpoint: string, options?: map) -> boolean`
     ///
-    /// `endpoint` is for example `tcp://127.0.0.1:8529`. Options: `database` ("_system"), `jwt` (a signed JWT),
+    /// `endpoint` is for example `tcp://127.0.0.1:8529`. Options: `database` ("_system"), `jwt_token`,
     /// `jwt_secret` (signs tokens for the user `arangosh`), `username` ("root"), `password` (""), `warn` (true: a
-    /// failure is logged). `jwt` has priority over `jwt_secret`, which has priority over a user name. With a user name
+    /// failure is logged). `jwt_token` has priority over `jwt_secret`, and both over a user name. With a user name
     /// one token is requested at `/_open/auth`; servers without tokens get Basic authentication. There is never a
     /// prompt on the terminal. The server must respond to `/_api/version`, within 30 seconds. With `keep_credentials`
     /// (false) the credentials of the current connection, if there is one, have priority over all others.
@@ -364,7 +364,15 @@ pub mod natives {
     /// arango::reconnect(arango::endpoint(), #{ username: "root", password: "" });
     /// assert::equal(arango::user(), "root");
     /// ```
-    #[options("database", "username", "password", "jwt_secret", "jwt", "keep_credentials", "warn")]
+    #[options(
+        "database",
+        "username",
+        "password",
+        "jwt_secret",
+        "jwt_token",
+        "keep_credentials",
+        "warn"
+    )]
     fn reconnect(run: &Run, endpoint: &str, options: CallOptions) -> Result<bool> {
         let hosts = run.hosts()?;
         let warn = options.bool("warn", true)?;
@@ -378,6 +386,7 @@ pub mod natives {
 
         server.auth = auth(run, &options)?;
         server.tls = target.tls.clone();
+        server.tls.insecure |= target.is_reconnect_insecure;
         server.hosts = hosts;
         if let Some(name) = options.string("database")? {
             server.database = check_database_name(&name)?.to_owned();

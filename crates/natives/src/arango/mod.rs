@@ -27,8 +27,9 @@ pub type ArangoConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> 
 /// `NativeContext::builder().extension(Arc::new(ArangoTarget::lazy(connector, …)))`.
 pub struct ArangoTarget {
     pub(super) connections: Connections,
-    /// Certificate verification for the servers of `arango::reconnect`.
+    /// The TLS options of the run, for `arango::reconnect` and `http`.
     pub(super) tls: TlsOptions,
+    is_reconnect_insecure: bool,
     /// Set until the first connection exists.
     first: Mutex<Option<ArangoConnector>>,
     /// Set once a script has selected a server itself.
@@ -37,20 +38,16 @@ pub struct ArangoTarget {
 
 impl Default for ArangoTarget {
     fn default() -> Self {
-        Self::none(
-            SharedConnectionSettings::default(),
-            Self::tls_options(TlsOptions::default()),
-        )
+        Self::none(SharedConnectionSettings::default(), TlsOptions::default()).verifying_only_with_ca_file()
     }
 }
 
 impl ArangoTarget {
-    /// Verifies certificates against `ca_file`; without one it accepts any certificate, as arangosh does.
-    pub fn tls_options(given: TlsOptions) -> TlsOptions {
-        TlsOptions {
-            insecure: given.insecure || given.ca_file.is_none(),
-            ..given
-        }
+    /// Lets `arango::reconnect` accept any certificate unless the run has a CA file, as arangosh does.
+    #[must_use]
+    pub fn verifying_only_with_ca_file(mut self) -> Self {
+        self.is_reconnect_insecure = self.tls.ca_file.is_none();
+        self
     }
 
     /// Creates a target without a current server. `tls` applies to the servers of `arango::reconnect`.
@@ -58,6 +55,7 @@ impl ArangoTarget {
         Self {
             connections: Connections::new(settings),
             tls,
+            is_reconnect_insecure: false,
             first: Mutex::default(),
             has_reconnected: AtomicBool::new(false),
         }

@@ -27,7 +27,8 @@ pub(super) mod natives {
     /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`, which
     /// then gets no credentials. Options: `body` (string or blob), `json` (any value), `headers`, `query` (maps),
     /// `timeout` (10 s, at most what the deadline leaves), `follow_redirects` (true), `max_redirects` (5),
-    /// `body_on_error` (true), `as_blob` (false), `jwt`, `username`, `password`, `verify_certificates` (false),
+    /// `body_on_error` (true), `as_blob` (false), `jwt_token`, `username`, `password`, `insecure` (accepts any
+    /// certificate; false unless the run has `--insecure`),
     /// `verify_depth` (10), `min_tls` ("1.2", the only value), `ca_file`, `client_cert` and `client_key` (PEM files;
     /// by default those of the run), `user_agent`. Returns `code`, `message`, `headers`, `body` (at most 1 GiB;
     /// VelocyPack is converted to JSON), `url`, `transport_error`. If the server is unreachable or does not respond,
@@ -109,7 +110,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// let token = jwt::server_token("secret");
-    /// assert::equal(http::post(base_url + "/echo", `{"coins": 3}`, #{ jwt: token }).code, 200);
+    /// assert::equal(http::post(base_url + "/echo", `{"coins": 3}`, #{ jwt_token: token }).code, 200);
     /// ```
     #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn post(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {

@@ -24,10 +24,10 @@ pub(super) const COMMON_OPTIONS: &[&str] = &[
     "follow_redirects",
     "max_redirects",
     "body_on_error",
-    "jwt",
+    "jwt_token",
     "username",
     "password",
-    "verify_certificates",
+    "insecure",
     "verify_depth",
     "min_tls",
     "ca_file",
@@ -122,9 +122,14 @@ fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
         "option 'min_tls' must be \"1.2\": TLS 1.2 and 1.3 are supported"
     );
 
-    let mut tls = read_tls_options(run, options, !options.bool("verify_certificates", false)?)?;
+    // A call that names a CA wants it checked, even in a run with `--insecure`.
+    let target = run.extension::<ArangoTarget>();
+    let is_insecure = target.tls.insecure && options.string("ca_file")?.is_none();
+    let mut tls = read_tls_options(run, options, options.bool("insecure", is_insecure)?)?;
+    if tls.ca_file.is_none() {
+        tls.ca_file.clone_from(&target.tls.ca_file);
+    }
     if tls.client_cert.is_none() && tls.client_key.is_none() {
-        let target = run.extension::<ArangoTarget>();
         tls.client_cert.clone_from(&target.tls.client_cert);
         tls.client_key.clone_from(&target.tls.client_key);
     }
@@ -237,7 +242,7 @@ pub(crate) fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &
 }
 
 fn auth(options: &CallOptions) -> Result<Option<Auth>> {
-    if let Some(token) = options.string("jwt")? {
+    if let Some(token) = options.string("jwt_token")? {
         return Ok(Some(Auth::Bearer(token)));
     }
     let password = options.string("password")?.unwrap_or_default();
