@@ -750,3 +750,11 @@ fn a_ca_file_without_certificates_is_reported() {
         assert_eq!(error["error_num"].as_int().unwrap(), 10);
     }
 }
+
+#[test]
+fn a_value_as_the_body_points_to_the_option_json() {
+    for call in ["http::post(url, [1])", "http::put(url, #{ json: 1 })"] {
+        let message = run("http://127.0.0.1:1", &format!("assert::throws(|| {call}).message"));
+        assert!(message.to_string().contains("#{ json: value }"), "{message}");
+    }
+}

@@ -12,6 +12,7 @@ mod integer_division;
 mod loop_closure;
 mod lost_change;
 mod reduce_start;
+mod response_status;
 mod string_subtraction;
 mod switch_type;
 mod test_function;
@@ -37,6 +38,7 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
     loop_closure::check,
     lost_change::check,
     reduce_start::check,
+    response_status::check,
     string_subtraction::check,
     switch_type::check,
     try_value::check,

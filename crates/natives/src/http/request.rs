@@ -215,7 +215,11 @@ fn append_query(url: &mut String, query: Option<Map>) {
 /// Sets the body from the argument, the option `body` or the option `json`. Only one of the three may have content.
 pub(crate) fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions) -> Result<()> {
     for body in body.into_iter().chain(options.value("body")?) {
-        match bytes(body, "the body")? {
+        let content = bytes(body, "the body").map_err(|error| {
+            let advice = "the option 'json' sends any value, as in http::request(method, url, #{ json: value })";
+            NativeError::wrong_type(format!("{}; {advice}", error.message()))
+        })?;
+        match content {
             body if body.is_empty() => {}
             body if request.body.is_empty() => request.body = body,
             _ => bail!("the body is given twice"),

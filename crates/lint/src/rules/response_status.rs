@@ -1,0 +1,70 @@
+//! `response.status` is `()`, because the status of an HTTP response is its `code`.
+
+use crate::diagnostic::{Diagnostic, Fix, Hint};
+use crate::semantic::{Kind, Node};
+
+/// The names of the status in other HTTP libraries.
+const STATUS_NAMES: &[&str] = &["status", "status_code", "statusCode"];
+
+/// How many variables and functions a response is followed through; this also ends a recursion.
+const MAX_DEPTH: usize = 4;
+
+pub(super) fn check(member: Node<'_>) -> Option<Diagnostic> {
+    let Kind::Member(name) = member.kind() else {
+        return None;
+    };
+    if !STATUS_NAMES.contains(&name.as_str()) || !is_response(member.child(0), MAX_DEPTH) {
+        return None;
+    }
+
+    let hint = Hint::new("the HTTP status is 'code'").with_fix(Fix::replace(member.range(), "code"));
+    let message = format!("a response has no '{name}', so this is ()");
+    Some(member.diagnostic("warning.response_status", message).with_hint(hint))
+}
+
+fn is_response(value: Node<'_>, depth: usize) -> bool {
+    match value.built_in_call() {
+        Some((Some("http"), _)) => return true,
+        Some((Some("arango"), name)) => return name.ends_with("_raw"),
+        // `server.request` and `agency.request` take a method and a path, unlike arangosh's `request`.
+        Some((None, "request")) => return value.arguments().len() >= 2,
+        _ => {}
+    }
+
+    let sources = match value.variable() {
+        Some(variable) => variable.only_value().into_iter().collect(),
+        None => value.callee().map(Node::results).unwrap_or_default(),
+    };
+    depth > 0 && !sources.is_empty() && sources.into_iter().all(|source| is_response(source, depth - 1))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::{assert_fixed, assert_reported, assert_silent};
+
+    #[test]
+    fn the_status_of_a_response_is_reported() {
+        assert_fixed(
+            "warning.response_status",
+            r#"http::get("u").status"#,
+            r#"http::get("u").code"#,
+        );
+        assert_reported(
+            "warning.response_status",
+            &[
+                r#"fn f(server) { let response = server.request("GET", "/"); response.status == 200 }"#,
+                r#"fn fetch() { arango::get_raw("/") } fetch().statusCode"#,
+            ],
+        );
+    }
+
+    #[test]
+    fn the_status_in_a_body_is_not() {
+        assert_silent(&[
+            r#"arango::get("/").status"#,
+            r#"json::parse(http::get("u").body).status"#,
+            r#"let response = http::get("u"); response.status = 1; response.status"#,
+            "fn f() { f() } f().status",
+        ]);
+    }
+}
