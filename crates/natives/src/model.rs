@@ -195,7 +195,11 @@ pub mod natives {
             Source::Live(agency.clone()).snapshot_of(&paths.iter().map(ImmutableString::as_str).collect::<Vec<_>>())?
         } else if let Some(dump) = source.read_lock::<Dump>() {
             snapshot_of_dump(run, &dump)?
-        } else if source.is_map() {
+        } else if let Some(map) = source.read_lock::<Map>() {
+            ensure!(
+                !map.contains_key("archive"),
+                "this map describes a dump: write model::read(dump::open(taken))"
+            );
             Snapshot::of_dump(to_json(&source)?.into(), None, Agents::default())
         } else {
             return Err(NativeError::wrong_type("the source must be an Agency, a Dump or a map"));

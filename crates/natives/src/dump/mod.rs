@@ -69,14 +69,20 @@ pub(crate) fn open_dump_with(
         .map_err(|error| read_error(run, error, convert))
 }
 
+/// The path of a dump, which is given as such or as the result of `dump::agency`.
+fn path_of(source: &Dynamic, subject: &str) -> Result<String> {
+    let archive = source
+        .read_lock::<Map>()
+        .and_then(|taken| taken.get("archive").cloned());
+    let path = archive.unwrap_or_else(|| source.clone()).into_string();
+    path.map_err(|_| argument::wrong_type(subject, "a path or the result of dump::agency", source))
+}
+
 /// Reads the tree of a `Dump`, or of the dump at a path; `subject` names the argument in errors.
 fn tree_of(run: &Run, source: &Dynamic, subject: &str, agent: Option<&str>) -> Result<agencysh_agency::Value> {
     let dump = match source.clone().try_cast::<agencysh_dump::Dump>() {
         Some(dump) => dump,
-        None => {
-            let path = argument::string(source, &format!("{subject}, unless it is a Dump,"))?;
-            open_dump(run, &path)?
-        }
+        None => open_dump(run, &path_of(source, subject)?)?,
     };
     read_part(run, |check| dump.tree(agent, check))
 }
@@ -107,7 +113,8 @@ pub mod natives {
     /// let taken = dump::agency(agency, #{ output: directory, reason: "to see" });
     /// assert::equal(taken.archive, `${directory}/agencydump_${cluster::current().number}.zip`);
     /// assert(taken.errors.is_empty() && "agencyPlan_agent1.json" in taken.files);
-    /// assert::equal(dump::open(taken.archive).tree().arango.Test.password, "***");
+    /// assert::equal(dump::open(taken).tree().arango.Test.password, "***");
+    /// assert::equal(dump::diff(taken, taken.archive), []);
     /// ```
     #[options(COMMON_OPTIONS, "timeout", "reason")]
     fn agency(run: &Run, agency: Dynamic, options: CallOptions) -> Result<Map> {
@@ -136,8 +143,9 @@ pub mod natives {
 
     /// Opens a dump: a zip archive, a gzip or plain JSON file, or a directory; recordings of other tools, too.
     ///
-    /// `dump::open(path: string) -> Dump`
+    /// `dump::open(path: string | map) -> Dump`
     ///
+    /// The result of `dump::agency` stands for the path of its archive.
     /// Each file in it may have up to 4 GiB. `-` is the standard input; pipes and devices are read completely.
     /// Errors: `dump.unreadable` (number 14), `dump.malformed` (37), `permission.files` (11).
     ///
@@ -146,14 +154,15 @@ pub mod natives {
     /// fs::write(path, `{"agency": {"arango": {"a": 1}}, "log": []}`);
     /// assert::equal(dump::open(path).tree().arango.a, 1);
     /// ```
-    fn open(run: &Run, path: &str) -> Result<Dump> {
-        open_dump(run, path)
+    fn open(run: &Run, path: Dynamic) -> Result<Dump> {
+        open_dump(run, &path_of(&path, "the dump")?)
     }
 
     /// Returns the differences between the trees of two dumps, sorted by path.
     ///
-    /// `dump::diff(before: Dump | string, after: Dump | string, options?: map) -> array`
+    /// `dump::diff(before: Dump | string | map, after: Dump | string | map, options?: map) -> array`
     ///
+    /// A dump may also be given as for `dump::open`.
     /// Option `agent` selects the tree, as for `tree`. Each element is a map of `path`, `before` and `after`; `before`
     /// or `after` is omitted if there was no such value. Arrays are compared as a whole.
     /// Errors: those of `dump::open` and `tree`.
