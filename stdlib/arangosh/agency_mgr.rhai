@@ -214,7 +214,10 @@ fn dumpAgencyIfNotYet(forceTerminate, timeoutReached) {
 ///
 /// `agency_mgr::delaySupervisionFailoverActions(seconds: integer) -> ()`
 fn delaySupervisionFailoverActions(seconds) {
-    cluster::current().configure_agents(#{ delayAddFollower: seconds, delayFailedFollower: seconds });
+    cluster::current().configure_agents(#{
+        supervision_delay_add_follower: seconds,
+        supervision_delay_failed_follower: seconds,
+    });
 }
 
 /// Lists the ids of the DB-servers.

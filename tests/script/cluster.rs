@@ -356,18 +356,18 @@ fn settings_are_applied_to_all_agents_and_can_be_restored() {
     simulate(
         r#"
         let c = cluster::launch(#{ agents: 3 });
-        let before = c.configure_agents(#{ delayAddFollower: 4, gracePeriod: 7.5 });
+        let before = c.configure_agents(#{ supervision_delay_add_follower: 4, supervision_grace_period: 7.5 });
         assert::equal(before.keys(), ["agent1", "agent2", "agent3"]);
-        assert::equal(before.agent2, #{ delayAddFollower: 0, gracePeriod: 10.0 });
+        assert::equal(before.agent2, #{ supervision_delay_add_follower: 0, supervision_grace_period: 10.0 });
         let during = c.configure_agents(before);
-        assert::equal(during.agent3, #{ delayAddFollower: 4, gracePeriod: 7.5 });
+        assert::equal(during.agent3, #{ supervision_delay_add_follower: 4, supervision_grace_period: 7.5 });
 
-        assert::throws(|| c.configure_agents(#{ delayAddFollower: -1 }), "argument.invalid");
+        assert::throws(|| c.configure_agents(#{ supervision_delay_add_follower: -1 }), "argument.invalid");
         assert::throws(|| c.configure_agents(#{ delay: 1 }), "argument.invalid");
 
         // all agents are tried even if one does not respond
         c.find("agent2").stop();
-        assert::equal(c.configure_agents(#{ okThreshold: 4 }).keys(), ["agent1", "agent3"]);
+        assert::equal(c.configure_agents(#{ supervision_ok_threshold: 4 }).keys(), ["agent1", "agent3"]);
 
         let levels = c.set_log_level("agent", "agency", "trace");
         assert::equal(levels.keys(), ["agent1", "agent3"]);

@@ -115,7 +115,8 @@ fn md85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
 
     let script = format!(
         r#"let cluster = cluster::adopt(#{{ agents: {:?} }});
-        let error = assert::throws(|| cluster.configure_agents(#{{ delayAddFollower: 5 }}), "cluster.not_configured");
+        let changes = #{{ supervision_delay_add_follower: 5 }};
+        let error = assert::throws(|| cluster.configure_agents(changes), "cluster.not_configured");
         error.context.failures.len()"#,
         agents.each_ref().map(|agent| &agent.url)
     );

@@ -78,7 +78,7 @@ fn test_m67_a_delay_reaches_every_agent_and_can_be_set_back() {
     });
 
     agencyMgr::delaySupervisionFailoverActions(3);
-    let previous = cluster.configure_agents(#{ delayAddFollower: 5 });
+    let previous = cluster.configure_agents(#{ supervision_delay_add_follower: 5 });
     assert::equal(delays.call(), [5, 5, 5]);
 
     cluster.configure_agents(previous);

@@ -25,16 +25,25 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Default timeout of a shutdown, for all servers together.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(666);
 
-/// Settings of agents, and their names in the response of `GET /_api/agency/config`.
-const AGENT_SETTINGS: [(&str, &str); 5] = [
-    ("delayAddFollower", "supervision delay add follower job time"),
-    ("delayFailedFollower", "supervision delay failed follower job time"),
+/// Settings of agents: our option, its name in `PUT /_api/agency/config`, and its name in the response to `GET`.
+const AGENT_SETTINGS: [(&str, &str, &str); 5] = [
     (
+        "supervision_delay_add_follower",
+        "delayAddFollower",
+        "supervision delay add follower job time",
+    ),
+    (
+        "supervision_delay_failed_follower",
+        "delayFailedFollower",
+        "supervision delay failed follower job time",
+    ),
+    (
+        "supervision_failed_leader_adds_follower",
         "failedLeaderAddsFollower",
         "supervision FailedLeader job adds a new follower",
     ),
-    ("gracePeriod", "supervision grace period"),
-    ("okThreshold", "supervision ok threshold"),
+    ("supervision_grace_period", "gracePeriod", "supervision grace period"),
+    ("supervision_ok_threshold", "okThreshold", "supervision ok threshold"),
 ];
 
 /// Checks that the run may control the servers of a cluster. Those inside this process need no permission.
@@ -120,12 +129,17 @@ fn change_all(
         .with_context("previous", previous))
 }
 
-/// Validates a setting. This happens before the first request, because agents ignore invalid values.
+/// Validates settings. This happens before the first request, because agents ignore invalid values.
+fn check_settings(settings: &Map) -> Result<()> {
+    check_keys(settings, &AGENT_SETTINGS.map(|(key, ..)| key))?;
+    settings.iter().try_for_each(|(key, value)| check_setting(key, value))
+}
+
 fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
     let number = as_float(value);
     let (is_valid, expected) = match key {
-        "failedLeaderAddsFollower" => (value.is_bool(), "a boolean"),
-        "delayAddFollower" | "delayFailedFollower" => (
+        "supervision_failed_leader_adds_follower" => (value.is_bool(), "a boolean"),
+        "supervision_delay_add_follower" | "supervision_delay_failed_follower" => (
             number.is_some_and(|number| number >= 0.0 && number.fract() == 0.0),
             "a whole number of seconds from 0 on",
         ),
@@ -143,11 +157,14 @@ fn check_setting(key: &str, value: &Dynamic) -> Result<()> {
 fn configure_agent(run: &Run, agent: &ServerHandle, changes: &Map) -> Result<Dynamic> {
     let path = "/_api/agency/config";
     let before = send(agent, "GET", path, None, run)?;
-    let body = to_json(&Dynamic::from_map(changes.clone()))?;
+    let settings = AGENT_SETTINGS
+        .iter()
+        .filter_map(|(key, name, _)| Some(((*name).into(), changes.get(*key)?.clone())));
+    let body = to_json(&Dynamic::from_map(settings.collect()))?;
     send(agent, "PUT", path, Some(&body), run)?;
 
-    let changed = AGENT_SETTINGS.iter().filter(|(key, _)| changes.contains_key(*key));
-    let previous = changed.filter_map(|(key, label)| {
+    let changed = AGENT_SETTINGS.iter().filter(|(key, ..)| changes.contains_key(*key));
+    let previous = changed.filter_map(|(key, _, label)| {
         let value = before.get("configuration")?.get(label)?;
         Some(((*key).into(), from_json(value.clone())))
     });
@@ -615,8 +632,9 @@ pub mod natives {
     ///
     /// `cluster.configure_agents(changes: map) -> map`
     ///
-    /// `changes` has any of `gracePeriod`, `okThreshold`, `delayAddFollower`, `delayFailedFollower` (seconds; the
-    /// delays in whole seconds) and `failedLeaderAddsFollower`; or it is the result of an earlier call, which is
+    /// `changes` has any of `supervision_grace_period`, `supervision_ok_threshold`, `supervision_delay_add_follower`,
+    /// `supervision_delay_failed_follower` (seconds; the delays in whole seconds) and
+    /// `supervision_failed_leader_adds_follower`; or it is the result of an earlier call, which is
     /// restored. Returns the previous values by agent name. To delay the replacement of a failed follower, set both
     /// delays, because either job replaces it.
     /// Errors: `argument.invalid` (10) before any agent is changed; `cluster.not_configured` (4) after all were tried,
@@ -625,20 +643,24 @@ pub mod natives {
     ///
     /// ```rhai
     /// let cluster = cluster::current();
-    /// let before = cluster.configure_agents(#{ delayAddFollower: 7 });
-    /// assert::equal(before.agent1.delayAddFollower, 0);
-    /// assert::equal(cluster.configure_agents(before).agent1.delayAddFollower, 7);
+    /// let before = cluster.configure_agents(#{ supervision_delay_add_follower: 7 });
+    /// assert::equal(before.agent1.supervision_delay_add_follower, 0);
+    /// assert::equal(cluster.configure_agents(before).agent1.supervision_delay_add_follower, 7);
     /// ```
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map) -> Result<Map> {
         run.require(Permission::AgencyWrites)?;
         let known = cluster.servers_with(Role::Agent)?;
         // If the keys are names of agents, the argument is the result of an earlier call.
         let is_restore = !changes.is_empty() && changes.keys().all(|key| known.iter().any(|agent| agent.name == **key));
-        if !is_restore {
-            check_keys(&changes, &AGENT_SETTINGS.map(|(key, _)| key))?;
-            for (key, value) in &changes {
-                check_setting(key, value)?;
+        if is_restore {
+            for (agent, own) in changes.iter().filter(|(_, own)| !own.is_unit()) {
+                let settings = own
+                    .read_lock::<Map>()
+                    .ok_or_else(|| argument::wrong_type(agent, "a map", own))?;
+                check_settings(&settings)?;
             }
+        } else {
+            check_settings(&changes)?;
         }
 
         let agents = running_servers(cluster, Some(Role::Agent))?;
