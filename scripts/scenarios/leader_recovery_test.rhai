@@ -2,9 +2,8 @@
 
 import "agency/recovery" as recovery;
 import "db" as db;
-import "testing" as testing;
 
-testing::skip_without("replication2");
+test::skip_without("replication2");
 
 fn cluster() { #{ dbservers: 3, coordinators: 1 } }
 

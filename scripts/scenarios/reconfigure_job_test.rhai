@@ -2,9 +2,8 @@
 
 import "agency/logs" as logs;
 import "db" as db;
-import "testing" as testing;
 
-testing::skip_without("replication2");
+test::skip_without("replication2");
 
 fn cluster() { #{ dbservers: 4, coordinators: 1, supervision_frequency: 0.5 } }
 

@@ -3,9 +3,8 @@
 import "agency/logs" as logs;
 import "agency/servers" as servers;
 import "db" as db;
-import "testing" as testing;
 
-testing::skip_without("replication2");
+test::skip_without("replication2");
 
 fn cluster() { #{ dbservers: 3, coordinators: 1, supervision_ok_threshold: 1.5, supervision_grace_period: 3 } }
 

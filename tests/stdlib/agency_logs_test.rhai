@@ -5,10 +5,9 @@ import "agency/logs" as logs;
 import "agency/recovery" as recovery;
 import "agency/servers" as servers;
 import "db" as db;
-import "testing" as testing;
 import "wait" as wait;
 
-testing::skip_without("replication2");
+test::skip_without("replication2");
 
 const FLAGS = #{ allowedAsLeader: true, allowedInQuorum: true, forced: false };
 

@@ -7,7 +7,6 @@ import "arangosh/instance_manager" as instanceManager;
 import "arangosh/internal" as internal;
 import "arangosh/test_helper" as helper;
 import "assert" as assert;
-import "testing" as testing;
 
 fn cluster() {
     #{ agents: 1, dbservers: 2, coordinators: 1 }
@@ -25,7 +24,7 @@ fn points() {
 }
 
 fn test_failure_points_go_to_the_servers_that_match() {
-    testing::skip_without("failure_points");
+    test::skip_without("failure_points");
     let second = helper::getDBServers()[1];
     assert(instanceManager::debugCanUseFailAt() && helper::debugCanUseFailAt(second.url));
     assert(internal::debugCanUseFailAt());
@@ -56,7 +55,7 @@ fn test_a_failure_point_needs_a_name_and_a_server() {
 }
 
 fn test_a_suspended_server_is_cleared_when_it_resumes() {
-    testing::skip_without("failure_points");
+    test::skip_without("failure_points");
     let server = helper::getDBServers()[0];
     let kept = "LogicalCollection::truncate";
     let removed = "SynchronizeShard::disable";
@@ -75,7 +74,7 @@ fn test_a_suspended_server_is_cleared_when_it_resumes() {
 }
 
 fn test_a_terminated_server_has_ended_and_is_skipped() {
-    testing::skip_without("failure_points");
+    test::skip_without("failure_points");
     let server = helper::getDBServers()[1];
     server.debugSetFailAt("LogicalCollection::truncate");
     server.debugTerminate();

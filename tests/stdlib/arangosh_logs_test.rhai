@@ -5,9 +5,8 @@ import "arangosh/db" as db;
 import "arangosh/instance_manager" as instanceManager;
 import "arangosh/test_helper" as helper;
 import "assert" as assert;
-import "testing" as testing;
 
-testing::skip_without("replication2");
+test::skip_without("replication2");
 
 const CONFIG = #{ writeConcern: 2, softWriteConcern: 2, waitForSync: false };
 

@@ -1,10 +1,9 @@
 //! Network partitions in scripts.
 
 import "assert" as assert;
-import "testing" as testing;
 import "wait" as wait;
 
-testing::skip_without("faults");
+test::skip_without("faults");
 
 fn cluster() {
     #{ agents: 3, dbservers: 2, coordinators: 1 }

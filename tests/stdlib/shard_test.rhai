@@ -1,7 +1,6 @@
 //! Shards and the waits of a cluster, with both replication versions.
 
 import "db" as db;
-import "testing" as testing;
 
 fn cluster() {
     #{ agents: 1, dbservers: 4, coordinators: 1 }
@@ -53,7 +52,7 @@ fn test_failovers_with_replication_version_1() {
 }
 
 fn test_failovers_with_replication_version_2() {
-    testing::skip_without("replication2");
+    test::skip_without("replication2");
     if cluster::current().capabilities().real_servers {
         // a DB-server of 3.12.7-devel that held a replicated log was seen to crash at its restart
         survive_two_failovers(orders("2", 3), |server| server.suspend(), |server| server.resume());
@@ -74,7 +73,7 @@ fn test_a_failover_that_is_over_already_counts_once() {
 }
 
 fn test_the_state_before_a_fault_ends_no_wait() {
-    testing::skip_without("faults");
+    test::skip_without("faults");
     let c = cluster::current();
     let shard = orders("1", 2).shard("first");
     let follower = shard.followers()[0];

@@ -1,7 +1,6 @@
 //! Healthy work. None of it may raise an alarm, neither at its end nor at any index of the agency's log.
 
 import "shop" as shop;
-import "testing" as testing;
 import "truth" as truth;
 
 fn cluster() { shop::layout() + #{ dbservers: 4 } }
@@ -14,7 +13,7 @@ fn test_a_new_cluster() {
 fn test_work_with_replication_1() { work("1"); }
 
 fn test_work_with_replication_2() {
-    testing::skip_without("replication2");
+    test::skip_without("replication2");
     work("2");
 }
 
