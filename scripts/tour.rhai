@@ -51,7 +51,7 @@ agency.watch("Tour/light", |light| {
     // Each change causes the next.
     agency::current().set("Tour/light", next[light]);
     false
-}, 10);
+}, #{ timeout: 10 });
 
 heading("An election");
 let leader = cluster.leader();

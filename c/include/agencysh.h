@@ -154,7 +154,7 @@ extern "C" {
  * `log_levels` such as "agency=debug"; `module_folders`, `modules` (scripts by name); `temp_dir`; `pretty`, `color`;
  * `permissions`: "none" (the default), "all", or an object of `files`, `network`, `environment` (true, or an array
  * each), `ports`, `processes`, `read_only`; `limits`: `operations`, `string_size`, `array_size`, `map_size`,
- * `call_depth`, `output`.
+ * `call_depth`, `output`; `backoff`: `initial`, `factor`, `max`, `jitter`.
  */
 agencysh_builder *agencysh_builder_new(const char *settings_json, agencysh_error **error);
 

@@ -97,7 +97,7 @@ unsafe fn configure(
 /// `log_levels` such as "agency=debug"; `module_folders`, `modules` (scripts by name); `temp_dir`; `pretty`, `color`;
 /// `permissions`: "none" (the default), "all", or an object of `files`, `network`, `environment` (true, or an array
 /// each), `ports`, `processes`, `read_only`; `limits`: `operations`, `string_size`, `array_size`, `map_size`,
-/// `call_depth`, `output`.
+/// `call_depth`, `output`; `backoff`: `initial`, `factor`, `max`, `jitter`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn agencysh_builder_new(settings_json: *const c_char, error: *mut *mut Error) -> *mut Builder {
     let body = || {

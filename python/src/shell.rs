@@ -74,7 +74,7 @@ impl Shell {
     #[pyo3(
         signature = (*_arguments, **_settings),
         text_signature = "(*, launch=None, endpoints=None, coordinator=None, topology=None, \
-                          cluster=None, deadline=None, timeout=None, connect_timeout=None, database=None, \
+                          cluster=None, deadline=None, timeout=None, connect_timeout=None, backoff=None, database=None, \
                           arguments=None, permissions=None, limits=None, seed=None, log_levels=None, modules=None, \
                           module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None, \
                           username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, \
@@ -90,8 +90,8 @@ impl Shell {
     }
 
     #[pyo3(signature = (
-        *, launch=None, endpoints=None, coordinator=None, topology=None, cluster=None, deadline=None,
-        timeout=None, connect_timeout=None, database=None, arguments=None, permissions=None, limits=None, seed=None,
+        *, launch=None, endpoints=None, coordinator=None, topology=None, cluster=None, deadline=None, timeout=None,
+        connect_timeout=None, backoff=None, database=None, arguments=None, permissions=None, limits=None, seed=None,
         log_levels=None, modules=None, module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None,
         username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, color=None,
         functions=None, output=None,
@@ -108,6 +108,7 @@ impl Shell {
         deadline: Option<Bound<'py, PyAny>>,
         timeout: Option<Bound<'py, PyAny>>,
         connect_timeout: Option<Bound<'py, PyAny>>,
+        backoff: Option<Bound<'py, PyAny>>,
         database: Option<Bound<'py, PyAny>>,
         arguments: Option<Bound<'py, PyAny>>,
         permissions: Option<Bound<'py, PyAny>>,
@@ -145,6 +146,7 @@ impl Shell {
             deadline,
             timeout,
             connect_timeout,
+            backoff,
             database,
             arguments,
             permissions,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_control::RunControl;
+use agencysh_control::{Backoff, RunControl};
 use agencysh_natives::ChildShell;
 use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
@@ -49,6 +49,7 @@ impl WarningSink {
 pub struct HostBuilder {
     pub(super) target: Target,
     pub(super) timeout: Option<Duration>,
+    pub(super) backoff: Backoff,
     pub(super) target_settings: SharedTargetSettings,
     pub(super) context: NativeContextBuilder,
     pub(super) warnings: Option<WarningSink>,
@@ -92,6 +93,12 @@ impl HostBuilder {
     /// For running agents [`ClientOptions`](crate::client::ClientOptions) contains the timeout of operations.
     pub fn operation_timeout(mut self, timeout: impl Into<Option<Duration>>) -> Self {
         self.target_settings.operation_timeout = timeout.into();
+        self
+    }
+
+    /// The policy for the pauses of all retries and waits. Scripts can change it with `wait::set_backoff`.
+    pub fn backoff(mut self, backoff: Backoff) -> Self {
+        self.backoff = backoff;
         self
     }
 
@@ -348,6 +355,7 @@ impl HostBuilder {
         let builder = self.clone().permissions(permissions.clone());
         let exit = ExitRequest::default();
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
+        control.set_backoff(self.backoff);
         if let Some(hook) = self.while_waiting {
             control.set_wait_hook(hook);
         }

@@ -35,6 +35,9 @@ fn main(args) {
     if args.count != () && args.count < 1 {
         throw errors::of_kind("usage.arguments", `--count must be at least 1, not ${args.count}`, #{});
     }
+    if args.seconds != () && args.seconds <= 0 {
+        throw errors::of_kind("usage.arguments", `--seconds must be greater than 0; use 'get' to read a value once`);
+    }
 
     let seconds = args.seconds ?? FOREVER_SECONDS;
     let path = args.path;
@@ -47,7 +50,7 @@ fn main(args) {
         printed += 1;
         code = if program.is_empty() { print_line(value) } else { run(program, path, value) };
         code != 0 || printed == count
-    }, seconds);
+    }, #{ timeout: seconds });
     code
 }
 

@@ -183,7 +183,7 @@ fn invalid_script_files_are_reported_once() {
 
 #[test]
 fn a_watch_rejects_a_callback_result_that_is_no_boolean() {
-    let result = agencysh(&["--embedded=1", "eval", "agency::current().watch(\"x\", |v| 1, 5)"]);
+    let result = agencysh(&["--embedded=1", "eval", "agency::current().watch(\"x\", |v| 1)"]);
     assert!(result.stderr.contains("must return a boolean or ()"), "{result:?}");
 }
 
@@ -196,7 +196,7 @@ fn exit_ends_the_run_wherever_it_is_called() {
         "[1, 2].map(|x| exit(9)); 1",
         "eval(\"exit(9)\"); 1",
         "import \"leaves\" as leaves; 1",
-        "agency::current().watch(\"x\", |v| exit(9), 5); 1",
+        "agency::current().watch(\"x\", |v| exit(9)); 1",
         "agency::current().update(\"x\", |v| exit(9)); 1",
     ] {
         let folder = folder.path().to_string_lossy().into_owned();

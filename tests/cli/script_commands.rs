@@ -870,7 +870,7 @@ fn the_source_of_a_command_runs_as_a_script() {
     assert!(help.stdout.contains("Usage: agencysh run mine.rhai"), "{help:?}");
     assert_output(&agencysh(&["run", &file]), 2, "", "<PATH>");
 
-    assert!(agencysh(&["doc", "wait", "--source"]).stdout.contains("fn poll("));
+    assert!(agencysh(&["doc", "db", "--source"]).stdout.contains("fn query("));
     assert_output(&agencysh(&["doc", "gett", "--source"]), 1, "", "did you mean 'get'?");
 }
 

@@ -27,7 +27,7 @@ const OPERATIONS: &str = r#"
     a.set(long_path, deep);
     let results = #{ deep: `${a.get("Deep")}`.len, data: a.get("Test/data"), whole: type_of(a.get("Test/data/whole")) };
     results.tree = a.tree("Test").data.half;
-    results.poll = a.poll(first, 1).log[0].operations;
+    results.poll = a.poll(first).log[0].operations;
     results.failed = a.write([[#{ "Test/x": 1 }, #{ "Test/x": 2 }]]).code;
     let written = a.write([[#{ "Test/x": 1 }, #{}, "my-id"]]).results[0];
     results.inquired = a.inquire(["my-id", "other"]) == [written, 0];

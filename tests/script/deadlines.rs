@@ -90,7 +90,7 @@ fn h24_a_server_that_never_responds() {
         format!("agency::connect(#{{ endpoints: \"{address}\" }}).read(\"/\")"),
         format!("agency::connect(#{{ endpoints: \"{address}\" }}).set(\"x\", 1)"),
         format!("agency::connect(#{{ endpoints: \"{address}\" }}).health()"),
-        format!("agency::connect(#{{ endpoints: \"{address}\" }}).poll(0, 20)"),
+        format!("agency::connect(#{{ endpoints: \"{address}\" }}).poll(0)"),
     ] {
         assert_stops(&script, &script);
     }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use agencysh::client::Backoff;
 use agencysh::host::HostError;
 
 use crate::mock_network::{MockNetwork, VirtualServer};
@@ -27,11 +28,61 @@ fn m1_md15_pauses_grow_and_only_the_timeout_ends_a_wait() {
     let (last, earlier) = times.split_last().unwrap();
 
     assert_eq!(earlier[0], 0.0, "the first attempt is immediate");
-    for pair in earlier.windows(2) {
-        let expected = (pair[0] / 10.0).clamp(0.1, 1.0);
-        assert!((pair[1] - pair[0] - expected).abs() < 0.002, "{pair:?}");
+    let pauses: Vec<f64> = earlier.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    for (retries, pause) in (0..).zip(&pauses) {
+        let full = (0.01 * 2_f64.powi(retries)).min(0.5);
+        assert!((full / 2.0..full + 0.002).contains(pause), "{retries}: {pause}");
     }
     assert!((600.0..600.11).contains(last), "{last}");
+}
+
+#[test]
+fn the_policy_of_the_embedder_or_the_script_paces_waits_and_the_client() {
+    let network = MockNetwork::new();
+    let agent = network.serve(|_| json(503, r#"{"message":"No leader"}"#));
+    let backoff = Backoff {
+        initial: Duration::from_secs(1),
+        max: Duration::from_secs(4),
+        jitter: false,
+        ..Backoff::default()
+    };
+    let host = network.host().backoff(backoff).build().unwrap();
+
+    host.eval("wait::poll(|| false, #{ attempts: 5 })").unwrap_err();
+    assert_eq!(network.elapsed().as_secs(), 1 + 2 + 4 + 4);
+
+    let read = format!("agency::connect(#{{ endpoints: {:?} }}).get(`x`)", agent.url);
+    host.eval(&format!("wait::set_backoff(#{{ initial: 7 }}); {read}"))
+        .unwrap_err();
+    assert_eq!(agent.requests().len(), 5, "one every 7 s, for 30 s");
+}
+
+#[test]
+fn a_timeout_keeps_the_kind_of_its_cause_and_a_deadline_has_one_kind() {
+    let network = MockNetwork::new();
+    let server = network.serve(|_| MockResponse::Hang);
+    let host = network.host().build().unwrap();
+
+    for (action, cause) in [
+        ("time::sleep(60)", "wait.timeout"),
+        ("wait::poll(|| false)", "wait.timeout"),
+        ("http::get(url)", "http.timeout"),
+        ("agency::connect(#{ endpoints: url }).get(`x`)", "agency.timeout"),
+        (
+            "cluster::adopt(#{ agents: [url] }).wait_until_healthy()",
+            "agency.timeout",
+        ),
+    ] {
+        for (call, kind) in [
+            (format!("wait::retry(|| {action}, #{{ timeout: 2 }})"), cause),
+            (format!("time::with_deadline(2, || {action})"), "deadline.script"),
+        ] {
+            let start = network.elapsed();
+            let code = format!("let url = {:?}; assert::throws(|| {call}).kind", server.url);
+            assert_eq!(host.eval(&code).unwrap().to_json().unwrap(), kind, "{call}");
+            assert_eq!((network.elapsed() - start).as_secs(), 2, "{call}");
+        }
+    }
 }
 
 #[test]
@@ -41,7 +92,7 @@ fn m8_the_earliest_deadline_ends_a_wait() {
          catch (e) {
              return #{ kind: e.kind, reason: e.context.reason, label: e.context.label, end: time::monotonic() - begin };
          }");
-    assert_eq!(value["kind"], "deadline.reached");
+    assert_eq!(value["kind"], "deadline.script");
     assert_eq!(value["reason"], "not yet");
     assert_eq!(value["label"], "it");
     assert!((value["end"].as_f64().unwrap() - 0.7).abs() < 1e-6);
@@ -71,7 +122,7 @@ fn m9_an_inner_deadline_ends_with_its_function_and_never_extends_the_outer_one()
     let seconds = |name: &str| value[name].as_f64().unwrap();
     assert!((seconds("inside") - 10.0).abs() < 1e-6);
     assert!((seconds("after") - 10.0).abs() < 1e-6);
-    assert_eq!(value["kind"], "deadline.reached");
+    assert_eq!(value["kind"], "deadline.script");
     assert!((seconds("after_error") - 8.0).abs() < 1e-6, "{value}");
     assert!((seconds("deep") - 3.0).abs() < 1e-6);
 }

@@ -30,7 +30,7 @@ fn next_index() { agency::current().increment("Test/mark") + 1 }
 
 /// Lists the operations of the transactions since `index` that have written a key.
 fn writes(index, key) {
-    let transactions = agency::current().poll(index, 1).log.map(|entry| entry.operations);
+    let transactions = agency::current().poll(index, #{ timeout: 1 }).log.map(|entry| entry.operations);
     transactions.filter(|operations| `/arango/${key}` in operations)
 }
 

@@ -6,7 +6,7 @@ import "arangosh/agency_mgr" as agencyMgr;
 fn cluster() { #{ agents: 1 } }
 
 /// The operations of the log entry at an index.
-private fn logged(index) { agency::current().poll(index, 1).log[0].operations }
+private fn logged(index) { agency::current().poll(index, #{ timeout: 1 }).log[0].operations }
 
 fn test_m31_missing_keys_and_null_are_distinguished() {
     let agency = agency::current();

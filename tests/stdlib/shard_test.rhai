@@ -110,7 +110,7 @@ fn test_a_timeout_says_what_was_awaited_and_what_was_seen() {
     // a real server may be shown with its short name, too
     let name = leader.name + "(/DBServer[0-9]+)?";
     assert::matches(error.context.reason, `^${name} is still the leader; replicas: ${name} .stopped, FAILED.`);
-    assert::throws(|| time::with_deadline(1, || shard.wait_for_failover()), "deadline.reached");
+    assert::throws(|| time::with_deadline(1, || shard.wait_for_failover()), "deadline.script");
 }
 
 fn test_shards_are_found_until_they_are_dropped() {

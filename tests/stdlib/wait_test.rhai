@@ -1,7 +1,5 @@
 //! The results and errors of waits (agency-manager.md). Their timing is tested in `tests/script/waits.rs`.
 
-import "wait" as wait;
-
 fn cluster() { #{ agents: 1 } }
 
 /// Returns a function that throws `error` at its first call, and returns `result` from then on.
@@ -28,38 +26,40 @@ fn test_m6_only_temporary_errors_are_waited_out() {
     for temporary in [error.call("agency.no_leader", ()), error.call("arango.error", 503)] {
         assert::equal(wait::retry(failing_once(temporary, 7)), 7);
     }
-    for permanent in [error.call("agency.unauthorized", 401), error.call("agency.unknown_outcome", 503)] {
+    let after_a_change = errors::of_kind("agency.no_leader", "no", #{ outcome: "changed" });
+    for permanent in [error.call("arango.error", 501), error.call("agency.unknown_outcome", 503), after_a_change] {
         assert::throws(|| wait::poll(failing_once(permanent, true)), permanent.kind);
         assert::equal(wait::retry(failing_once(permanent, 7), #{ kinds: [permanent.kind] }), 7);
     }
 }
 
-fn test_m8_a_deadline_that_passes_during_a_check_is_reported_as_reached() {
+fn test_m8_a_deadline_that_passes_during_a_check_ends_the_wait() {
     let slow_check = || { time::sleep(1); "not yet" };
-    assert::throws(|| time::with_deadline(0.05, || wait::poll(slow_check)), "deadline.reached");
+    assert::throws(|| time::with_deadline(0.05, || wait::poll(slow_check)), "deadline.script");
 }
 
 fn test_wrong_arguments_are_explained() {
     assert::contains(assert::throws(|| wait::poll(1 == 2)).message, "write ||");
     assert::contains(assert::throws(|| wait::poll(|| true, #{ tmeout: 3 })).message, "did you mean 'timeout'");
+    for options in [#{ timeout: 0 }, #{ attempts: 0 }, #{ backoff: #{ factor: 0.5 } }, #{ backoff: #{ initial: 0 } }] {
+        assert::throws(|| wait::poll(|| true, options), "argument.invalid");
+    }
 }
 
 fn test_a_watched_change_ends_the_pause() {
-    let start = time::monotonic();
-    wait::poll(|| agency::current().cas_add("Test/tries", 1) == 5, #{ watch: ["Test/tries"] });
-
-    // Five full pauses would take 0.5 s. Only simulated time is exact enough to tell.
-    assert(cluster::current().backend != "simulated" || time::monotonic() - start < 0.4);
+    let agency = agency::current();
+    let count_up = || agency.update("Test/tries", |tries| (tries ?? 0) + 1) == 5;
+    wait::poll(count_up, #{ watch: ["Test/tries"], backoff: #{ initial: 1000 } });
 }
 
 fn test_only_watched_paths_count_as_changes() {
-    let agency = agency::current();
-    let changes = agency.changes("Test/watched");
-    assert(changes.wait(30), "the first wait ends when the agency has responded");
+    let calls = 0;
+    let write_elsewhere = || {
+        calls += 1;
+        agency::current().set("Test/other", calls)
+    };
+    assert::throws(|| wait::poll(write_elsewhere, #{ watch: ["Test/watched"], backoff: #{ initial: 9 }, timeout: 1 }));
 
-    agency.set("Test/other", 1);
-    assert(!changes.wait(0.05));
-
-    agency.set("Test/watched", 1);
-    assert(changes.wait(30));
+    // The second call follows the start of the subscription, and the third is at the timeout.
+    assert(calls <= 3);
 }

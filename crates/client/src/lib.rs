@@ -14,8 +14,10 @@ pub mod connection;
 pub mod http;
 mod log;
 pub mod simulation;
+mod temporary;
 pub mod unsupported;
 
 use auth::TokenError;
 pub use auth::{JwtSecret, JwtSecretError, TokenSource};
 pub use client::*;
+pub use temporary::is_temporary;

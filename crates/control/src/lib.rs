@@ -4,8 +4,10 @@
 //! its [`RunControl`], and checks it regularly. The control also carries the run's [`Environment`], so that the same
 //! code waits in real time or in the virtual time of a simulation.
 
+mod backoff;
 mod environment;
 mod run_control;
 
+pub use backoff::Backoff;
 pub use environment::{Environment, Simulation, random_seed};
 pub use run_control::{INTERRUPT_REASON, RunControl, Stop, TIMEOUT_REASON, WAIT_HOOK_INTERVAL};

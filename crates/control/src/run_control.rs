@@ -1,4 +1,4 @@
-//! The end of a run: its deadline, the script's own deadline, interrupts and limits.
+//! The end of a run: its deadline, the script's own deadline, the timeout of an operation, interrupts and limits.
 //!
 //! All waits of a run share one [`RunControl`]. They shorten their timeouts with [`RunControl::clamp`]
 //! and end as soon as [`RunControl::check`] returns an error.
@@ -15,7 +15,7 @@ use agencysh_os::detached::run_detached;
 use agencysh_os::memory::MemoryMeter;
 use agencysh_os::{POLL_INTERVAL, lock};
 
-use crate::Environment;
+use crate::{Backoff, Environment};
 
 /// Maximum time between two calls to the hook set with [`RunControl::set_wait_hook`].
 pub const WAIT_HOOK_INTERVAL: Duration = Duration::from_millis(50);
@@ -25,6 +25,12 @@ const MAX_WAIT: Duration = Duration::from_secs(24 * 3600);
 
 /// A [`RunControl::cancel_check`] reads the clock once in this many calls.
 const CALLS_PER_CHECK: u64 = 64;
+
+/// How long requests may go on after the timeout of their operation. This allows for a last attempt, or an inquiry.
+const REQUEST_OVERRUN: Duration = Duration::from_millis(200);
+
+/// How long after its timeout an operation is stopped. Its requests have ended by then, with errors that name a cause.
+const OPERATION_OVERRUN: Duration = REQUEST_OVERRUN.saturating_mul(2);
 
 /// Reason to end a run, or the script's current call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -50,6 +56,9 @@ pub enum Stop {
     /// `time::deadline_reason` returns.
     #[error("{reason}")]
     ScriptDeadline { reason: String },
+    /// An operation has outlasted its [timeout](RunControl::with_timeout); scripts can catch this.
+    #[error("the timeout of the operation has passed")]
+    Timeout,
 }
 
 impl Stop {
@@ -62,12 +71,13 @@ impl Stop {
             Self::TooMuchOutput { .. } => "limit.output",
             Self::TooMuchMemory { .. } => "limit.memory",
             Self::ScriptDeadline { .. } => "deadline.script",
+            Self::Timeout => "wait.timeout",
         }
     }
 
     /// Returns whether this ends the run even inside `try`.
     pub fn ends_run(&self) -> bool {
-        !matches!(self, Self::ScriptDeadline { .. })
+        !matches!(self, Self::ScriptDeadline { .. } | Self::Timeout)
     }
 }
 
@@ -85,6 +95,8 @@ struct RunState {
     real_end: Option<Instant>,
     /// The deadline that the script has set for itself.
     script_end: Option<Instant>,
+    /// The earliest timeout of the operations that are under way.
+    operation_end: Option<Instant>,
     /// Reason to end the run; it stays until it is cleared.
     stopped: Option<Stop>,
     interrupt_expires_script: bool,
@@ -114,12 +126,20 @@ impl RunState {
         if self.script_end.is_some_and(|end| end <= now) {
             return Err(Stop::ScriptDeadline { reason: self.reason() });
         }
+        if self.timeout_plus(OPERATION_OVERRUN).is_some_and(|end| end <= now) {
+            return Err(Stop::Timeout);
+        }
         Ok(())
     }
 
-    /// Time until the earlier of both deadlines.
+    fn timeout_plus(&self, overrun: Duration) -> Option<Instant> {
+        self.operation_end?.checked_add(overrun)
+    }
+
+    /// Time until [`Self::check`] fails.
     fn remaining(&self, now: Instant) -> Option<Duration> {
-        earlier(self.run_end, self.script_end).map(|end| end.saturating_duration_since(now))
+        let catchable = earlier(self.script_end, self.timeout_plus(OPERATION_OVERRUN));
+        earlier(self.run_end, catchable).map(|end| end.saturating_duration_since(now))
     }
 }
 
@@ -136,6 +156,7 @@ struct ControlInner {
     state: Mutex<RunState>,
     changed: Condvar,
     environment: Environment,
+    backoff: Mutex<Backoff>,
     /// Whether the state has a reason to end the run; read without a lock.
     stopped: AtomicBool,
     /// Operations of the script and of its queries in this run.
@@ -172,7 +193,7 @@ impl RunControl {
         self.inner.wait_hook.get_or_init(|| hook);
     }
 
-    /// An independent control without a deadline, but with the same environment and hook.
+    /// An independent control without a deadline, but with the same environment, hook and backoff policy.
     #[must_use]
     pub fn independent(&self) -> Self {
         let (environment, wait_hook) = (self.environment().clone(), self.inner.wait_hook.clone());
@@ -181,6 +202,7 @@ impl RunControl {
                 log: self.inner.log.clone(),
                 environment,
                 wait_hook,
+                backoff: self.backoff().into(),
                 ..ControlInner::default()
             }),
         }
@@ -204,6 +226,16 @@ impl RunControl {
     #[doc(hidden)]
     pub fn log(&self) -> Option<&LogQueue> {
         self.inner.log.get().map(Arc::as_ref)
+    }
+
+    /// The policy for the pauses of all retries and waits under this control.
+    pub fn backoff(&self) -> Backoff {
+        *lock(&self.inner.backoff)
+    }
+
+    /// Replaces the [backoff policy](Self::backoff), also for later runs.
+    pub fn set_backoff(&self, backoff: Backoff) {
+        *lock(&self.inner.backoff) = backoff;
     }
 
     /// Limits the operations of each run; a second limit is ignored.
@@ -345,6 +377,33 @@ impl RunControl {
         result
     }
 
+    /// Runs `work` as one operation, whose `timeout` covers all its requests and pauses. An operation inside another one
+    /// ends no later than that one.
+    ///
+    /// Requests and waits give up by themselves, with an error that names the cause. Anything else that is still
+    /// waiting 0.4 s after the timeout fails with [`Stop::Timeout`].
+    pub fn with_timeout<T>(&self, timeout: Duration, work: impl FnOnce() -> T) -> T {
+        let outer = lock(&self.inner.state).operation_end;
+        self.update(|state| state.operation_end = earlier(outer, self.deadline_after(Some(timeout))));
+
+        let result = work();
+
+        self.update(|state| state.operation_end = outer);
+        result
+    }
+
+    /// Time until the [timeout](Self::with_timeout) of the current operation; `None` outside of operations.
+    pub fn operation_remaining(&self) -> Option<Duration> {
+        let end = lock(&self.inner.state).operation_end?;
+        Some(end.saturating_duration_since(self.now()))
+    }
+
+    /// Shortens the timeout of a request so that it ends with the current [operation](Self::with_timeout).
+    pub fn request_timeout(&self, timeout: Duration) -> Duration {
+        let end = lock(&self.inner.state).timeout_plus(REQUEST_OVERRUN);
+        end.map_or(timeout, |end| end.saturating_duration_since(self.now()).min(timeout))
+    }
+
     /// Interrupts the run: the waiting call and all later ones fail.
     ///
     /// After [`RunControl::set_interrupt_expires_script`] it expires the script's own deadline instead.
@@ -397,7 +456,7 @@ impl RunControl {
         self.inner.stopped.load(Ordering::Relaxed)
     }
 
-    /// [`RunControl::check`] without the script's own deadline.
+    /// [`RunControl::check`] without the script's own deadline and the timeout of its operation.
     pub fn check_run(&self) -> Result<(), Stop> {
         match self.check() {
             Err(stop) if stop.ends_run() => Err(stop),
@@ -425,7 +484,7 @@ impl RunControl {
         self.now().checked_duration_since(end)
     }
 
-    /// Time until the earlier of both deadlines; `None` without one.
+    /// Time until the earliest deadline; `None` without one.
     pub fn remaining(&self) -> Option<Duration> {
         lock(&self.inner.state).remaining(self.now())
     }
@@ -448,7 +507,7 @@ impl RunControl {
     /// When the script's own deadline ends the sleep, the result is `Ok`: the next check reports it.
     ///
     /// # Errors
-    /// Returns any [`Stop`] that ends the run, or [`Stop::ScriptDeadline`] if that deadline passed before the call.
+    /// Returns any [`Stop`], but [`Stop::ScriptDeadline`] only if that deadline passed before the call.
     pub fn sleep(&self, duration: Duration) -> Result<(), Stop> {
         self.check()?;
         let wake = self.now().checked_add(duration);
@@ -459,9 +518,8 @@ impl RunControl {
         loop {
             let now = self.now();
             match self.check_state(&mut state, now) {
-                Err(stop) if stop.ends_run() => return Err(stop),
-                Err(_) => return Ok(()),
-                Ok(()) => {}
+                Err(Stop::ScriptDeadline { .. }) => return Ok(()),
+                checked => checked?,
             }
 
             let left = wake.map_or(Duration::MAX, |wake| wake.saturating_duration_since(now));

@@ -107,8 +107,8 @@ impl<'a> Names<'a> {
             let DeclarationKind::Import { path } = &declaration.kind else {
                 continue;
             };
-            if stdlib::is_assert(path) {
-                self.add_assertions(&declaration.name);
+            if let Some(namespace) = stdlib::imported_namespace(path) {
+                self.add_namespace(namespace, &declaration.name);
             }
             if let Ok((name, text)) = self.linter.interpreter.resolver.read_module(&source.name, path) {
                 let module = Source::new(name, text);
@@ -121,9 +121,9 @@ impl<'a> Names<'a> {
         }
     }
 
-    /// Adds the functions of the namespace `assert`, which a script has imported under this alias.
-    fn add_assertions(&mut self, alias: &str) {
-        for doc in reference().iter().filter(|doc| doc.namespace == stdlib::ASSERT) {
+    /// Adds the functions of a built-in namespace, which a script has imported under this alias.
+    fn add_namespace(&mut self, namespace: &str, alias: &str) {
+        for doc in reference().iter().filter(|doc| doc.namespace == namespace) {
             let parameters = doc.signature.parameters.iter();
             let names: Vec<String> = parameters.map(|parameter| parameter.name.clone()).collect();
 

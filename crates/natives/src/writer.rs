@@ -78,7 +78,7 @@ pub mod natives {
     /// The server has confirmed the keys in `acknowledged`. Those in `failed` were rejected or never sent. Those in
     /// `unknown` may have been written, as after a timeout. `errors` has the number of writes for each error message.
     /// A second call returns the same.
-    /// Errors: `deadline.reached`.
+    /// Errors: `deadline.script`.
     ///
     /// ```rhai
     /// import "db" as db;

@@ -57,7 +57,9 @@ impl From<ClientError> for NativeError {
                 .with_context("last", last.clone().map_or(Dynamic::UNIT, from_json)),
             ClientError::UnknownOutcome { client_ids, .. } => {
                 let ids: Array = client_ids.iter().map(|id| id.clone().into()).collect();
-                native.with_context("client_ids", ids)
+                native
+                    .with_context("client_ids", ids)
+                    .with_context("outcome", "unknown")
             }
             _ => native,
         }

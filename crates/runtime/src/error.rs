@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use agencysh_agency::ErrorCode;
-use agencysh_control::Stop;
+use agencysh_client::is_temporary;
+use agencysh_control::{RunControl, Stop};
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
 use super::NativeContext;
@@ -117,6 +118,12 @@ impl NativeError {
         self
     }
 
+    /// Replaces the message.
+    pub fn with_message(mut self, message: impl Into<String>) -> Self {
+        self.0.message = message.into();
+        self
+    }
+
     /// Stable dotted kind.
     pub fn kind(&self) -> &str {
         &self.0.kind
@@ -145,6 +152,11 @@ impl NativeError {
     /// Set when a deadline, a limit or an interrupt caused the error.
     pub fn stop(&self) -> Option<&Stop> {
         self.0.stop.as_ref()
+    }
+
+    /// Set when a callback of the script has raised the error.
+    pub fn script_error(&self) -> Option<&EvalAltResult> {
+        self.0.script_error.as_deref()
     }
 
     /// Returns `context` as JSON, without members that JSON cannot represent.
@@ -182,6 +194,11 @@ impl NativeError {
 
 impl From<Stop> for NativeError {
     fn from(stop: Stop) -> Self {
+        // A timeout is an ordinary failure of one operation.
+        if stop == Stop::Timeout {
+            return Self::without_number(stop.kind(), ErrorName::Error, stop.to_string());
+        }
+
         let mut error = Self::arango(stop.kind(), ErrorCode::Disabled, stop.to_string());
         error.0.stop = Some(stop);
         error
@@ -233,6 +250,10 @@ pub struct MessageAdapter(pub Option<fn(&str, &mut String)>);
 /// Adds position and function name to an error. It is a separate, cold function to keep successful calls fast.
 #[cold]
 fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAltResult> {
+    if let Ok(run) = NativeContext::of(call) {
+        error = attribute_to_deadline(error, &run.control);
+    }
+
     if let Ok(run) = NativeContext::of(call)
         && let Some(adapt) = run.extension::<MessageAdapter>().0
     {
@@ -250,6 +271,21 @@ fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAlt
     }
 
     error.with_context("func", func).into_engine_error(call.call_position())
+}
+
+/// Gives an error the kind of the script's deadline if that deadline has cut a request short. The request itself can
+/// only tell that it got no response in time.
+fn attribute_to_deadline(error: NativeError, control: &RunControl) -> NativeError {
+    let is_unanswered = is_temporary(error.kind(), None) || error.kind() == "agency.unknown_outcome";
+    if !is_unanswered || control.script_overdue().is_none() {
+        return error;
+    }
+
+    let reason = control.reason();
+    let message = format!("{reason}: {}", error.message());
+    let mut attributed = NativeError::from(Stop::ScriptDeadline { reason }).with_message(message);
+    attributed.0.context = error.0.context;
+    attributed
 }
 
 /// Returns whether a map is the error map of a built-in function.

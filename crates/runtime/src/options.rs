@@ -96,6 +96,18 @@ impl CallOptions {
         Ok(self.number(key)?.map(duration))
     }
 
+    /// Returns the option `timeout`, which has to be a positive number of seconds.
+    pub fn timeout(&self) -> Result<Option<Duration>> {
+        let Some(seconds) = self.number("timeout")? else {
+            return Ok(None);
+        };
+        ensure!(
+            seconds > 0.0,
+            "timeout must be a number of seconds greater than 0, not {seconds}"
+        );
+        Ok(Some(duration(seconds)))
+    }
+
     /// Returns a string.
     pub fn string(&self, key: &str) -> Result<Option<String>> {
         self.typed(key, "a string", |value| {

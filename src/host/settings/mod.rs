@@ -11,8 +11,10 @@ use agencysh_client::{ClientAuth, ClientOptions, JwtSecret};
 #[cfg(feature = "emulator")]
 use agencysh_cluster::LaunchOptions;
 use agencysh_cluster::{Topology, TopologyEndpoint};
-use agencysh_natives::NativeContextBuilder;
+use agencysh_control::Backoff;
 use agencysh_natives::log::LogLevels;
+use agencysh_natives::wait::changed_backoff;
+use agencysh_natives::{NativeContextBuilder, from_json};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use serde_path_to_error::Segment;
@@ -72,6 +74,8 @@ pub struct HostSettings {
     pub timeout: Option<f64>,
     /// Time limit until an agent accepts a connection; 5 by default.
     pub connect_timeout: Option<f64>,
+    /// The policy for pauses, with the options of `wait::set_backoff`.
+    pub backoff: Map<String, Value>,
     /// Initial database of `arango`.
     pub database: Option<String>,
     /// Arguments of scripts.
@@ -124,6 +128,7 @@ impl HostSettings {
 
         let builder = HostBuilder {
             target: self.target()?,
+            backoff: self.backoff()?,
             timeout: self
                 .deadline
                 .map(|limit| positive_seconds("deadline", limit))
@@ -150,6 +155,13 @@ impl HostSettings {
 
         let modules = self.modules.into_iter();
         Ok(modules.fold(builder, |builder, (name, text)| builder.module_source(name, text)))
+    }
+
+    fn backoff(&self) -> Result<Backoff, SettingsError> {
+        let members = self.backoff.iter();
+        let changes = members.map(|(key, value)| (key.into(), from_json(value.clone())));
+        changed_backoff(Backoff::default(), changes.collect())
+            .map_err(|error| SettingsError::Invalid(format!("backoff: {error}")))
     }
 
     fn operation_timeout(&self) -> Result<Option<Duration>, SettingsError> {

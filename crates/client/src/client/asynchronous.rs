@@ -15,7 +15,7 @@ use super::status::{CONFIG_PATH, LEADER_STATE_PATH};
 use super::{AgencyClient, Agent, ClientOptions, PollResult, Result, Transaction, WriteOutcome};
 use crate::http::{HttpError, Request, Response};
 use crate::log;
-use agencysh_control::{RunControl, Stop};
+use agencysh_control::{Backoff, RunControl, Stop};
 
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
@@ -53,6 +53,20 @@ impl Runtime<'_> {
         match self {
             Self::Blocking(control) => control.environment().random(),
             Self::Async(transport) => transport.random(),
+        }
+    }
+
+    pub(super) fn backoff(self) -> Backoff {
+        match self {
+            Self::Blocking(control) => control.backoff(),
+            Self::Async(_) => Backoff::default(),
+        }
+    }
+
+    pub(super) fn request_timeout(self, timeout: Duration) -> Duration {
+        match self {
+            Self::Blocking(control) => control.request_timeout(timeout),
+            Self::Async(_) => timeout,
         }
     }
 

@@ -10,8 +10,6 @@ use agencysh_control::Stop;
 
 /// Changes within this time are reported together.
 const DEBOUNCE_TIME: Duration = Duration::from_millis(10);
-/// Delay after a failed request.
-const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// A subscription to changes: a position in the agency's log, from which each wait continues.
 #[derive(Debug)]
@@ -53,16 +51,18 @@ impl ChangeSubscription {
 
         let total = client.budget_for(control.clamp(timeout));
         loop {
-            let pause = match self.poll(total.remaining()) {
+            let has_time = match self.poll(total.remaining()) {
                 Ok(true) => return Ok(true),
-                Ok(false) => DEBOUNCE_TIME,
-                Err(ClientError::Stopped(stop)) if stop.ends_run() => return Err(stop),
-                Err(_) => RETRY_DELAY,
+                Ok(false) => control
+                    .sleep(DEBOUNCE_TIME.min(total.remaining()))
+                    .map(|()| !total.remaining().is_zero()),
+                Err(ClientError::Stopped(stop)) => Err(stop),
+                Err(_) => finish(total.backoff()),
             };
 
-            match control.sleep(pause.min(total.remaining())) {
+            match has_time {
                 Err(stop) if stop.ends_run() => return Err(stop),
-                Ok(()) if !total.remaining().is_zero() => {}
+                Ok(true) => {}
                 _ => return Ok(false),
             }
         }

@@ -214,7 +214,7 @@ impl AgencyClient {
         match self.after_loss(&sent, &cause, budget).await {
             Ok(Some(progress)) if progress.results.len() == items.len() || budget.backoff().await? => Ok(progress),
             Ok(Some(progress)) if progress.results.is_empty() => Err(cause),
-            Err(stop @ ClientError::Stopped(_)) => Err(stop),
+            Err(ClientError::Stopped(stop)) if stop.ends_run() => Err(stop.into()),
             // `send_once` adds the client ids
             _ => Err(unknown_outcome(Vec::new(), cause)),
         }
@@ -232,7 +232,7 @@ impl AgencyClient {
         let budget = budget.extended_to(MIN_ATTEMPT_TIMEOUT.min(self.timeout()));
         match self.inquire_with_budget(&[id.to_owned()], &budget).await {
             Ok(indices) => Ok(indices == [index]),
-            Err(stop @ ClientError::Stopped(_)) => Err(stop),
+            Err(ClientError::Stopped(stop)) if stop.ends_run() => Err(stop.into()),
             Err(error) => Err(unknown_outcome(Vec::new(), error)),
         }
     }

@@ -11,6 +11,7 @@ use super::retry::{ApiCall, Attempt, AttemptError, to_json};
 use super::write::{INQUIRE_PATH, WRITE_PATH};
 use super::{ClientAuth, ClientError, Result};
 use crate::http::{Endpoint, HttpError, Response};
+use crate::temporary::is_temporary_status;
 
 /// Maximum nesting of arrays and objects in responses. This depth fits into the stack of any thread. Agents accept
 /// values of up to 200 levels at paths of any length.
@@ -164,7 +165,7 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
         }
         // a gateway may send another message after it has passed the request on
         503 if response.error_object()["message"] == "No leader" => Attempt::Retry(AttemptError::NoLeader(None)),
-        408 | 500 | 502..=599 => Attempt::MaybeExecuted(match response.rejection() {
+        _ if is_temporary_status(status) => Attempt::MaybeExecuted(match response.rejection() {
             // an agent that has lost its leadership
             ClientError::Rejected {
                 error_num: Some(number),

@@ -25,11 +25,6 @@ const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum size of an agent's response: parsed, it takes several times as much memory.
 const MAX_RESPONSE_BYTES: u64 = 256 << 20;
 
-/// First delay between two attempts.
-const MIN_RETRY_DELAY: Duration = Duration::from_millis(10);
-/// Maximum delay: an election takes about a second.
-const MAX_RETRY_DELAY: Duration = Duration::from_millis(250);
-
 /// A request that is not addressed to an endpoint yet.
 #[derive(Debug, Clone)]
 pub(super) struct ApiCall<'a> {
@@ -359,7 +354,7 @@ impl AgencyClient {
 
     fn attempt_timeout(&self, call: &ApiCall<'_>) -> Duration {
         call.attempt_timeout
-            .unwrap_or_else(|| (self.timeout() / 3).max(MIN_ATTEMPT_TIMEOUT))
+            .unwrap_or_else(|| (self.runtime().request_timeout(self.timeout()) / 3).max(MIN_ATTEMPT_TIMEOUT))
     }
 
     /// [`no_response`] from any endpoint.
@@ -420,9 +415,7 @@ fn no_response(error: AttemptError, budget: &RetryBudget<'_>, endpoints: String)
     }
 }
 
-/// Timeout and exponential backoff of one operation: the only retry policy of the client.
-///
-/// Delays double from 10 ms to 250 ms, minus a random jitter of up to a half.
+/// The timeout of one operation, and the number of its retries, from which the backoff policy derives the next pause.
 pub(super) struct RetryBudget<'a> {
     runtime: Runtime<'a>,
     start: Instant,
@@ -435,7 +428,7 @@ impl<'a> RetryBudget<'a> {
         Self {
             runtime,
             start: runtime.now(),
-            operation_timeout,
+            operation_timeout: runtime.request_timeout(operation_timeout),
             retries: AtomicU32::default(),
         }
     }
@@ -459,32 +452,16 @@ impl<'a> RetryBudget<'a> {
     /// The run was stopped.
     pub(super) async fn backoff(&self) -> Result<bool, Stop> {
         let retries = self.retries.fetch_add(1, Ordering::Relaxed);
-        let delay = retry_delay(retries, self.runtime.random() as f64 / u64::MAX as f64);
+        let delay = self.runtime.backoff().pause(retries, self.runtime.random());
         let remaining = self.remaining();
         self.runtime.sleep(delay.min(remaining)).await?;
         Ok(remaining > delay)
     }
 }
 
-/// The delay after `retries` earlier ones; `random`, from 0 to 1, determines the jitter.
-fn retry_delay(retries: u32, random: f64) -> Duration {
-    let full = MIN_RETRY_DELAY
-        .saturating_mul(2_u32.saturating_pow(retries))
-        .min(MAX_RETRY_DELAY);
-    full.mul_f64(1.0 - random.clamp(0.0, 1.0) / 2.0)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn delays_double_up_to_a_maximum_minus_jitter_of_up_to_a_half() {
-        assert_eq!(retry_delay(0, 0.0), Duration::from_millis(10));
-        assert_eq!(retry_delay(3, 0.0), Duration::from_millis(80));
-        assert_eq!(retry_delay(3, 1.0), Duration::from_millis(40));
-        assert_eq!(retry_delay(40, 0.0), MAX_RETRY_DELAY);
-    }
 
     #[test]
     fn the_budget_ends() {

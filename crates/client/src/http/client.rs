@@ -116,7 +116,7 @@ impl HttpClient {
         sink: impl FnOnce(u16) -> Option<&'s mut dyn Write>,
     ) -> Result<Response> {
         let timeout = control
-            .clamp(request.timeout.unwrap_or(self.options.timeout))
+            .clamp(control.request_timeout(request.timeout.unwrap_or(self.options.timeout)))
             .min(MAX_TIMEOUT);
         if timeout.is_zero() {
             return Err(HttpError::NoTimeLeft { url: request.url });

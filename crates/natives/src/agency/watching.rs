@@ -1,26 +1,21 @@
 //! Functions that wait for changes in the agency.
 
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex};
 
-use agencysh_client::client::ChangeSubscription;
+use agencysh_agency::absolute_path;
 use agencysh_client::{AgencyClient, PollResult};
-use agencysh_runtime::argument::seconds;
 use agencysh_runtime::prelude::*;
 
-use super::{During, call_with, strings, to_int};
-use crate::cluster::DEFAULT_WAIT_TIMEOUT;
+use super::{During, call_with, to_int};
+use crate::wait::{Attempt, DEFAULT_TIMEOUT, Wait};
 
 #[natives("agency")]
 pub mod natives {
-    /// A subscription to changes of the tree.
-    pub type Changes = Arc<Mutex<ChangeSubscription>>;
-
     /// Waits for log entries from an index on; index 0 returns a snapshot of the whole tree.
     ///
-    /// `agency.poll(index: integer, timeout: integer | float) -> map`
+    /// `agency.poll(index: integer, options?: map) -> map`
     ///
-    /// `timeout` is in seconds, at most 60 and limited by the deadline. Returns `commit_index`, `first_index` (`()` if
+    /// The option `timeout` is the time to wait, at most 60 s. Returns `commit_index`, `first_index` (`()` if
     /// there are no new entries, 0 with a `snapshot`), `snapshot` and `log` (of `#{ index, operations }`).
     /// Errors: as for `get`.
     /// arangosh equivalent: `/_api/agency/poll`.
@@ -28,17 +23,19 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::current();
     /// let index = agency.set("Shop/stock", 7);
-    /// let response = agency.poll(index, 5);
+    /// let response = agency.poll(index, #{ timeout: 5 });
     /// assert::equal(response.log[0].index, index);
     /// ```
-    fn poll(agency: &mut AgencyClient, index: INT, timeout: Dynamic) -> Result<Map> {
+    #[options("timeout")]
+    fn poll(agency: &mut AgencyClient, index: INT, options: CallOptions) -> Result<Map> {
         let index = u64::try_from(index).map_err(|_| NativeError::bad_parameter("the index must not be negative"))?;
+        let timeout = options.timeout()?.unwrap_or(DEFAULT_TIMEOUT);
         let PollResult {
             commit_index,
             first_index,
             snapshot,
             log,
-        } = agency.poll(index, seconds(&timeout, "the timeout")?)?;
+        } = agency.clone().with_timeout(timeout).poll(index, timeout)?;
 
         // not `json!`, which copies values: a snapshot can be large
         let log = log.into_iter().map(|entry| {
@@ -62,20 +59,21 @@ pub mod natives {
 
     /// Calls a function with the value at a path, now and after each change.
     ///
-    /// `agency.watch(path: string, changed: function, timeout: integer | float) -> boolean`
+    /// `agency.watch(path: string, changed: function, options?: map) -> boolean`
     ///
     /// `changed` receives the value (`()` if there is none) and returns true to end the watch, false or `()` to
-    /// continue. Changes in quick succession may be reported as one. `timeout` is in seconds. Returns whether `changed`
-    /// ended the watch.
+    /// continue. Changes in quick succession may be reported as one. Option: `timeout` (120 s). Returns whether
+    /// `changed` ended the watch.
     /// Errors: `argument.invalid` if `changed` returns anything else; as for `get`; errors of `changed`.
     ///
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/open", true);
-    /// assert(agency.watch("Shop/open", |open| open == true, 5));
+    /// assert(agency.watch("Shop/open", |open| open == true, #{ timeout: 5 }));
     /// ```
-    fn watch(ctx: &Call, agency: &mut AgencyClient, path: &str, changed: FnPtr, timeout: Dynamic) -> Result<bool> {
-        agency.watch(path, seconds(&timeout, "the timeout")?, |value| {
+    #[options("timeout")]
+    fn watch(ctx: &Call, agency: &mut AgencyClient, path: &str, changed: FnPtr, options: CallOptions) -> Result<bool> {
+        agency.watch(path, options.timeout()?.unwrap_or(DEFAULT_TIMEOUT), |value| {
             let result = call_with(ctx, &changed, value)?;
             match result.as_bool() {
                 Ok(true) => Ok(ControlFlow::Break(())),
@@ -93,7 +91,7 @@ pub mod natives {
     /// `agency.wait_until(path: string, predicate: function, options?: map) -> any`
     ///
     /// `predicate` receives the value (`()` if there is none) and returns a boolean. Option: `timeout` (120 s).
-    /// Errors: `agency.wait_timeout` (408); as for `get`; errors of `predicate`.
+    /// Errors: as for `wait::poll` and `get`; errors of `predicate`.
     /// arangosh equivalent: `waitFor` loops with `sleep`.
     ///
     /// ```rhai
@@ -104,56 +102,24 @@ pub mod natives {
     #[options("timeout")]
     fn wait_until(
         ctx: &Call,
+        run: &Run,
         agency: &mut AgencyClient,
         path: &str,
         predicate: FnPtr,
         options: CallOptions,
     ) -> Result<Dynamic> {
-        let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_WAIT_TIMEOUT);
-        let value = agency.wait_until(path, timeout, |value| {
-            call_with(ctx, &predicate, value)?.as_bool().map_err(|type_name| {
-                let message = format!("the predicate must return a boolean, not {type_name}");
-                NativeError::bad_parameter(message)
-            })
+        let mut wait = Wait::new(run, &format!("a value of '{}'", absolute_path(path)), &options)?;
+        wait.changes = Some(agency.subscribe(&[path]));
+
+        let value = wait.until(run, || {
+            let value = agency.get(path)?.map_or(Dynamic::UNIT, from_json);
+            let verdict: Dynamic = predicate.call_within_context(ctx, (value.clone(),))?;
+            match verdict.as_bool() {
+                Ok(true) => Ok(Attempt::Done(value)),
+                Ok(false) => Ok(Attempt::NotYet(value)),
+                Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
+            }
         });
-        Ok(value.during("wait_until", path)?.map_or(Dynamic::UNIT, from_json))
-    }
-
-    /// Subscribes to changes at, above and below the given paths, until the returned value is dropped.
-    ///
-    /// `agency.changes(paths: string | array) -> Changes`
-    ///
-    /// Errors: `argument.invalid` (10) without a path.
-    ///
-    /// ```rhai
-    /// let agency = agency::current();
-    /// let changes = agency.changes(["Shop"]);
-    /// agency.set("Shop/stock", 7);
-    /// assert(changes.wait(5));
-    /// ```
-    fn changes(agency: &mut AgencyClient, paths: Dynamic) -> Result<Changes> {
-        let paths = strings(&paths, "each path")?;
-        ensure!(!paths.is_empty(), "there must be at least one path");
-        let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-        Ok(Arc::new(Mutex::new(agency.subscribe(&paths))))
-    }
-
-    /// Waits for a change since the last wait, or since the subscription; returns whether there was one.
-    ///
-    /// `changes.wait(timeout: integer | float) -> boolean`
-    ///
-    /// `timeout` is in seconds, limited by the deadline. The first wait may return true without a change, as earlier
-    /// changes are unknown.
-    /// Errors: `deadline.script` (36) when the script's deadline had already passed.
-    ///
-    /// ```rhai
-    /// let changes = agency::current().changes("Shop");
-    /// // the first call returns at once; later ones wait for a change
-    /// assert(changes.wait(5));
-    /// assert::equal(changes.wait(0.05), false);
-    /// ```
-    fn wait(changes: &mut Changes, timeout: Dynamic) -> Result<bool> {
-        let timeout = seconds(&timeout, "the timeout")?;
-        Ok(lock(changes).wait(timeout)?)
+        value.during("wait_until", path)
     }
 }

@@ -380,7 +380,7 @@ pub mod natives {
     ///
     /// All agents, and the DB-servers and coordinators in the Plan, must be healthy as for
     /// `server.wait_until_healthy`, so restart or resume them first. Option: `timeout` (120 s).
-    /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`.
+    /// Errors: as for `wait::poll`.
     ///
     /// ```rhai
     /// let cluster = cluster::current();

@@ -31,7 +31,6 @@ use crate::agency::discovered_cluster;
 pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
 #[doc(hidden)]
 pub use properties::register;
-pub(crate) use wait::DEFAULT_TIMEOUT as DEFAULT_WAIT_TIMEOUT;
 
 /// The option names of `cluster::launch`. The run's [`ClusterLauncher`] reads their values.
 const LAUNCH_OPTIONS: &[&str] = &[

@@ -191,7 +191,7 @@ pub mod natives {
     /// `server.wait_until_failed(options?: map) -> ()`
     ///
     /// Option: `timeout` (120 s).
-    /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`; `usage.role` (10) for an agent.
+    /// Errors: as for `wait::poll`; `usage.role` (10) for an agent.
     ///
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
@@ -218,7 +218,7 @@ pub mod natives {
     /// A server stays GOOD for some seconds after a fault. So only a heartbeat that it sends during the wait counts,
     /// and the wait takes about a second at least. An agent is healthy when it responds and knows the leader.
     /// Option: `timeout` (120 s).
-    /// Errors: `wait.timeout` and `deadline.reached`, as for `shard.wait_for_failover`.
+    /// Errors: as for `wait::poll`.
     ///
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");

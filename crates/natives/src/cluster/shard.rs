@@ -157,8 +157,7 @@ pub mod natives {
     /// The former leader is the one that `leader` or this function returned last, or else the leader at the time when
     /// the script got the shard. So get the shard before the fault; it does not matter how long ago the fault was. The
     /// new leader must be healthy, as for `server.wait_until_healthy`. Option: `timeout` (120 s).
-    /// Errors: `wait.timeout` and `deadline.reached`, with `label`, `elapsed` and `reason` (what was seen last) in the
-    /// context; `cluster.unknown_shard` (1203).
+    /// Errors: as for `wait::poll`; `cluster.unknown_shard` (1203).
     ///
     /// ```rhai
     /// import "db" as db;

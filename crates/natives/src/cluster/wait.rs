@@ -12,16 +12,9 @@ use agencysh_runtime::prelude::*;
 use serde_json::json;
 
 use super::{Cluster, Role, Server, State};
-use crate::test::natives::note_wait;
+use crate::wait::{Attempt, Wait};
 
-/// The same default as in `wait::poll`.
-pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
-
-/// The pause between two tries is a tenth of the time waited so far, within these bounds.
-const MIN_PAUSE: Duration = Duration::from_millis(100);
-const MAX_PAUSE: Duration = Duration::from_secs(1);
-
-/// Timeout of a read, so that an agency without a leader delays the end of a wait only briefly.
+/// The timeout of a read. It is short, so that the client soon turns away from a leader that hangs.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The result of a wait, or what is still missing.
@@ -260,7 +253,7 @@ impl Observation<'_> {
 /// Observes the cluster until `check` has a result. `goal` completes "waiting for …"; `options` may have `timeout`.
 ///
 /// # Errors
-/// `wait.timeout` and `deadline.reached` as in `wait::poll`, and agency errors that will not go away by waiting.
+/// Those of `wait::poll`, and agency errors that will not go away by waiting.
 pub(super) fn wait_for<T>(
     run: &Run,
     cluster: &Cluster,
@@ -280,65 +273,20 @@ pub(super) fn wait_in_scope<T>(
     scope: impl Fn(&Tree) -> Vec<String>,
     check: impl Fn(&Observation<'_>) -> Verdict<T>,
 ) -> Result<T> {
-    let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
+    let wait = Wait::new(run, goal, options)?;
     let agency = cluster.agency()?.with_timeout(READ_TIMEOUT);
-    let clock = run.control.environment();
-    let start = clock.now();
     let mut heartbeats = Heartbeats::default();
     let mut cache = CachedTree::default();
-    let mut reason = "the agency has not responded".to_owned();
 
-    let (kind, cause) = loop {
+    wait.until(run, || {
         // Read the heartbeats first, so that the tree is at least as recent as they are.
-        match heartbeats.read(&agency).and_then(|()| cache.read(&agency, &scope)) {
-            Ok(tree) => {
-                let observation = Observation {
-                    tree,
-                    servers: cluster.servers()?,
-                    heartbeats: &heartbeats,
-                    agency: &agency,
-                };
-                match check(&observation) {
-                    Ok(result) => return Ok(result),
-                    Err(missing) => reason = missing,
-                }
-            }
-            // The pause below reports that the run has been stopped.
-            Err(ClientError::Stopped(_)) => {}
-            Err(error) if is_temporary(&error) => reason = with_causes(&error),
-            Err(error) => return Err(error.into()),
-        }
-
-        // If a test times out during the pause, its report shows this note.
-        let _waiting = note_wait(run, goal, reason.clone().into())?;
-        let elapsed = clock.now().saturating_duration_since(start);
-        let pause = (elapsed / 10)
-            .clamp(MIN_PAUSE, MAX_PAUSE)
-            .min(timeout.saturating_sub(elapsed));
-        match run.control.check().and_then(|()| run.control.sleep(pause)) {
-            Err(stop) if stop.ends_run() => return Err(stop.into()),
-            Err(stop) => break ("deadline.reached", stop.to_string()),
-            Ok(()) if elapsed >= timeout => break ("wait.timeout", "timeout".to_owned()),
-            Ok(()) => {}
-        }
-    };
-
-    let elapsed = clock.now().saturating_duration_since(start).as_secs_f64();
-    let message = format!("{cause} after {elapsed:.1} s of waiting for {goal}; last seen: {reason}");
-    Err(NativeError::without_number(kind, ErrorName::Error, message)
-        .with_context("label", goal.to_owned())
-        .with_context("elapsed", elapsed)
-        .with_context("reason", reason))
-}
-
-/// Returns whether the agency may recover from an error while the wait goes on.
-fn is_temporary(error: &ClientError) -> bool {
-    let is_lost = matches!(
-        error,
-        ClientError::NoLeader { .. }
-            | ClientError::Unreachable { .. }
-            | ClientError::Timeout { .. }
-            | ClientError::ConnectionReset { .. }
-    );
-    is_lost || error.status().is_some_and(|status| status >= 500)
+        heartbeats.read(&agency)?;
+        let observation = Observation {
+            tree: cache.read(&agency, &scope)?,
+            servers: cluster.servers()?,
+            heartbeats: &heartbeats,
+            agency: &agency,
+        };
+        Ok(check(&observation).map_or_else(|missing| Attempt::NotYet(missing.into()), Attempt::Done))
+    })
 }

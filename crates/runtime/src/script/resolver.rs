@@ -41,9 +41,9 @@ pub struct ModuleSearch {
     pub translator: Option<Arc<dyn Translator>>,
 }
 
-/// The built-in `assert` namespace, which an import of [`stdlib::ASSERT`] returns.
+/// The built-in namespaces with their names, for the imports that [`stdlib::imported_namespace`] allows.
 #[derive(Default)]
-pub struct AssertModule(pub OnceLock<Shared<Module>>);
+pub struct BuiltInModules(pub OnceLock<&'static [(&'static str, Shared<Module>)]>);
 
 /// The modules of a host, loaded on their first import.
 ///
@@ -131,10 +131,10 @@ impl Resolver {
 
     /// Returns the namespace of built-in functions that an import of `path` gives, if any.
     fn built_in_module(&self, path: &str) -> Option<Shared<Module>> {
-        if !stdlib::is_assert(path) {
-            return None;
-        }
-        self.context.extension::<AssertModule>().0.get().cloned()
+        let namespace = stdlib::imported_namespace(path)?;
+        let modules = *self.context.extension::<BuiltInModules>().0.get()?;
+        let (_, module) = modules.iter().find(|(name, _)| *name == namespace)?;
+        Some(Shared::clone(module))
     }
 
     /// Starts a run. The script counts as being loaded, so that importing it is a cycle.
@@ -204,7 +204,7 @@ impl Resolver {
 
     /// Finds a module: in the standard library, among the host's, next to the importer, or in the module directories.
     fn locate(&self, importer: Option<&str>, path: &str) -> Result<ModuleSource, NativeError> {
-        // both `stdlib/wait` and `wait` refer to the standard library
+        // both `stdlib/db` and `db` refer to the standard library
         let name = path.strip_prefix("stdlib/").unwrap_or(path);
         if is_library_name(name)
             && let Some(text) = stdlib::module_source(name)

@@ -8,19 +8,20 @@ static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/stdlib");
 /// Prefix of embedded modules in error locations.
 pub const SOURCE_PREFIX: &str = "<stdlib>/";
 
-/// The only built-in namespace that scripts may also import like a module. The import is optional.
-pub const ASSERT: &str = "assert";
+/// The built-in namespaces that scripts may also import like a module. The import is optional.
+const IMPORTABLE_NAMESPACES: [&str; 2] = ["assert", "wait"];
 
-/// Returns whether an import of `path` gives the namespace [`ASSERT`].
-pub fn is_assert(path: &str) -> bool {
+/// Returns the built-in namespace that an import of `path` gives, if any.
+pub fn imported_namespace(path: &str) -> Option<&'static str> {
     let name = path.strip_prefix("stdlib/").unwrap_or(path);
-    name.strip_suffix(".rhai").unwrap_or(name) == ASSERT
+    let name = name.strip_suffix(".rhai").unwrap_or(name);
+    IMPORTABLE_NAMESPACES.into_iter().find(|namespace| *namespace == name)
 }
 
-/// Returns the source text of a module, such as `wait`.
+/// Returns the source text of a module, such as `db`.
 pub fn module_source(name: &str) -> Option<&'static str> {
-    if is_assert(name) {
-        return Some("//! The assertions are built-in functions: `agencysh doc assert` lists them.\n");
+    if imported_namespace(name).is_some() {
+        return Some("//! These functions are built in: `agencysh doc` lists them.\n");
     }
 
     let file = if name.ends_with(".rhai") {

@@ -1,0 +1,78 @@
+//! Lets a built-in function examine the error of a callback, as a script does with `catch`.
+
+use agencysh_runtime::into_plain;
+use agencysh_runtime::prelude::*;
+use rhai::EvalAltResult;
+
+use crate::errors::natives::normalize;
+
+/// An error together with its error map. Converted back, it still has its location and stack trace.
+pub(crate) struct CaughtError {
+    original: NativeError,
+    map: Map,
+}
+
+impl CaughtError {
+    /// Fails with `error` itself if it ends the run, so that no script could catch it.
+    pub(crate) fn catch(error: NativeError) -> Result<Self> {
+        let map = match error.script_error().map(EvalAltResult::unwrap_inner) {
+            Some(EvalAltResult::ErrorRuntime(thrown, _)) => normalize(into_plain(thrown.clone())),
+            Some(other) if other.is_catchable() => {
+                NativeError::without_number("script.engine", ErrorName::Error, other.to_string()).to_map()
+            }
+            None if error.stop().is_none_or(|stop| !stop.ends_run()) => error.to_map(),
+            _ => return Err(error),
+        };
+        Ok(Self { original: error, map })
+    }
+
+    pub(crate) fn kind(&self) -> String {
+        self.text("kind")
+    }
+
+    pub(crate) fn message(&self) -> String {
+        self.text("message")
+    }
+
+    /// The HTTP status of the response that caused the error.
+    pub(crate) fn status(&self) -> Option<u16> {
+        self.number("code")?.try_into().ok()
+    }
+
+    /// A member of the context, as text.
+    pub(crate) fn context(&self, key: &str) -> Option<String> {
+        Some(self.map.get("context")?.read_lock::<Map>()?.get(key)?.to_string())
+    }
+
+    /// Returns a copy that can be changed. It has no location.
+    pub(crate) fn to_native(&self) -> NativeError {
+        let name = ErrorName::parse(&self.text("name")).unwrap_or_default();
+        let mut error = match self.number("error_num") {
+            Some(number) => NativeError::arango(self.kind(), number, self.message()),
+            None => NativeError::without_number(self.kind(), name, self.message()),
+        };
+        if let Some(code) = self.number("code") {
+            error = error.with_code(code);
+        }
+
+        let context = self.map.get("context").cloned().and_then(Dynamic::try_cast::<Map>);
+        for (key, value) in context.unwrap_or_default() {
+            error = error.with_context(&key, value);
+        }
+        error
+    }
+
+    fn text(&self, key: &str) -> String {
+        self.map.get(key).map(Dynamic::to_string).unwrap_or_default()
+    }
+
+    fn number(&self, key: &str) -> Option<INT> {
+        self.map.get(key)?.as_int().ok()
+    }
+}
+
+impl From<CaughtError> for NativeError {
+    fn from(error: CaughtError) -> Self {
+        error.original
+    }
+}

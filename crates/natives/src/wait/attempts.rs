@@ -1,0 +1,195 @@
+//! The loop that all waits and retries of scripts share.
+
+use std::time::Duration;
+
+use agencysh_client::{ChangeSubscription, is_temporary};
+use agencysh_control::{Backoff, Stop};
+use agencysh_runtime::compact;
+use agencysh_runtime::log::{LogLevel, log};
+use agencysh_runtime::prelude::*;
+
+use crate::caught_error::CaughtError;
+use crate::test::{InterruptedWait, TestRegistry};
+
+/// The timeout of a wait that is given none.
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// If the timeout cuts an attempt off sooner than this, the attempt's error says nothing about the servers.
+const MIN_TELLING_ATTEMPT: Duration = Duration::from_secs(1);
+
+/// The result of an attempt that has not failed.
+pub(crate) enum Attempt<T> {
+    /// The wait is over.
+    Done(T),
+    /// The condition does not hold yet; this is what was seen instead.
+    NotYet(Dynamic),
+}
+
+/// Why the latest attempt has not ended the wait.
+enum Obstacle {
+    Seen(Dynamic),
+    Error(CaughtError),
+}
+
+impl Obstacle {
+    fn reason(&self) -> Dynamic {
+        match self {
+            Self::Seen(value) => value.clone(),
+            Self::Error(error) => error.message().into(),
+        }
+    }
+
+    fn text(&self) -> String {
+        let reason = self.reason();
+        reason.clone().into_string().unwrap_or_else(|_| compact(&reason))
+    }
+}
+
+/// The settings of one wait.
+pub(crate) struct Wait {
+    /// Completes "waiting for …".
+    pub(super) label: String,
+    pub(super) timeout: Duration,
+    pub(super) max_attempts: u32,
+    pub(super) backoff: Backoff,
+    /// Further kinds of errors that count as temporary.
+    pub(super) kinds: Vec<String>,
+    /// A change that this subscription reports ends a pause early.
+    pub(crate) changes: Option<ChangeSubscription>,
+}
+
+impl Wait {
+    /// Creates a wait with the run's backoff policy and the option `timeout`. `label` completes "waiting for …".
+    pub(crate) fn new(run: &Run, label: &str, options: &CallOptions) -> Result<Self> {
+        Ok(Self {
+            label: label.to_owned(),
+            timeout: options.timeout()?.unwrap_or(DEFAULT_TIMEOUT),
+            max_attempts: u32::MAX,
+            backoff: run.control.backoff(),
+            kinds: Vec::new(),
+            changes: None,
+        })
+    }
+
+    /// Repeats `attempt` until it is done. The errors are those of `wait::poll`.
+    pub(crate) fn until<T>(mut self, run: &Run, attempt: impl FnMut() -> Result<Attempt<T>>) -> Result<T> {
+        let start = run.control.environment().now();
+        let mut obstacle = None;
+        let result = run
+            .control
+            .with_timeout(self.timeout, || self.repeat(run, attempt, &mut obstacle));
+
+        // A single attempt only sets a timeout, and must not hide the wait inside it.
+        if run.control.is_stopped() && self.max_attempts > 1 {
+            run.extension::<TestRegistry>().set_interrupted_wait(InterruptedWait {
+                label: self.label.clone(),
+                reason: obstacle.as_ref().map(Obstacle::text),
+            });
+        }
+        result?.ok_or_else(|| self.give_up(run, run.control.environment().since(start), obstacle))
+    }
+
+    /// Returns `None` when the time or the attempts are used up.
+    fn repeat<T>(
+        &mut self,
+        run: &Run,
+        mut attempt: impl FnMut() -> Result<Attempt<T>>,
+        obstacle: &mut Option<Obstacle>,
+    ) -> Result<Option<T>> {
+        let (control, clock) = (&run.control, run.control.environment());
+
+        for number in 1..=self.max_attempts {
+            if control.check().is_err() {
+                break;
+            }
+
+            let start = clock.now();
+            let latest = match attempt() {
+                Ok(Attempt::Done(result)) => return Ok(Some(result)),
+                Ok(Attempt::NotYet(seen)) => Obstacle::Seen(seen),
+                Err(error) if number == self.max_attempts => return Err(error),
+                Err(error) => Obstacle::Error(self.tolerate(run, error)?),
+            };
+
+            let is_last = is_over(run) || number == self.max_attempts;
+            let is_cut_off = matches!(latest, Obstacle::Error(_)) && clock.since(start) < MIN_TELLING_ATTEMPT;
+            if is_last && is_cut_off && obstacle.is_some() {
+                break;
+            }
+
+            let latest = obstacle.insert(latest);
+            if is_last {
+                break;
+            }
+            self.pause(run, number, latest)?;
+        }
+
+        control.check_run()?;
+        Ok(None)
+    }
+
+    /// Fails with `error` unless it is temporary, or only says that the time is up.
+    fn tolerate(&self, run: &Run, error: NativeError) -> Result<CaughtError> {
+        let error = CaughtError::catch(error)?;
+        let kind = error.kind();
+
+        // Another attempt would repeat a change that was made, or may have been.
+        let may_have_changed = error.context("outcome").is_some_and(|outcome| outcome != "unchanged");
+        let is_passing = is_temporary(&kind, error.status()) && !may_have_changed;
+        let is_expected = is_passing || self.kinds.contains(&kind);
+
+        let is_tolerated = if is_over(run) {
+            // An inner wait knows better what was missing.
+            let is_explained = error.context("label").is_some() || may_have_changed;
+            !is_explained && (is_expected || run.control.check().is_err_and(|stop| stop.kind() == kind))
+        } else {
+            is_expected
+        };
+        if is_tolerated { Ok(error) } else { Err(error.into()) }
+    }
+
+    /// Pauses after the attempt with this number, counted from 1.
+    fn pause(&mut self, run: &Run, number: u32, obstacle: &Obstacle) -> Result<()> {
+        let control = &run.control;
+        let pause = self.backoff.pause(number - 1, control.environment().random());
+        let pause = control.operation_remaining().map_or(pause, |left| left.min(pause));
+
+        let (label, seen, seconds) = (&self.label, obstacle.text(), pause.as_secs_f64());
+        let line = format!("waiting for {label}: attempt {number} saw {seen}; pausing for {seconds:.3} s");
+        log(run, LogLevel::Debug, "agency", &line.into())?;
+
+        let paused = match &mut self.changes {
+            Some(changes) => changes.wait(pause).map(drop),
+            None => control.sleep(pause),
+        };
+        match paused {
+            Err(stop) if stop.ends_run() => Err(stop.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the error of a wait that has run out of time or attempts.
+    fn give_up(self, run: &Run, elapsed: Duration, obstacle: Option<Obstacle>) -> NativeError {
+        let obstacle = obstacle.unwrap_or_else(|| Obstacle::Seen("nothing".into()));
+        let (reason, seen) = (obstacle.reason(), obstacle.text());
+
+        let (cause, error) = match (run.control.check(), obstacle) {
+            (Err(stop @ Stop::ScriptDeadline { .. }), _) => (stop.to_string(), stop.into()),
+            (_, Obstacle::Error(error)) => ("timeout".to_owned(), error.to_native()),
+            _ => ("timeout".to_owned(), NativeError::from(Stop::Timeout)),
+        };
+
+        let (label, elapsed) = (self.label, elapsed.as_secs_f64());
+        let message = format!("{cause} after {elapsed:.1} s of waiting for {label}; last seen: {seen}");
+        error
+            .with_message(message)
+            .with_context("label", label)
+            .with_context("elapsed", elapsed)
+            .with_context("reason", reason)
+    }
+}
+
+/// Returns whether a timeout or a deadline has passed.
+fn is_over(run: &Run) -> bool {
+    run.control.operation_remaining() == Some(Duration::ZERO) || run.control.check().is_err()
+}

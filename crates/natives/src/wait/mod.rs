@@ -1,0 +1,161 @@
+//! `wait`: waits for any condition, and retries any action.
+//!
+//! Servers, shards, logs and jobs have methods for the usual conditions. They all use the loop in `attempts`.
+
+mod attempts;
+
+use agencysh_client::AgencyClient;
+use agencysh_control::Backoff;
+use agencysh_runtime::compact;
+use agencysh_runtime::prelude::*;
+
+use crate::agency::current_client;
+
+pub(crate) use attempts::{Attempt, DEFAULT_TIMEOUT, Wait};
+
+const WAIT_OPTIONS: &[&str] = &["timeout", "label", "attempts", "backoff", "kinds", "watch", "agency"];
+const BACKOFF_OPTIONS: &[&str] = &["initial", "factor", "max", "jitter"];
+
+/// Returns `policy` with the changes in a map, whose keys are the options of `wait::set_backoff`.
+///
+/// # Errors
+/// `argument.invalid` or `argument.type` for an unknown key or an invalid value.
+pub fn changed_backoff(policy: Backoff, changes: Map) -> Result<Backoff> {
+    let changes = CallOptions::new(changes, BACKOFF_OPTIONS)?;
+    let (initial, max) = (changes.duration("initial")?, changes.duration("max")?);
+
+    // A bound that is not given yields to the one that is.
+    let initial = initial.unwrap_or_else(|| policy.initial.min(max.unwrap_or(policy.max)));
+    let max = max.unwrap_or_else(|| policy.max.max(initial));
+    let factor = changes.number("factor")?.unwrap_or(policy.factor);
+    ensure!(
+        !initial.is_zero() && initial <= max,
+        "'initial' and 'max' of a backoff must be greater than 0, and 'initial' at most 'max'"
+    );
+    ensure!(factor >= 1.0, "'factor' of a backoff must be at least 1, not {factor}");
+
+    Ok(Backoff {
+        initial,
+        factor,
+        max,
+        jitter: changes.bool("jitter", policy.jitter)?,
+    })
+}
+
+/// Creates the wait that [`WAIT_OPTIONS`] describe.
+fn wait_with(ctx: &Call, run: &Run, default_label: &str, options: &CallOptions) -> Result<Wait> {
+    let label = options.string("label")?;
+    let mut wait = Wait::new(run, label.as_deref().unwrap_or(default_label), options)?;
+    wait.kinds = options.strings("kinds")?.unwrap_or_default();
+    if let Some(attempts) = options.int("attempts")? {
+        wait.max_attempts = integer_in_range(attempts, 1, u32::MAX.into(), "attempts")?;
+    }
+    if let Some(changes) = options.map("backoff")? {
+        wait.backoff = changed_backoff(wait.backoff, changes)?;
+    }
+
+    if let Some(paths) = options.strings("watch")? {
+        let agency = match options.value("agency")? {
+            Some(agency) => {
+                let client = agency.clone().try_cast::<AgencyClient>();
+                client.ok_or_else(|| wrong_type("option 'agency'", "an Agency", agency))?
+            }
+            None => current_client(&Run::of(ctx)?)?,
+        };
+        wait.changes = Some(agency.subscribe(&paths.iter().map(String::as_str).collect::<Vec<_>>()));
+    }
+    Ok(wait)
+}
+
+fn expect_function(value: &Dynamic) -> Result<FnPtr> {
+    value.clone().try_cast().ok_or_else(|| {
+        let found = compact(value);
+        NativeError::wrong_type(format!(
+            "a wait needs a function, not {found}; write || before the expression"
+        ))
+    })
+}
+
+#[natives("wait")]
+pub mod natives {
+    /// Calls a function until it returns `true`, for up to `timeout` seconds.
+    ///
+    /// `wait::poll(check: function, options?: map) -> ()`
+    ///
+    /// Until then, `check` returns what it sees instead, such as a value or a sentence. A temporary error, such as a
+    /// missing leader, an unreachable server or status 503, also means "not yet".
+    /// Options: `timeout` (120 s), which also limits the requests and pauses of `check`; `label`, which completes
+    /// "waiting for …" in errors; `attempts`, the maximum number of calls; `backoff`, a map as for `wait::set_backoff`;
+    /// `kinds`, an array of further kinds of errors that count as temporary; `watch`, an array of paths at which a
+    /// change ends the pause; `agency`, in which to watch them (the current one).
+    /// Errors: `wait.timeout`, or the kind of the temporary error that has lasted until the timeout, or
+    /// `deadline.script`, each with `label`, `elapsed` and `reason` (what was seen last) in its context. Other errors of
+    /// `check` are passed on, and so is any error in the last of `attempts`.
+    /// arangosh equivalent: `agencyMgr.waitFor(check, maxTries, onError)`.
+    ///
+    /// ```rhai
+    /// let agency = agency::current();
+    /// agency.set("Shop/stock", 7);
+    /// wait::poll(|| {
+    ///     let stock = agency.get("Shop/stock");
+    ///     if stock >= 5 { true } else { `only ${stock} in stock` }
+    /// }, #{ label: "a delivery", timeout: 30 });
+    /// ```
+    #[options(WAIT_OPTIONS)]
+    fn poll(ctx: &Call, run: &Run, check: Dynamic, options: CallOptions) -> Result<()> {
+        let check = expect_function(&check)?;
+        wait_with(ctx, run, "the condition", &options)?.until(run, || {
+            let seen: Dynamic = check.call_within_context(ctx, ())?;
+            Ok(match seen.as_bool() {
+                Ok(true) => Attempt::Done(()),
+                _ => Attempt::NotYet(seen),
+            })
+        })
+    }
+
+    /// Calls a function again while it throws temporary errors or those in `kinds`, and returns its result.
+    ///
+    /// `wait::retry(action: function, options?: map) -> any`
+    ///
+    /// A request that has timed out may still have had its effect, so `action` must be safe to repeat. The options
+    /// `timeout`, `label`, `attempts`, `backoff`, `kinds`, `watch` and `agency` are those of `wait::poll`. With a single
+    /// attempt, this gives several steps one timeout.
+    /// Errors: as for `wait::poll`.
+    ///
+    /// ```rhai
+    /// let agent = cluster::current().find("agent1");
+    /// let response = wait::retry(|| agent.request("GET", "/_api/version"), #{ attempts: 5 });
+    /// assert::equal(response.code, 200);
+    /// ```
+    #[options(WAIT_OPTIONS)]
+    fn retry(ctx: &Call, run: &Run, action: Dynamic, options: CallOptions) -> Result<Dynamic> {
+        let action = expect_function(&action)?;
+        let wait = wait_with(ctx, run, "an attempt to succeed", &options)?;
+        wait.until(run, || Ok(Attempt::Done(action.call_within_context(ctx, ())?)))
+    }
+
+    /// Sets `initial`, `factor`, `max` and `jitter` for the pauses of all retries and waits; returns the former policy.
+    ///
+    /// `wait::set_backoff(options: map) -> map`
+    ///
+    /// The first pause lasts `initial` (0.01 s). Each further one is `factor` (2) times as long, up to `max` (0.5 s).
+    /// With `jitter` (true), each pause is shortened at random by up to a half, in a way that the seed of a simulation
+    /// repeats. An option that is not given stays as it is.
+    /// Errors: `argument.invalid` (10) unless 0 < `initial` ≤ `max` and `factor` ≥ 1.
+    ///
+    /// ```rhai
+    /// let former = wait::set_backoff(#{ initial: 0.1, max: 2 });
+    /// assert::equal(wait::set_backoff(former).max, 2.0);
+    /// ```
+    #[required_options(BACKOFF_OPTIONS)]
+    fn set_backoff(run: &Run, options: CallOptions) -> Result<Map> {
+        let former = run.control.backoff();
+        run.control.set_backoff(changed_backoff(former, options.into_map())?);
+        Ok(map_of([
+            ("initial", former.initial.as_secs_f64().into()),
+            ("factor", former.factor.into()),
+            ("max", former.max.as_secs_f64().into()),
+            ("jitter", former.jitter.into()),
+        ]))
+    }
+}
