@@ -1,5 +1,6 @@
 //! State of a shell that has not been closed.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
 use std::time::Duration;
 
@@ -108,9 +109,15 @@ impl OpenShell {
         work: impl FnOnce(&Host) -> T + Send,
     ) -> PyResult<Option<T>> {
         let interrupts = self.interrupts.clone();
+        let was_interrupted = AtomicBool::new(false);
         run_interruptible(
             py,
-            move || interrupts.interrupt(),
+            move || {
+                interrupts.interrupt();
+                if was_interrupted.swap(true, Ordering::Relaxed) {
+                    interrupts.abort();
+                }
+            },
             || {
                 let host = self.host.read().unwrap_or_else(PoisonError::into_inner);
                 host.as_ref().map(work)

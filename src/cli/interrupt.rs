@@ -113,7 +113,11 @@ pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: im
     std::thread::spawn(move || {
         let mut stopped = None;
         while ended.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            let Some(reason) = handle.stop_reason() else { continue };
+            // There is no reason to stop while a cleanup uses its own grace period.
+            let Some(reason) = handle.stop_reason() else {
+                stopped = None;
+                continue;
+            };
             if stopped.get_or_insert_with(Instant::now).elapsed() >= GRACE_PERIOD {
                 let waited = GRACE_PERIOD.as_secs();
                 let message = format!("{reason}, but a built-in function has not returned within {waited} s; exiting");

@@ -5,9 +5,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_control::RunControl;
-#[cfg(feature = "cli")]
-use agencysh_control::Stop;
+use agencysh_control::{RunControl, Stop};
 use agencysh_os::lock;
 
 /// Interrupts a host from any thread. Does not keep the host alive.
@@ -35,9 +33,9 @@ impl InterruptHandle {
         self.control.interrupt();
     }
 
-    /// Like [`Self::interrupt`], but also ends a script that catches interrupts.
-    #[cfg(feature = "cli")]
-    pub(crate) fn abort(&self) {
+    /// Like [`Self::interrupt`], but also ends a script that catches interrupts. After an interrupt, it ends the grace
+    /// period that the cleanups of `errors::finally` get.
+    pub fn abort(&self) {
         self.control.stop_run(Stop::Interrupted);
     }
 

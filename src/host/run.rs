@@ -550,8 +550,21 @@ impl Host {
         self.run_on_script_stack(move |interpreter| interpreter.compile(&Scope::new(), &name, &text))
     }
 
-    /// Converts the result of a run, including `exit`.
+    /// Converts the result of a run. A cleanup that has failed at its end is an error even after `exit(0)`.
     pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
+        match (self.outcome_of_script(name, result), self.exit.failed_cleanups()) {
+            (Ok(_), Some(failure)) => Err(self.script_error(ScriptError::new("cleanup.failed", failure))),
+            (Err(HostError::Script(mut error)), Some(failure)) => {
+                error.message = format!("{}; {failure}", error.message);
+                error.context.insert("cleanup".to_owned(), failure.into());
+                Err(HostError::Script(error))
+            }
+            (outcome, _) => outcome,
+        }
+    }
+
+    /// Converts the result of a script, including `exit`.
+    fn outcome_of_script(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
         // the last statement may have exceeded the output limit (even just before `exit`), or an added function may
         // have run past the deadline
         let control = &self.context.control;

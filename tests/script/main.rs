@@ -9,6 +9,7 @@
 // tests start in alphabetical order: these wait longest, while the others compute
 #[cfg(feature = "emulator")]
 mod bundled_tests;
+mod cleanup;
 #[cfg(feature = "emulator")]
 mod client_log;
 mod cluster;

@@ -32,6 +32,9 @@ const REQUEST_OVERRUN: Duration = Duration::from_millis(200);
 /// How long after its timeout an operation is stopped. Its requests have ended by then, with errors that name a cause.
 const OPERATION_OVERRUN: Duration = REQUEST_OVERRUN.saturating_mul(2);
 
+/// The time that cleanups get after a deadline or an interrupt.
+const GRACE_PERIOD: Duration = Duration::from_secs(5);
+
 /// Reason to end a run, or the script's current call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -87,7 +90,20 @@ pub const TIMEOUT_REASON: &str = "execution deadline reached";
 /// The reason that is reported when an interrupt has expired the script's deadline.
 pub const INTERRUPT_REASON: &str = "interrupted by a signal";
 
-#[derive(Debug, Default)]
+/// The period that all cleanups of a stopped run share.
+#[derive(Debug, Default, Clone, Copy)]
+enum Grace {
+    #[default]
+    NotBegun,
+    /// It ends on the clock of the environment or on that of the system, whichever is first.
+    Until {
+        end: Instant,
+        real_end: Instant,
+    },
+    Over,
+}
+
+#[derive(Debug, Default, Clone)]
 struct RunState {
     /// The run's deadline, on the clock of the environment.
     run_end: Option<Instant>,
@@ -99,6 +115,9 @@ struct RunState {
     operation_end: Option<Instant>,
     /// Reason to end the run; it stays until it is cleared.
     stopped: Option<Stop>,
+    /// When the outermost cleanup that is under way began.
+    cleanup_start: Option<Instant>,
+    grace: Grace,
     interrupt_expires_script: bool,
     /// Reason for expiring the script's deadline early.
     reason: Option<String>,
@@ -110,8 +129,30 @@ impl RunState {
     }
 
     fn expire_script(&mut self, now: Instant, reason: String) {
-        self.script_end = Some(now);
+        let has_grace = self.cleanup_start.is_some() && self.reason.is_none();
+        self.script_end = Some(if has_grace { now + GRACE_PERIOD } else { now });
         self.reason = Some(reason);
+    }
+
+    /// Returns the reason to end the run, unless a cleanup may still go on. The first such cleanup starts the grace period.
+    fn due_stop(&mut self, now: Instant) -> Option<&Stop> {
+        let stop = self.stopped.as_ref()?;
+        let (Some(start), Stop::Deadline | Stop::Interrupted) = (self.cleanup_start, stop) else {
+            return Some(stop);
+        };
+
+        if let Grace::NotBegun = self.grace {
+            // A cleanup may have slept through the deadline.
+            let stopped_at = self.run_end.map_or(now, |end| end.max(start).min(now));
+            self.grace = Grace::Until {
+                end: stopped_at + GRACE_PERIOD,
+                real_end: Instant::now() + GRACE_PERIOD,
+            };
+        }
+        match self.grace {
+            Grace::Until { end, real_end } if now < end && Instant::now() < real_end => None,
+            _ => Some(stop),
+        }
     }
 
     fn check(&mut self, now: Instant) -> Result<(), Stop> {
@@ -120,7 +161,7 @@ impl RunState {
             self.stopped.get_or_insert(Stop::Deadline);
         }
 
-        if let Some(stop) = &self.stopped {
+        if let Some(stop) = self.due_stop(now) {
             return Err(stop.clone());
         }
         if self.script_end.is_some_and(|end| end <= now) {
@@ -139,7 +180,12 @@ impl RunState {
     /// Time until [`Self::check`] fails.
     fn remaining(&self, now: Instant) -> Option<Duration> {
         let catchable = earlier(self.script_end, self.timeout_plus(OPERATION_OVERRUN));
-        earlier(self.run_end, catchable).map(|end| end.saturating_duration_since(now))
+        let run_end = match (self.cleanup_start, self.grace) {
+            (Some(start), Grace::NotBegun) => postponed(self.run_end, start),
+            (Some(_), Grace::Until { end, .. }) => Some(end),
+            _ => self.run_end,
+        };
+        earlier(run_end, catchable).map(|end| end.saturating_duration_since(now))
     }
 }
 
@@ -404,6 +450,33 @@ impl RunControl {
         end.map_or(timeout, |end| end.saturating_duration_since(self.now()).min(timeout))
     }
 
+    /// Runs `cleanup`, which may outlast every deadline, timeout and interrupt by a grace period of 5 s. Once the run
+    /// is stopped, all cleanups share one such period. The limits of operations, output and memory allow none.
+    pub fn clean_up<T>(&self, cleanup: impl FnOnce() -> T) -> T {
+        let start = self.now();
+        let outer = self.update(|state| {
+            let outer = state.clone();
+            state.cleanup_start.get_or_insert(start);
+            state.script_end = postponed(state.script_end, start);
+            state.operation_end = postponed(state.operation_end, start);
+            outer
+        });
+
+        let result = cleanup();
+
+        self.update(|state| {
+            state.cleanup_start = outer.cleanup_start;
+            state.operation_end = outer.operation_end;
+            // The script's deadline may have been replaced or expired in the meantime.
+            if state.script_end == postponed(outer.script_end, start) {
+                state.script_end = outer.script_end;
+            } else if state.reason.is_some() && state.cleanup_start.is_none() {
+                state.script_end = Some(self.now());
+            }
+        });
+        result
+    }
+
     /// Interrupts the run: the waiting call and all later ones fail.
     ///
     /// After [`RunControl::set_interrupt_expires_script`] it expires the script's own deadline instead.
@@ -417,9 +490,13 @@ impl RunControl {
         });
     }
 
-    /// Stops the run, until the next [`RunControl::set_run_timeout`].
+    /// Stops the run, until the next [`RunControl::set_run_timeout`]. If it has been stopped before, this ends the grace
+    /// period of its [cleanups](Self::clean_up).
     pub fn stop_run(&self, reason: Stop) {
         self.update(|state| {
+            if state.stopped.is_some() {
+                state.grace = Grace::Over;
+            }
             state.stopped.get_or_insert(reason);
         });
     }
@@ -578,17 +655,29 @@ impl RunControl {
 
     fn check_state(&self, state: &mut RunState, now: Instant) -> Result<(), Stop> {
         let result = state.check(now);
-        self.inner.stopped.store(state.stopped.is_some(), Ordering::Relaxed);
+        self.inner
+            .stopped
+            .store(result.as_ref().is_err_and(Stop::ends_run), Ordering::Relaxed);
         result
     }
 
     fn update<T>(&self, change: impl FnOnce(&mut RunState) -> T) -> T {
         let mut state = lock(&self.inner.state);
         let result = change(&mut state);
-        self.inner.stopped.store(state.stopped.is_some(), Ordering::Relaxed);
+        if state.stopped.is_none() {
+            state.grace = Grace::NotBegun;
+        }
+
+        let is_stopped = state.stopped.is_some() && state.due_stop(self.now()).is_some();
+        self.inner.stopped.store(is_stopped, Ordering::Relaxed);
         self.inner.changed.notify_all();
         result
     }
+}
+
+/// Returns a deadline as it applies to a cleanup that began at `start`.
+fn postponed(end: Option<Instant>, start: Instant) -> Option<Instant> {
+    end?.max(start).checked_add(GRACE_PERIOD)
 }
 
 fn earlier(a: Option<Instant>, b: Option<Instant>) -> Option<Instant> {

@@ -2,10 +2,13 @@
 
 use agencysh_runtime::error::{format_error, is_error_map};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{EngineError, check_keys};
 use rhai::Module;
+
+use crate::caught_error::CaughtError;
 
 /// Defines a constant for each error, such as `errors::FAILED`.
 pub(super) fn define_constants(module: &mut Module) {
@@ -23,6 +26,39 @@ fn with_context(error: &NativeError, context: Option<Map>) -> Map {
     let mut map = error.to_map();
     map.insert("context".into(), context.unwrap_or_default().into());
     map
+}
+
+/// Returns the error of `errors::finally` after its cleanup has failed. An error of the action takes precedence.
+fn failed_cleanup(
+    run: &Run,
+    of_action: Option<NativeError>,
+    of_cleanup: NativeError,
+    left_behind: Option<String>,
+) -> NativeError {
+    let of_cleanup = CaughtError::catch(of_cleanup);
+    let cause = of_cleanup
+        .as_ref()
+        .map_or("it was stopped".to_owned(), CaughtError::message);
+    let report = match &left_behind {
+        Some(left_behind) => format!("the cleanup failed ({cause}), so {left_behind}"),
+        None => format!("the cleanup failed ({cause})"),
+    };
+
+    let exit = run.extension::<ExitRequest>();
+    let is_ending = exit.is_set() || run.control.check_run().is_err();
+    let (error, message) = match (of_action.map(CaughtError::catch), of_cleanup) {
+        (Some(Ok(error)), _) if !is_ending => (error.to_native(), format!("{}; {report}", error.message())),
+        (None, Ok(error)) if !is_ending && left_behind.is_some() => (error.to_native(), report.clone()),
+        (None, Ok(error)) if !is_ending => return error.into(),
+        (of_action, of_cleanup) => {
+            // A cleanup that calls `exit` has not failed.
+            if of_cleanup.is_ok() || run.control.check_run().is_err() {
+                exit.add_failed_cleanup(report);
+            }
+            return of_action.unwrap_or(of_cleanup).map_or_else(|error| error, Into::into);
+        }
+    };
+    error.with_message(message).with_context("cleanup", report)
 }
 
 #[natives("errors")]
@@ -128,6 +164,38 @@ pub(super) mod natives {
     /// ```
     fn of_kind(kind: &str, message: &str, context: Option<Map>) -> Result<Map> {
         Ok(with_context(&plain(kind, message), context))
+    }
+
+    /// Calls `action` and returns its result, and calls `cleanup` however the action ends.
+    ///
+    /// `errors::finally(action: function, cleanup: function, options?: map) -> any`
+    ///
+    /// Unlike a `catch` block, the cleanup also runs after a timeout, a deadline, a signal and `exit`. It may outlast
+    /// these by 5 s. Once the run is stopped, all cleanups share those 5 s, and a second signal ends them. No cleanup
+    /// runs after a limit of operations, output or memory has ended the run.
+    /// The option `left_behind` is a clause for the error of a failed cleanup: what remains, and how to undo it.
+    /// Errors: that of `action`, or else that of `cleanup`. If both fail, the message and `cleanup` in the context also
+    /// tell of the second error. A cleanup that fails after `exit` makes the run fail with `cleanup.failed`.
+    ///
+    /// ```rhai
+    /// let file = fs::join(fs::temp_dir(), "shop.lock");
+    /// fs::write(file, "Ada");
+    /// let owner = errors::finally(|| fs::read(file), || fs::remove_file(file), #{
+    ///     left_behind: `the shop is still locked; remove ${file}`,
+    /// });
+    /// assert::equal(owner, "Ada");
+    /// assert(!fs::exists(file));
+    /// ```
+    #[options("left_behind")]
+    fn finally(ctx: &Call, run: &Run, action: FnPtr, cleanup: FnPtr, options: CallOptions) -> Result<Dynamic> {
+        let left_behind = options.string("left_behind")?;
+        let result = action.call_within_context(ctx, ()).map_err(NativeError::from);
+
+        let clean_up = || run.control.clean_up(|| cleanup.call_within_context::<Dynamic>(ctx, ()));
+        match run.extension::<ExitRequest>().postponed(clean_up) {
+            Ok(_) => result,
+            Err(error) => Err(failed_cleanup(run, result.err(), error.into(), left_behind)),
+        }
     }
 
     /// Throws if an option map has an unknown key.

@@ -21,6 +21,7 @@ struct ExitState {
     /// Whether there is an `exit`; it can be read without the lock.
     is_set: AtomicBool,
     exit: Mutex<Option<Exit>>,
+    failed_cleanups: Mutex<Vec<String>>,
 }
 
 #[derive(Debug)]
@@ -56,10 +57,30 @@ impl ExitRequest {
         }
     }
 
+    /// Lets `cleanup` run although the script has asked to exit. Afterwards, the earlier request is in force again.
+    pub fn postponed<T>(&self, cleanup: impl FnOnce() -> T) -> T {
+        let was_set = self.0.is_set.swap(false, Ordering::AcqRel);
+        let result = cleanup();
+        self.0.is_set.fetch_or(was_set, Ordering::AcqRel);
+        result
+    }
+
+    /// Records that a cleanup has failed while the run was ending, when the script can no longer be given an error.
+    pub fn add_failed_cleanup(&self, message: String) {
+        lock(&self.0.failed_cleanups).push(message);
+    }
+
+    /// Returns the messages of [`Self::add_failed_cleanup`] as one, if there are any.
+    pub fn failed_cleanups(&self) -> Option<String> {
+        let messages = lock(&self.0.failed_cleanups);
+        (!messages.is_empty()).then(|| messages.join("; "))
+    }
+
     /// Resets the request for the next run.
     pub fn clear(&self) {
         self.0.is_set.store(false, Ordering::Relaxed);
         *lock(&self.0.exit) = None;
+        lock(&self.0.failed_cleanups).clear();
     }
 }
 
