@@ -148,7 +148,7 @@ fn increaseVersion(key) { change(key, #{ op: "increment" }) }
 /// Adds to a key atomically and returns its previous value.
 ///
 /// `agency_mgr::casValue(key: string, delta: integer) -> integer`
-fn casValue(key, delta) { servers::agency().cas_add("/arango/" + key, delta) }
+fn casValue(key, delta) { servers::agency().increment("/arango/" + key, delta) - delta }
 
 /// Reserves ids: adds to `Sync/LatestID` and returns its previous value.
 ///

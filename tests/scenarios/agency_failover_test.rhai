@@ -32,7 +32,7 @@ fn start_worker(file) {
         let agency = agency::current();
         let all = [];
         for n in 0..${increments()} {
-            all.push(agency.cas_add("Test/counter", 1));
+            all.push(agency.increment("Test/counter") - 1);
             time::sleep(0.05);
         }
         print(json::stringify(all));
@@ -110,7 +110,7 @@ fn test_z5_a_call_ends_in_time_when_no_agent_responds() {
     wait::poll(is_unavailable, #{ label: "no agent responds" });
 
     let start = time::monotonic();
-    let error = assert::throws(|| agency.with_timeout(3).cas_add("Test/counter", 1));
+    let error = assert::throws(|| agency.with_timeout(3).increment("Test/counter"));
     let elapsed = time::monotonic() - start;
     assert(error.kind in ["agency.timeout", "agency.no_leader"], error.kind);
     // the timeout, and that of one request

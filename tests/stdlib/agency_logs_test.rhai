@@ -26,7 +26,7 @@ fn tear_down_all() {
 fn spare(used) { cluster::current().servers("dbserver").find(|server| server !in used) }
 
 /// Returns the index of the agency's next log entry.
-fn next_index() { agency::current().increment("Test/mark") + 1 }
+fn next_index() { agency::current().set("Test/mark", true) + 1 }
 
 /// Lists the operations of the transactions since `index` that have written a key.
 fn writes(index, key) {

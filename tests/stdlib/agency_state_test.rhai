@@ -42,8 +42,8 @@ fn test_m39_blocks_of_ids_do_not_overlap_and_numbers_keep_their_bits() {
     assert::equal(agency.unique_id(), first + 5);
 
     agency.set("Test/m39", 9007199254740993);
-    assert::equal(agency.cas_add("Test/m39", 9214364837600034813), 9007199254740993);
-    assert::throws(|| agency.cas_add("Test/m39", 2), "agency.type_error");
+    assert::equal(agency.increment("Test/m39", 9214364837600034813), 9223372036854775806);
+    assert::throws(|| agency.increment("Test/m39", 2), "agency.type_error");
 }
 
 fn test_md40_errors_name_the_request() {

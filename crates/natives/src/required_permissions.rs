@@ -22,7 +22,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
         "agency",
         &[AgencyWrites],
         &[],
-        "cas cas_add erase increment pop prepend push remove replace",
+        "cas erase increment pop prepend push remove replace",
     ),
     ("agency", &[AgencyWrites], &[], "set shift unique_id"),
     ("agency", &[], &[AgencyWrites], "transact transient update write"),

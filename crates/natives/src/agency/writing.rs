@@ -26,7 +26,7 @@ fn parse_items(items: &Array) -> Result<Vec<Value>> {
 
 #[natives("agency")]
 pub mod natives {
-    /// Sends write transactions and returns the result of each.
+    /// Sends write transactions; `applied` in the returned map is false if a precondition has failed.
     ///
     /// `agency.write(transactions: array) -> map`
     ///
@@ -162,25 +162,26 @@ pub mod natives {
         Ok(to_int(agency.remove(path).during("remove", path)?))
     }
 
-    /// Increments the number at a path and returns the log index; any other value counts as 0.
+    /// Adds to the integer at a path atomically, and returns the new value; a missing value counts as 0.
     ///
     /// `agency.increment(path: string, step?: integer) -> integer`
     ///
-    /// The path is as for `get`. `step` defaults to 1 and may be negative.
-    /// Errors: as for `set`.
-    /// arangosh equivalent: `agencyMgr.increaseVersion`.
+    /// The path is as for `get`. `step` defaults to 1 and may be negative. This is a compare-and-swap that is repeated
+    /// after a conflict, so no two clients get the same result.
+    /// Errors: `agency.type_error` (17) for a value that is not a 64-bit integer, which stays unchanged;
+    /// `agency.cas_exhausted` (412); as for `set`.
+    /// arangosh equivalent: `agencyMgr.increaseVersion`; `agencyMgr.casValue`, which returns the former value.
     ///
     /// ```rhai
     /// let agency = agency::current();
     /// agency.set("Shop/stock", 7);
-    /// agency.increment("Shop/stock");
-    /// agency.increment("Shop/stock", -5);
-    /// assert::equal(agency.get("Shop/stock"), 3);
+    /// assert::equal(agency.increment("Shop/stock"), 8);
+    /// assert::equal(agency.increment("Shop/stock", -5), 3);
     /// ```
     fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>) -> Result<INT> {
-        Ok(to_int(
-            agency.increment(path, step.unwrap_or(1)).during("increment", path)?,
-        ))
+        let step = step.unwrap_or(1);
+        // The client has checked that the sum does not overflow.
+        Ok(agency.cas_add(path, step).during("increment", path)? + step)
     }
 
     /// Appends a value to the array at a path and returns the log index.
@@ -367,22 +368,5 @@ pub mod natives {
     fn inquire(agency: &mut AgencyClient, ids: Dynamic) -> Result<Dynamic> {
         let ids: Vec<String> = strings(&ids, "each id")?.iter().map(ToString::to_string).collect();
         Ok(from_json(agency.inquire(&ids).during("inquire", None)?.into()))
-    }
-
-    /// Adds to the integer at a path atomically and returns the previous value; a missing value counts as 0.
-    ///
-    /// `agency.cas_add(path: string, delta: integer) -> integer`
-    ///
-    /// Errors: `agency.type_error` (17) for a value that is not a 64-bit integer, which stays unchanged;
-    /// `agency.cas_exhausted` (412); as for `set`.
-    /// arangosh equivalent: `agencyMgr.casValue`.
-    ///
-    /// ```rhai
-    /// let agency = agency::current();
-    /// assert::equal(agency.cas_add("Shop/next_order", 5), 0);
-    /// assert::equal(agency.cas_add("Shop/next_order", 1), 5);
-    /// ```
-    fn cas_add(agency: &mut AgencyClient, path: &str, delta: INT) -> Result<INT> {
-        agency.cas_add(path, delta).during("cas_add", path)
     }
 }
