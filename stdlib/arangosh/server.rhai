@@ -177,7 +177,7 @@ fn waitForInstanceShutdown(seconds) {
 fn restartOneInstance() { this.restartOneInstance(()) }
 fn restartOneInstance(moreArgs) { this.restartOneInstance(moreArgs, ()) }
 fn restartOneInstance(moreArgs, instanceJson) {
-    servers::instance_of(this).restart(values::data(moreArgs) ?? #{});
+    servers::instance_of(this).restart(process::to_argv(values::data(moreArgs) ?? #{}));
 
     // Tests set these to null before a restart, which would hide the state of the new process.
     js::delete(this, "pid");

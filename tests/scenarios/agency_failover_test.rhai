@@ -101,7 +101,7 @@ fn test_z5_a_call_ends_in_time_when_no_agent_responds() {
 
     let is_unavailable = || {
         try {
-            agency.with_timeout(0.5).get("Test/counter");
+            agency.get("Test/counter", #{ timeout: 0.5 });
             return "an agent responds";
         } catch {
             return true;
@@ -110,7 +110,7 @@ fn test_z5_a_call_ends_in_time_when_no_agent_responds() {
     wait::poll(is_unavailable, #{ label: "no agent responds" });
 
     let start = time::monotonic();
-    let error = assert::throws(|| agency.with_timeout(3).increment("Test/counter"));
+    let error = assert::throws(|| agency.increment("Test/counter", #{ timeout: 3 }));
     let elapsed = time::monotonic() - start;
     assert(error.kind in ["agency.timeout", "agency.no_leader"], error.kind);
     // the timeout, and that of one request

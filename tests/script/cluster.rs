@@ -257,7 +257,7 @@ fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
         });
         let dbserver = c.find("dbserver1");
         let before = dbserver.status();
-        dbserver.restart(#{ "log.level": "all=debug" });
+        dbserver.restart(["--log.level", "all=debug"]);
         let after = dbserver.status();
         assert(before.pid != after.pid);
         for key in ["port", "data_dir", "id", "name", "url"] {
@@ -477,9 +477,9 @@ fn an_agent_is_healthy_while_it_knows_the_leader() {
 fn an_error_of_the_agency_names_the_operation_and_the_key() {
     simulate(
         r#"
-        let agency = agency::current().with_timeout(1);
+        let agency = agency::current();
         cluster::current().leader().kill();
-        let context = assert::throws(|| agency.set("Test/x", 1)).context;
+        let context = assert::throws(|| agency.set("Test/x", 1, #{ timeout: 1 })).context;
         assert::equal([context.op, context.key], ["set", "/arango/Test/x"]);
     "#,
     );

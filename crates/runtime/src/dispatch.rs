@@ -69,6 +69,7 @@ fn add_overloads(module: &mut Module, namespace: &'static str, native: &'static 
             native,
             types: types[..required].iter().copied().chain(present).collect(),
             required,
+            has_options: types.last() == Some(&TypeId::of::<Option<Map>>()),
             optional: optional.iter().map(|(_, convert)| *convert).collect(),
         };
         fallback.register(module);
@@ -83,6 +84,8 @@ struct Fallback {
     types: Vec<TypeId>,
     /// Number of parameters that are not optional.
     required: usize,
+    /// Whether the last parameter is an optional map.
+    has_options: bool,
     /// Conversions for the trailing parameters of type `Option<T>`, including omitted ones.
     optional: Vec<ToOption>,
 }
@@ -133,14 +136,19 @@ impl Fallback {
     /// Calls the function if all arguments fit their parameters.
     fn check_and_call(&self, call: Option<Call>, arguments: &mut [&mut Dynamic]) -> EngineResult<Dynamic> {
         // Rhai passes a pure function copies of all its arguments, even the first
-        let values: Vec<Dynamic> = arguments
+        let mut values: Vec<Dynamic> = arguments
             .iter_mut()
             .map(|argument| to_argument(argument.take()))
             .collect();
 
+        // Options may take the place of an optional argument, as in `agency.increment(path, #{ timeout: 2 })`.
+        let (count, last_type) = (values.len(), self.types.last());
+        let may_skip = self.has_options && count > self.required;
+        let options = values.pop_if(|last| may_skip && last.is_map() && last_type.is_some_and(|id| !fits(*id, last)));
+
         let mut pairs = self.types.iter().zip(&values);
         let Some(misfit) = pairs.position(|(expected, value)| !fits(*expected, value)) else {
-            return self.call(call, values);
+            return self.call(call, values, options);
         };
 
         let position = call.as_ref().map_or(rhai::Position::NONE, |call| call.call_position());
@@ -160,7 +168,7 @@ impl Fallback {
     }
 
     /// Calls the function with all parameters. A whole float is converted if the parameter is an integer.
-    fn call(&self, context: Option<Call>, mut values: Vec<Dynamic>) -> EngineResult<Dynamic> {
+    fn call(&self, context: Option<Call>, mut values: Vec<Dynamic>, options: Option<Dynamic>) -> EngineResult<Dynamic> {
         for (expected, value) in self.types.iter().zip(values.iter_mut()) {
             if *expected == TypeId::of::<i64>()
                 && let Some(number) = as_integer(value)
@@ -171,6 +179,10 @@ impl Fallback {
 
         let mut optional = values.split_off(self.required).into_iter();
         values.extend(self.optional.iter().map(|convert| convert(optional.next())));
+        if let Some((options, last)) = options.zip(values.last_mut()) {
+            *last = Dynamic::from(options.try_cast::<Map>());
+        }
+
         let mut arguments: Vec<&mut Dynamic> = values.iter_mut().collect();
         self.native.func().call(context, &mut arguments)
     }

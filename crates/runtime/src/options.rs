@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use agencysh_control::RunControl;
+
 use crate::argument::{as_float, as_integer, duration, type_with_article};
 use crate::did_you_mean;
 use crate::prelude::*;
@@ -106,6 +108,14 @@ impl CallOptions {
             "timeout must be a number of seconds greater than 0, not {seconds}"
         );
         Ok(Some(duration(seconds)))
+    }
+
+    /// Runs an operation [within](RunControl::with_timeout) the option `timeout`, if that is given.
+    pub fn within_timeout<T>(&self, control: &RunControl, operation: impl FnOnce() -> Result<T>) -> Result<T> {
+        match self.timeout()? {
+            Some(timeout) => control.with_timeout(timeout, operation),
+            None => operation(),
+        }
     }
 
     /// Returns a string.

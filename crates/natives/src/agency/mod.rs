@@ -13,7 +13,7 @@ pub mod writing;
 use agencysh_agency::absolute_path;
 use agencysh_client::{AgencyClient, AgencyRequest, MAX_RESPONSE_DEPTH};
 use agencysh_runtime::JsonParser;
-use agencysh_runtime::argument::{self, seconds};
+use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use serde_json::Value;
 
@@ -55,6 +55,24 @@ fn agent_id(ctx: &Call, agent: &Dynamic) -> Result<String> {
     // Listing the servers of an unused cluster would start it.
     let started = cluster.filter(|cluster| cluster.backend().is_started());
     Ok(started.and_then(|cluster| cluster.find(&name).ok()?.id).unwrap_or(name))
+}
+
+/// Runs an operation within the option `timeout`, which may also be longer than the client's own.
+pub(crate) fn within_timeout<T>(
+    agency: &AgencyClient,
+    options: &CallOptions,
+    operation: impl FnOnce(&AgencyClient) -> Result<T>,
+) -> Result<T> {
+    let timeout = options.timeout()?.unwrap_or(agency.timeout());
+    options.within_timeout(agency.control(), || operation(&agency.clone().with_timeout(timeout)))
+}
+
+/// Takes a map in the place of an optional agent for the options.
+fn without_agent(agent: Option<Dynamic>, options: CallOptions) -> Result<(Option<Dynamic>, CallOptions)> {
+    match agent {
+        Some(map) if map.is_map() => Ok((None, CallOptions::new(map.try_cast::<Map>(), &["timeout"])?)),
+        agent => Ok((agent, options)),
+    }
 }
 
 /// One string, or an array of strings.
@@ -122,9 +140,10 @@ pub mod natives {
 
     /// Returns the configuration and Raft status of an agent.
     ///
-    /// `agency.config(agent?: Server | string) -> map`
+    /// `agency.config(agent?: Server | string, options?: map) -> map`
     ///
     /// `agent` is a `Server`, or its id or name; it defaults to the presumed leader.
+    /// Option: `timeout`.
     /// Errors: `agency.unknown_agent` (10), and as for `get`.
     /// arangosh equivalent: `/_api/agency/config`.
     ///
@@ -134,16 +153,21 @@ pub mod natives {
     /// print(`${config.leaderId} leads in term ${config.term}`);
     /// assert::equal(agency.config(agency.leader()).configuration.id, agency.leader());
     /// ```
-    fn config(ctx: &Call, agency: &mut Agency, agent: Option<Dynamic>) -> Result<Dynamic> {
-        let agent = agent.map(|agent| agent_id(ctx, &agent)).transpose()?;
-        Ok(from_json(agency.config(agent.as_deref())?))
+    #[options("timeout")]
+    fn config(ctx: &Call, agency: &mut Agency, agent: Option<Dynamic>, options: CallOptions) -> Result<Dynamic> {
+        let (agent, options) = without_agent(agent, options)?;
+        within_timeout(agency, &options, |agency| {
+            let agent = agent.map(|agent| agent_id(ctx, &agent)).transpose()?;
+            Ok(from_json(agency.config(agent.as_deref())?))
+        })
     }
 
     /// Returns the tree and the Raft log of one agent, which can be very large.
     ///
-    /// `agency.state(agent?: Server | string) -> map`
+    /// `agency.state(agent?: Server | string, options?: map) -> map`
     ///
     /// `agent` is a `Server`, or its id or name; it defaults to the presumed leader.
+    /// Option: `timeout`.
     /// Errors: `agency.unknown_agent` (10), and as for `get`.
     /// arangosh equivalent: `/_api/agency/state`, `dumpAgency`.
     ///
@@ -152,29 +176,42 @@ pub mod natives {
     /// agency.set("Shop/open", true);
     /// assert::equal(agency.state().agency.arango.Shop, #{ open: true });
     /// ```
-    fn state(ctx: &Call, run: &Run, agency: &mut Agency, agent: Option<Dynamic>) -> Result<Dynamic> {
-        let agent = agent.map(|agent| agent_id(ctx, &agent)).transpose()?;
-        Ok(agency.state_into(agent.as_deref(), &response_parser(run))?)
+    #[options("timeout")]
+    fn state(
+        ctx: &Call,
+        run: &Run,
+        agency: &mut Agency,
+        agent: Option<Dynamic>,
+        options: CallOptions,
+    ) -> Result<Dynamic> {
+        let (agent, options) = without_agent(agent, options)?;
+        within_timeout(agency, &options, |agency| {
+            let agent = agent.map(|agent| agent_id(ctx, &agent)).transpose()?;
+            Ok(agency.state_into(agent.as_deref(), &response_parser(run))?)
+        })
     }
 
     /// Returns the id of the leader; waits for an election if there is none.
     ///
-    /// `agency.leader() -> string`
+    /// `agency.leader(options?: map) -> string`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `get`.
     /// arangosh equivalent: `agencyMgr.leader`.
     ///
     /// ```rhai
     /// print(`the leader is ${agency::current().leader()}`);
     /// ```
-    fn leader(agency: &mut Agency) -> Result<String> {
-        Ok(agency.leader()?.id)
+    #[options("timeout")]
+    fn leader(agency: &mut Agency, options: CallOptions) -> Result<String> {
+        within_timeout(agency, &options, |agency| Ok(agency.leader()?.id))
     }
 
     /// Lists the agents by id, as maps of `id`, `endpoint` and `leading`.
     ///
-    /// `agency.agents() -> array`
+    /// `agency.agents(options?: map) -> array`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `get`.
     /// arangosh equivalent: `agencyMgr.agents`.
     ///
@@ -183,24 +220,31 @@ pub mod natives {
     ///     print(agent);
     /// }
     /// ```
-    fn agents(agency: &mut Agency) -> Result<Dynamic> {
-        Ok(rhai::serde::to_dynamic(agency.agents()?)?)
+    #[options("timeout")]
+    fn agents(agency: &mut Agency, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            Ok(rhai::serde::to_dynamic(agency.agents()?)?)
+        })
     }
 
     /// Checks the health of all agents.
     ///
-    /// `agency.health() -> map`
+    /// `agency.health(options?: map) -> map`
     ///
     /// Returns `healthy` (all respond and name the same leader), `leader_id` and `agents` (maps of `id`, `endpoint`,
     /// `leading`, `reachable`, `leader_id`, `term`, `commit_index`, `error`).
+    /// Option: `timeout`.
     /// Errors: as for `get`.
     ///
     /// ```rhai
     /// let health = agency::current().health();
     /// print(`the leader is ${health.leader_id}`);
     /// ```
-    fn health(agency: &mut Agency) -> Result<Dynamic> {
-        Ok(rhai::serde::to_dynamic(agency.health()?)?)
+    #[options("timeout")]
+    fn health(agency: &mut Agency, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            Ok(rhai::serde::to_dynamic(agency.health()?)?)
+        })
     }
 
     /// Sends any HTTP request to the leader, or to a given agent; returns the response whatever its status.
@@ -243,34 +287,15 @@ pub mod natives {
             headers: &headers,
         };
 
-        let agency = match options.duration("timeout")? {
-            Some(timeout) => agency.clone().with_timeout(timeout),
-            None => agency.clone(),
-        };
-        let response = match options.value("agent")? {
-            Some(agent) => agency.send_to_agent(&agent_id(ctx, agent)?, &request),
-            None => agency.send(&request),
-        };
-        response
-            .map(text_response)
-            .during(&format!("{} {path}", message.method), None)
-    }
-
-    /// Returns a client of the same agency with another timeout for each operation, including its retries.
-    ///
-    /// `agency.with_timeout(seconds: integer | float) -> Agency`
-    ///
-    /// `seconds` may have fractions.
-    /// Errors: `argument.invalid` (10) unless `seconds` is positive.
-    ///
-    /// ```rhai
-    /// let agency = agency::current().with_timeout(5);
-    /// assert::equal(agency.get("Plan/Databases/_system/name"), "_system");
-    /// ```
-    fn with_timeout(agency: &mut AgencyClient, seconds: Dynamic) -> Result<AgencyClient> {
-        let timeout = super::seconds(&seconds, "the timeout")?;
-        ensure!(!timeout.is_zero(), "the timeout must be positive");
-        Ok(agency.clone().with_timeout(timeout))
+        within_timeout(agency, &options, |agency| {
+            let response = match options.value("agent")? {
+                Some(agent) => agency.send_to_agent(&agent_id(ctx, agent)?, &request),
+                None => agency.send(&request),
+            };
+            response
+                .map(text_response)
+                .during(&format!("{} {path}", message.method), None)
+        })
     }
 
     /// Returns a client of the same agency that sends and accepts VelocyPack, or JSON again.

@@ -8,7 +8,7 @@ use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 
-use super::{During, response_parser, strings};
+use super::{During, response_parser, strings, within_timeout};
 
 /// Responses of this size or more trigger the advice to use a tree.
 const LARGE_RESPONSE_BYTES: usize = 4 << 20;
@@ -40,8 +40,9 @@ fn take_member(map: Dynamic, key: &str) -> Option<Dynamic> {
 pub mod natives {
     /// Reads several paths in one request; returns one tree with everything found, at full paths.
     ///
-    /// `agency.read(paths: string | array) -> map`
+    /// `agency.read(paths: string | array, options?: map) -> map`
     ///
+    /// Option: `timeout`.
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
     /// (11).
     /// arangosh equivalent: `/_api/agency/read`.
@@ -51,18 +52,22 @@ pub mod natives {
     /// agency.set("Shop", #{ open: true, stock: 7, owner: "Ada" });
     /// assert::equal(agency.read(["Shop/open", "Shop/stock"]).arango.Shop, #{ open: true, stock: 7 });
     /// ```
-    fn read(run: &Run, agency: &mut AgencyClient, paths: Dynamic) -> Result<Dynamic> {
-        let paths = strings(&paths, "each path")?;
-        let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-        read_maps(run, agency, &paths).during("read", None)
+    #[options("timeout")]
+    fn read(run: &Run, agency: &mut AgencyClient, paths: Dynamic, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            let paths = strings(&paths, "each path")?;
+            let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
+            read_maps(run, agency, &paths).during("read", None)
+        })
     }
 
     /// Returns the value at a path, or `()` when there is none.
     ///
-    /// `agency.get(path: string) -> any`
+    /// `agency.get(path: string, options?: map) -> any`
     ///
     /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`. With a leading `/` it begins at the
     /// root, so that `/Plan/Version` has no value.
+    /// The option `timeout` limits the call with all its retries; it is that of the client by default, usually 30 s.
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
     /// (11). Their context has the operation as `op`, and the absolute path as `key`.
     /// arangosh equivalent: `agencyMgr.get`, `readAgencyValueAt`.
@@ -74,52 +79,64 @@ pub mod natives {
     /// assert::equal(agency.get("/arango/Shop"), #{ stock: 7 });
     /// assert::equal(agency.get("Shop/owner"), ());
     /// ```
-    fn get(run: &Run, agency: &mut AgencyClient, path: &str) -> Result<Dynamic> {
-        let tree = read_maps(run, agency, &[path]).during("get", path)?;
-        let value = segments(&absolute_path(path)).try_fold(tree, take_member);
-        Ok(value.unwrap_or_default())
+    #[options("timeout")]
+    fn get(run: &Run, agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            let tree = read_maps(run, agency, &[path]).during("get", path)?;
+            let value = segments(&absolute_path(path)).try_fold(tree, take_member);
+            Ok(value.unwrap_or_default())
+        })
     }
 
     /// Returns the value at a path as a read-only tree, for large values.
     ///
-    /// `agency.tree(path: string) -> Tree | any`
+    /// `agency.tree(path: string, options?: map) -> Tree | any`
     ///
     /// As `get`, but a map or an array is a `Tree`, which is passed in constant time: see `json::tree`.
+    /// Option: `timeout`.
     /// Errors: as for `get`.
     ///
     /// ```rhai
     /// let databases = agency::current().tree("Plan/Databases");
     /// assert::equal(databases.keys(), ["_system"]);
     /// ```
-    fn tree(agency: &mut AgencyClient, path: &str) -> Result<Dynamic> {
-        let value = agency.read_value(&[path]).during("tree", path)?;
-        let absolute = absolute_path(path);
-        let subtree = segments(&absolute).try_fold(&value, Value::get);
-        Ok(subtree.map(to_tree).unwrap_or_default())
+    #[options("timeout")]
+    fn tree(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            let value = agency.read_value(&[path]).during("tree", path)?;
+            let absolute = absolute_path(path);
+            let subtree = segments(&absolute).try_fold(&value, Value::get);
+            Ok(subtree.map(to_tree).unwrap_or_default())
+        })
     }
 
     /// Reads several paths in one request; returns one read-only tree with everything found, at full paths.
     ///
-    /// `agency.read_tree(paths: string | array) -> Tree`
+    /// `agency.read_tree(paths: string | array, options?: map) -> Tree`
     ///
     /// As `read`, for large values: see `json::tree`.
+    /// Option: `timeout`.
     /// Errors: as for `read`.
     ///
     /// ```rhai
     /// let tree = agency::current().read_tree(["Plan/Databases", "Current/Databases"]);
     /// assert::equal(tree.arango.Plan.Databases.keys(), ["_system"]);
     /// ```
-    fn read_tree(agency: &mut AgencyClient, paths: Dynamic) -> Result<Dynamic> {
-        let paths = strings(&paths, "each path")?;
-        let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
-        Ok(to_tree(&agency.read_value(&paths).during("read_tree", None)?))
+    #[options("timeout")]
+    fn read_tree(agency: &mut AgencyClient, paths: Dynamic, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            let paths = strings(&paths, "each path")?;
+            let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
+            Ok(to_tree(&agency.read_value(&paths).during("read_tree", None)?))
+        })
     }
 
     /// Returns whether there is a value at a path; `()`, `#{}` and `[]` count as values.
     ///
-    /// `agency.exists(path: string) -> boolean`
+    /// `agency.exists(path: string, options?: map) -> boolean`
     ///
     /// The path is as for `get`.
+    /// Option: `timeout`.
     /// Errors: as for `get`.
     ///
     /// ```rhai
@@ -127,7 +144,8 @@ pub mod natives {
     /// assert(agency.exists("Plan/Databases/_system"));
     /// assert::equal(agency.exists("Plan/Databases/shop"), false);
     /// ```
-    fn exists(agency: &mut AgencyClient, path: &str) -> Result<bool> {
-        agency.exists(path).during("exists", path)
+    #[options("timeout")]
+    fn exists(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<bool> {
+        within_timeout(agency, &options, |agency| agency.exists(path).during("exists", path))
     }
 }

@@ -5,7 +5,7 @@ use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use serde_json::{Value, json};
 
-use super::{During, call_with, strings, to_int};
+use super::{During, call_with, strings, to_int, within_timeout};
 
 fn parse_transactions(transactions: &Array) -> Result<Vec<Transaction>> {
     ensure!(!transactions.is_empty(), "there must be at least one transaction");
@@ -28,11 +28,12 @@ fn parse_items(items: &Array) -> Result<Vec<Value>> {
 pub mod natives {
     /// Sends write transactions; `applied` in the returned map is false if a precondition has failed.
     ///
-    /// `agency.write(transactions: array) -> map`
+    /// `agency.write(transactions: array, options?: map) -> map`
     ///
     /// Each transaction is `[operations, preconditions?, client id?]`; client ids are generated if absent. Returns
     /// `code` (200; 412 when a precondition failed), `applied` (whether all were), `results`
     /// (a log index for each, 0 if not applied) and `client_ids`.
+    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10), `agency.unknown_outcome` (2003), and as for `get`.
     /// arangosh equivalent: `/_api/agency/write`, `writeTransaction`.
     ///
@@ -44,27 +45,31 @@ pub mod natives {
     /// // now the precondition fails
     /// assert::equal(agency.write([[operations, preconditions]]).code, 412);
     /// ```
-    fn write(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
-        let outcome = agency
-            .write(&parse_transactions(&transactions)?)
-            .during("write", None)?;
-        Ok(from_json(json!({
-            "code": outcome.status,
-            "applied": outcome.all_applied(),
-            "results": outcome.results,
-            "client_ids": outcome.client_ids,
-        })))
+    #[options("timeout")]
+    fn write(agency: &mut AgencyClient, transactions: Array, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            let outcome = agency
+                .write(&parse_transactions(&transactions)?)
+                .during("write", None)?;
+            Ok(from_json(json!({
+                "code": outcome.status,
+                "applied": outcome.all_applied(),
+                "results": outcome.results,
+                "client_ids": outcome.client_ids,
+            })))
+        })
     }
 
     /// Returns what transactions would change now, without writing them.
     ///
-    /// `agency.preview(transactions: array) -> map`
+    /// `agency.preview(transactions: array, options?: map) -> map`
     ///
     /// `transactions` are as for `write`. Returns a tree of `applied` (a boolean for each), `failed` (the paths of
     /// failed preconditions), `rejected` (the reasons of other failures) and `changes`: maps of `path`, `before` and
     /// `after`, sorted by path; `before` or `after` is omitted if there is no such value. `lost` has the paths of data
     /// that would be lost and that no `old` precondition covers; `guarded` is the first transaction with preconditions
     /// for the values that it replaces; `undo` is a transaction, or `()` without changes.
+    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10), and as for `get`.
     ///
     /// ```rhai
@@ -74,21 +79,25 @@ pub mod natives {
     /// assert::equal(preview.changes, [#{ path: "/arango/Shop/stock", before: 7, after: 8 }]);
     /// assert::equal(agency.get("Shop/stock"), 7);
     /// ```
-    fn preview(agency: &mut AgencyClient, transactions: Array) -> Result<Dynamic> {
-        let preview = agency
-            .preview(&parse_transactions(&transactions)?)
-            .during("preview", None)?;
-        Ok(to_tree(&json!(preview).into()))
+    #[options("timeout")]
+    fn preview(agency: &mut AgencyClient, transactions: Array, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            let preview = agency
+                .preview(&parse_transactions(&transactions)?)
+                .during("preview", None)?;
+            Ok(to_tree(&json!(preview).into()))
+        })
     }
 
     /// Runs reads and writes in one request on the leader's latest state.
     ///
-    /// `agency.transact(items: array) -> map`
+    /// `agency.transact(items: array, options?: map) -> map`
     ///
     /// Each item is an array of paths, or a transaction as for `write`. Returns `code` and `results`, one per item: a
     /// tree, a log index, or the values that made a precondition fail. A write that returns a log index is committed,
     /// and so is everything that the items before it have read. Later reads may see writes of other clients that are
     /// never committed.
+    /// Option: `timeout`.
     /// Errors: `agency.forbidden` (11) for a write to `/.agency`, and as for `write`.
     /// arangosh equivalent: `/_api/agency/transact`.
     ///
@@ -98,17 +107,21 @@ pub mod natives {
     /// let response = agency.transact([[#{ "Shop/stock": #{ "op": "increment" } }], ["Shop/stock"]]);
     /// assert::equal(response.results[1].arango.Shop.stock, 7);
     /// ```
-    fn transact(agency: &mut AgencyClient, items: Array) -> Result<Map> {
-        let (code, results) = agency.transact(&parse_items(&items)?).during("transact", None)?;
-        let results: Array = results.into_iter().map(from_json).collect();
-        Ok(map_of([("code", i64::from(code).into()), ("results", results.into())]))
+    #[options("timeout")]
+    fn transact(agency: &mut AgencyClient, items: Array, options: CallOptions) -> Result<Map> {
+        within_timeout(agency, &options, |agency| {
+            let (code, results) = agency.transact(&parse_items(&items)?).during("transact", None)?;
+            let results: Array = results.into_iter().map(from_json).collect();
+            Ok(map_of([("code", i64::from(code).into()), ("results", results.into())]))
+        })
     }
 
     /// Runs reads and writes on the leader's transient store, which is lost when the leader changes.
     ///
-    /// `agency.transient(items: array) -> array`
+    /// `agency.transient(items: array, options?: map) -> array`
     ///
     /// Items are those of `transact`. Returns a boolean for each write and a tree for each read.
+    /// Option: `timeout`.
     /// Errors: as for `get`.
     /// arangosh equivalent: `/_api/agency/transient`.
     ///
@@ -117,20 +130,24 @@ pub mod natives {
     /// agency.transient([[#{ "/Shop/visitors": 3 }]]);
     /// assert::equal(agency.transient([["/Shop/visitors"]])[0].Shop.visitors, 3);
     /// ```
-    fn transient(agency: &mut AgencyClient, items: Array) -> Result<Dynamic> {
-        Ok(from_json(
-            agency
-                .transient(&parse_items(&items)?)
-                .during("transient", None)?
-                .into(),
-        ))
+    #[options("timeout")]
+    fn transient(agency: &mut AgencyClient, items: Array, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            Ok(from_json(
+                agency
+                    .transient(&parse_items(&items)?)
+                    .during("transient", None)?
+                    .into(),
+            ))
+        })
     }
 
     /// Sets the value at a path and returns the log index.
     ///
-    /// `agency.set(path: string, value: any) -> integer`
+    /// `agency.set(path: string, value: any, options?: map) -> integer`
     ///
     /// As for `get`, a path is relative to `/arango` unless it starts with `/`.
+    /// Option: `timeout`.
     /// Errors: `agency.forbidden` (11), `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for
     /// `get`.
     /// arangosh equivalent: `agencyMgr.set`.
@@ -140,15 +157,19 @@ pub mod natives {
     /// agency.set("Shop", #{ open: true, stock: 7 });
     /// assert::equal(agency.get("Shop/stock"), 7);
     /// ```
-    fn set(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.set(path, to_json(&value)?).during("set", path)?))
+    #[options("timeout")]
+    fn set(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            Ok(to_int(agency.set(path, to_json(&value)?).during("set", path)?))
+        })
     }
 
     /// Removes the value at a path, if any, and returns the log index.
     ///
-    /// `agency.remove(path: string) -> integer`
+    /// `agency.remove(path: string, options?: map) -> integer`
     ///
     /// The path is as for `get`.
+    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: `agencyMgr.remove`.
     ///
@@ -158,16 +179,20 @@ pub mod natives {
     /// agency.remove("Shop/stock");
     /// assert::equal(agency.get("Shop"), #{ open: true });
     /// ```
-    fn remove(agency: &mut AgencyClient, path: &str) -> Result<INT> {
-        Ok(to_int(agency.remove(path).during("remove", path)?))
+    #[options("timeout")]
+    fn remove(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            Ok(to_int(agency.remove(path).during("remove", path)?))
+        })
     }
 
     /// Adds to the integer at a path atomically, and returns the new value; a missing value counts as 0.
     ///
-    /// `agency.increment(path: string, step?: integer) -> integer`
+    /// `agency.increment(path: string, step?: integer, options?: map) -> integer`
     ///
     /// The path is as for `get`. `step` defaults to 1 and may be negative. This is a compare-and-swap that is repeated
     /// after a conflict, so no two clients get the same result.
+    /// Option: `timeout`.
     /// Errors: `agency.type_error` (17) for a value that is not a 64-bit integer, which stays unchanged;
     /// `agency.cas_exhausted` (412); as for `set`.
     /// arangosh equivalent: `agencyMgr.increaseVersion`; `agencyMgr.casValue`, which returns the former value.
@@ -178,16 +203,20 @@ pub mod natives {
     /// assert::equal(agency.increment("Shop/stock"), 8);
     /// assert::equal(agency.increment("Shop/stock", -5), 3);
     /// ```
-    fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>) -> Result<INT> {
-        let step = step.unwrap_or(1);
-        // The client has checked that the sum does not overflow.
-        Ok(agency.cas_add(path, step).during("increment", path)? + step)
+    #[options("timeout")]
+    fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            let step = step.unwrap_or(1);
+            // The client has checked that the sum does not overflow.
+            Ok(agency.cas_add(path, step).during("increment", path)? + step)
+        })
     }
 
     /// Appends a value to the array at a path and returns the log index.
     ///
-    /// `agency.push(path: string, value: any) -> integer`
+    /// `agency.push(path: string, value: any, options?: map) -> integer`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `push`.
     ///
@@ -197,14 +226,18 @@ pub mod natives {
     /// agency.push("Shop/queue", "Bob");
     /// assert::equal(agency.get("Shop/queue"), ["Ada", "Bob"]);
     /// ```
-    fn push(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.push(path, to_json(&value)?).during("push", path)?))
+    #[options("timeout")]
+    fn push(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            Ok(to_int(agency.push(path, to_json(&value)?).during("push", path)?))
+        })
     }
 
     /// Removes the last element of the array at a path and returns the log index.
     ///
-    /// `agency.pop(path: string) -> integer`
+    /// `agency.pop(path: string, options?: map) -> integer`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `pop`.
     ///
@@ -214,14 +247,18 @@ pub mod natives {
     /// agency.pop("Shop/queue");
     /// assert::equal(agency.get("Shop/queue"), ["Ada"]);
     /// ```
-    fn pop(agency: &mut AgencyClient, path: &str) -> Result<INT> {
-        Ok(to_int(agency.pop(path).during("pop", path)?))
+    #[options("timeout")]
+    fn pop(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            Ok(to_int(agency.pop(path).during("pop", path)?))
+        })
     }
 
     /// Inserts a value at the front of the array at a path and returns the log index.
     ///
-    /// `agency.prepend(path: string, value: any) -> integer`
+    /// `agency.prepend(path: string, value: any, options?: map) -> integer`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `prepend`.
     ///
@@ -231,14 +268,18 @@ pub mod natives {
     /// agency.prepend("Shop/queue", "Bob");
     /// assert::equal(agency.get("Shop/queue"), ["Bob", "Ada"]);
     /// ```
-    fn prepend(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.prepend(path, to_json(&value)?).during("prepend", path)?))
+    #[options("timeout")]
+    fn prepend(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            Ok(to_int(agency.prepend(path, to_json(&value)?).during("prepend", path)?))
+        })
     }
 
     /// Removes the first element of the array at a path and returns the log index.
     ///
-    /// `agency.shift(path: string) -> integer`
+    /// `agency.shift(path: string, options?: map) -> integer`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `shift`.
     ///
@@ -248,14 +289,18 @@ pub mod natives {
     /// agency.shift("Shop/queue");
     /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
-    fn shift(agency: &mut AgencyClient, path: &str) -> Result<INT> {
-        Ok(to_int(agency.shift(path).during("shift", path)?))
+    #[options("timeout")]
+    fn shift(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            Ok(to_int(agency.shift(path).during("shift", path)?))
+        })
     }
 
     /// Removes all elements that equal a value from the array at a path and returns the log index.
     ///
-    /// `agency.erase(path: string, value: any) -> integer`
+    /// `agency.erase(path: string, value: any, options?: map) -> integer`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `erase`.
     ///
@@ -265,14 +310,18 @@ pub mod natives {
     /// agency.erase("Shop/queue", "Ada");
     /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
-    fn erase(agency: &mut AgencyClient, path: &str, value: Dynamic) -> Result<INT> {
-        Ok(to_int(agency.erase(path, to_json(&value)?).during("erase", path)?))
+    #[options("timeout")]
+    fn erase(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            Ok(to_int(agency.erase(path, to_json(&value)?).during("erase", path)?))
+        })
     }
 
     /// Replaces all elements that equal `old` in the array at a path and returns the log index.
     ///
-    /// `agency.replace(path: string, old: any, new_value: any) -> integer`
+    /// `agency.replace(path: string, old: any, new_value: any, options?: map) -> integer`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `replace`.
     ///
@@ -282,19 +331,29 @@ pub mod natives {
     /// agency.replace("Shop/queue", "Ada", "Eve");
     /// assert::equal(agency.get("Shop/queue"), ["Eve", "Bob"]);
     /// ```
-    fn replace(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<INT> {
-        Ok(to_int(
-            agency
-                .replace(path, to_json(&old)?, to_json(&new_value)?)
-                .during("replace", path)?,
-        ))
+    #[options("timeout")]
+    fn replace(
+        agency: &mut AgencyClient,
+        path: &str,
+        old: Dynamic,
+        new_value: Dynamic,
+        options: CallOptions,
+    ) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            Ok(to_int(
+                agency
+                    .replace(path, to_json(&old)?, to_json(&new_value)?)
+                    .during("replace", path)?,
+            ))
+        })
     }
 
     /// Compare-and-swap: sets a value if the current one equals `old`; returns false otherwise.
     ///
-    /// `agency.cas(path: string, old: any, new_value: any) -> boolean`
+    /// `agency.cas(path: string, old: any, new_value: any, options?: map) -> boolean`
     ///
     /// `old` is `()` when there must be no value.
+    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///
@@ -304,17 +363,27 @@ pub mod natives {
     /// assert::equal(agency.cas("Shop/owner", "Bob", "Eve"), false);
     /// assert(agency.cas("Shop/owner", "Ada", "Eve"));
     /// ```
-    fn cas(agency: &mut AgencyClient, path: &str, old: Dynamic, new_value: Dynamic) -> Result<bool> {
-        let old = if old.is_unit() { None } else { Some(to_json(&old)?) };
-        agency.cas(path, old, to_json(&new_value)?).during("cas", path)
+    #[options("timeout")]
+    fn cas(
+        agency: &mut AgencyClient,
+        path: &str,
+        old: Dynamic,
+        new_value: Dynamic,
+        options: CallOptions,
+    ) -> Result<bool> {
+        within_timeout(agency, &options, |agency| {
+            let old = if old.is_unit() { None } else { Some(to_json(&old)?) };
+            agency.cas(path, old, to_json(&new_value)?).during("cas", path)
+        })
     }
 
     /// Reads a value, computes a new one and writes it with compare-and-swap, with retries after a conflict.
     ///
-    /// `agency.update(path: string, change: function) -> any`
+    /// `agency.update(path: string, change: function, options?: map) -> any`
     ///
     /// `change` receives the current value (`()` if there is none) and returns the new one; `()` writes nothing. Inside
     /// it use `agency::current()`, not the variable that `update` is called on. Returns the resulting value.
+    /// Option: `timeout`.
     /// Errors: `agency.cas_exhausted` (412) if other clients changed the value during each try until the timeout; as
     /// for `set`; errors of `change`.
     /// arangosh equivalent: `agencyMgr.casValue` in a loop.
@@ -324,19 +393,29 @@ pub mod natives {
     /// agency.set("Shop/price", 20);
     /// assert::equal(agency.update("Shop/price", |price| price * 2), 40);
     /// ```
-    fn update(ctx: &Call, agency: &mut AgencyClient, path: &str, change: FnPtr) -> Result<Dynamic> {
-        let value = agency.update(path, |old| match call_with(ctx, &change, old)? {
-            new if new.is_unit() => Ok(None),
-            new => to_json(&new).map(Some),
-        });
-        Ok(value.during("update", path)?.map_or(Dynamic::UNIT, from_json))
+    #[options("timeout")]
+    fn update(
+        ctx: &Call,
+        agency: &mut AgencyClient,
+        path: &str,
+        change: FnPtr,
+        options: CallOptions,
+    ) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            let value = agency.update(path, |old| match call_with(ctx, &change, old)? {
+                new if new.is_unit() => Ok(None),
+                new => to_json(&new).map(Some),
+            });
+            Ok(value.during("update", path)?.map_or(Dynamic::UNIT, from_json))
+        })
     }
 
     /// Reserves ids that are unique in this deployment and returns the first.
     ///
-    /// `agency.unique_id(count?: integer) -> integer`
+    /// `agency.unique_id(count?: integer, options?: map) -> integer`
     ///
     /// `count` defaults to 1.
+    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10), `agency.cas_exhausted` (412), `agency.type_error` (17), and as for `set`.
     /// arangosh equivalent: `agencyMgr.uniqId`.
     ///
@@ -347,16 +426,20 @@ pub mod natives {
     /// let first = agency.unique_id(10);
     /// assert(agency.unique_id() >= first + 10);
     /// ```
-    fn unique_id(agency: &mut AgencyClient, count: Option<INT>) -> Result<INT> {
-        let max = u32::MAX.into();
-        let count = integer_in_range(count.unwrap_or(1), 1, max, "the number of ids")?;
-        Ok(to_int(agency.unique_id(count).during("unique_id", None)?))
+    #[options("timeout")]
+    fn unique_id(agency: &mut AgencyClient, count: Option<INT>, options: CallOptions) -> Result<INT> {
+        within_timeout(agency, &options, |agency| {
+            let max = u32::MAX.into();
+            let count = integer_in_range(count.unwrap_or(1), 1, max, "the number of ids")?;
+            Ok(to_int(agency.unique_id(count).during("unique_id", None)?))
+        })
     }
 
     /// Returns the log indexes of transactions by client id, 0 for those that were not applied.
     ///
-    /// `agency.inquire(ids: string | array) -> array`
+    /// `agency.inquire(ids: string | array, options?: map) -> array`
     ///
+    /// Option: `timeout`.
     /// Errors: as for `get`.
     /// arangosh equivalent: `/_api/agency/inquire`.
     ///
@@ -365,8 +448,11 @@ pub mod natives {
     /// let index = agency.write([[#{ "Shop/stock": 7 }, #{}, "delivery-1"]]).results[0];
     /// assert::equal(agency.inquire(["delivery-1", "delivery-2"]), [index, 0]);
     /// ```
-    fn inquire(agency: &mut AgencyClient, ids: Dynamic) -> Result<Dynamic> {
-        let ids: Vec<String> = strings(&ids, "each id")?.iter().map(ToString::to_string).collect();
-        Ok(from_json(agency.inquire(&ids).during("inquire", None)?.into()))
+    #[options("timeout")]
+    fn inquire(agency: &mut AgencyClient, ids: Dynamic, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(agency, &options, |agency| {
+            let ids: Vec<String> = strings(&ids, "each id")?.iter().map(ToString::to_string).collect();
+            Ok(from_json(agency.inquire(&ids).during("inquire", None)?.into()))
+        })
     }
 }

@@ -17,7 +17,7 @@ use super::wait::wait_for;
 use super::{
     Cluster, Fault, Role, ServerHandle, Shard, State, crashes_json, exit_json, identifier, paths_json, snapshot,
 };
-use crate::agency::apply_run_permissions;
+use crate::agency::{apply_run_permissions, within_timeout};
 use crate::dump;
 
 /// Timeout of a request to one server.
@@ -254,7 +254,7 @@ pub mod natives {
 
     /// Lists the servers of a cluster, or those with one role.
     ///
-    /// `cluster.servers(role?: string) -> array`
+    /// `cluster.servers(role?: string, options?: map) -> array`
     ///
     /// `role` is `agent`, `dbserver` or `coordinator`. Agents come first, then DB-servers, then coordinators, each in
     /// start order. A `Server` has the properties `name` (such as `dbserver1`), `role`, `id` (such as `PRMR-…`; `()`
@@ -263,6 +263,7 @@ pub mod natives {
     /// (`()`, or a map with `exit` or `signal`), `data_dir`, `log_file`, `arguments` and `cluster`. Servers inside this
     /// process have numbers from 2147483648 on in place of a pid. A server that is down and has been removed from the
     /// agency is omitted.
+    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not
     /// start.
     /// arangosh equivalent: `global.instanceManager.arangods`.
@@ -272,26 +273,30 @@ pub mod natives {
     /// assert::equal(cluster.servers().len(), 5);
     /// assert::equal(cluster.servers("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
     /// ```
-    fn servers(cluster: &mut Cluster, role: Option<&str>) -> Result<Array> {
-        let servers = match role {
-            // arangosh's tests also ask for single servers.
-            Some("single") => Vec::new(),
-            Some(role) => cluster.servers_with(role.parse()?)?,
-            None => cluster.servers()?,
-        };
-        Ok(cluster
-            .without_removed(servers)
-            .iter()
-            .map(|server| Dynamic::from(ServerHandle::new(cluster, server)))
-            .collect())
+    #[options("timeout")]
+    fn servers(run: &Run, cluster: &mut Cluster, role: Option<&str>, options: CallOptions) -> Result<Array> {
+        options.within_timeout(&run.control, || {
+            let servers = match role {
+                // arangosh's tests also ask for single servers.
+                Some("single") => Vec::new(),
+                Some(role) => cluster.servers_with(role.parse()?)?,
+                None => cluster.servers()?,
+            };
+            Ok(cluster
+                .without_removed(servers)
+                .iter()
+                .map(|server| Dynamic::from(ServerHandle::new(cluster, server)))
+                .collect())
+        })
     }
 
     /// Finds a server of a cluster by any of its names.
     ///
-    /// `cluster.find(server: Server | string) -> Server`
+    /// `cluster.find(server: Server | string, options?: map) -> Server`
     ///
     /// `server` is a `Server`, a name, a short name, an id, a URL or an endpoint, or the name of a host or a Kubernetes
     /// pod on which no other server runs.
+    /// Option: `timeout`.
     /// Errors: `cluster.unknown_server` (10).
     /// arangosh equivalent: a loop over `global.instanceManager.arangods`.
     ///
@@ -301,14 +306,18 @@ pub mod natives {
     /// assert::equal(cluster.find(dbserver.id).name, "dbserver1");
     /// assert::equal(cluster.find("DBServer0001").name, "dbserver1");
     /// ```
-    fn find(cluster: &mut Cluster, server: Dynamic) -> Result<ServerHandle> {
-        Ok(ServerHandle::new(cluster, &cluster.find(&identifier(&server)?)?))
+    #[options("timeout")]
+    fn find(run: &Run, cluster: &mut Cluster, server: Dynamic, options: CallOptions) -> Result<ServerHandle> {
+        options.within_timeout(&run.control, || {
+            Ok(ServerHandle::new(cluster, &cluster.find(&identifier(&server)?)?))
+        })
     }
 
     /// Returns the agent that leads the agency; waits for an election.
     ///
-    /// `cluster.leader() -> Server`
+    /// `cluster.leader(options?: map) -> Server`
     ///
+    /// Option: `timeout`.
     /// Errors: those of `agency.leader`.
     ///
     /// ```rhai
@@ -317,18 +326,22 @@ pub mod natives {
     /// former.kill();
     /// assert(cluster.leader() != former);
     /// ```
-    fn leader(cluster: &mut Cluster) -> Result<ServerHandle> {
-        let leader = cluster.agency()?.leader()?;
-        let server = cluster.find(&leader.id).or_else(|_| cluster.find(&leader.endpoint))?;
-        Ok(ServerHandle::new(cluster, &server))
+    #[options("timeout")]
+    fn leader(cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
+        within_timeout(&cluster.agency()?, &options, |agency| {
+            let leader = agency.leader()?;
+            let server = cluster.find(&leader.id).or_else(|_| cluster.find(&leader.endpoint))?;
+            Ok(ServerHandle::new(cluster, &server))
+        })
     }
 
     /// Lists the shards of a collection, in the order of their numbers.
     ///
-    /// `cluster.shards(collection: string, database?: string) -> array`
+    /// `cluster.shards(collection: string, database?: string, options?: map) -> array`
     ///
     /// `database` defaults to `_system`. A `Shard` has the properties `name`, `collection`, `database` and `cluster`,
     /// and the methods in `agencysh doc shard`, which read the agency at each call.
+    /// Option: `timeout`.
     /// Errors: `cluster.unknown_shard` (1203) when there is no such collection; those of `agency.read`.
     ///
     /// ```rhai
@@ -337,26 +350,30 @@ pub mod natives {
     /// let leaders = cluster::current().shards("orders").map(|shard| shard.leader().name);
     /// assert::equal(leaders, ["dbserver1", "dbserver1"]);
     /// ```
-    fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>) -> Result<Array> {
-        let tree = read_tree(cluster)?;
-        let database = database.unwrap_or("_system");
-        let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
-        let Some(planned) = collections.find(|planned| planned.name() == Some(collection)) else {
-            let message = format!("there is no collection '{collection}' in database '{database}'");
-            return Err(unknown_shard(message));
-        };
+    #[options("timeout")]
+    fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>, options: CallOptions) -> Result<Array> {
+        within_timeout(&cluster.agency()?, &options, |agency| {
+            let tree = read_tree(agency)?;
+            let database = database.unwrap_or("_system");
+            let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
+            let Some(planned) = collections.find(|planned| planned.name() == Some(collection)) else {
+                let message = format!("there is no collection '{collection}' in database '{database}'");
+                return Err(unknown_shard(message));
+            };
 
-        let shards = planned.shard_names().into_iter().filter_map(|name| planned.shard(name));
-        Ok(shards
-            .map(|shard| Dynamic::from(shard_handle(cluster, &shard)))
-            .collect())
+            let shards = planned.shard_names().into_iter().filter_map(|name| planned.shard(name));
+            Ok(shards
+                .map(|shard| Dynamic::from(shard_handle(cluster, &shard)))
+                .collect())
+        })
     }
 
     /// Finds a shard by its name, such as `s1234`.
     ///
-    /// `cluster.shard(name: string) -> Shard`
+    /// `cluster.shard(name: string, options?: map) -> Shard`
     ///
     /// `collection.shard(key)` of the module `db` returns the shard of a document.
+    /// Option: `timeout`.
     /// Errors: `cluster.unknown_shard` (1203); those of `agency.read`.
     ///
     /// ```rhai
@@ -364,14 +381,17 @@ pub mod natives {
     /// let name = db::create("orders").shard_of("first");
     /// assert::equal(cluster::current().shard(name).collection, "orders");
     /// ```
-    fn shard(cluster: &mut Cluster, name: &str) -> Result<Shard> {
-        let tree = read_tree(cluster)?;
-        let planned = tree.find_shard(name).ok_or_else(|| {
-            unknown_shard(format!(
-                "there is no shard '{name}'; shards(COLLECTION) lists those of a collection"
-            ))
-        })?;
-        Ok(shard_handle(cluster, &planned))
+    #[options("timeout")]
+    fn shard(cluster: &mut Cluster, name: &str, options: CallOptions) -> Result<Shard> {
+        within_timeout(&cluster.agency()?, &options, |agency| {
+            let tree = read_tree(agency)?;
+            let planned = tree.find_shard(name).ok_or_else(|| {
+                unknown_shard(format!(
+                    "there is no shard '{name}'; shards(COLLECTION) lists those of a collection"
+                ))
+            })?;
+            Ok(shard_handle(cluster, &planned))
+        })
     }
 
     /// Waits until a cluster has recovered: all servers are healthy, all shards in sync, and no job is open.
@@ -412,17 +432,21 @@ pub mod natives {
 
     /// Starts another DB-server, and returns it once it is GOOD.
     ///
-    /// `cluster.add_dbserver() -> Server`
+    /// `cluster.add_dbserver(options?: map) -> Server`
     ///
+    /// Option: `timeout`.
     /// Errors: `cluster.not_ours` (11) when another process has started the cluster; `cluster.start` (4).
     ///
     /// ```rhai
     /// assert::equal(cluster::current().add_dbserver().name, "dbserver2");
     /// ```
-    fn add_dbserver(run: &Run, cluster: &mut Cluster) -> Result<ServerHandle> {
-        require_control(run, cluster)?;
-        let server = Activity::change(run, ClusterChange::ServerAdded, || cluster.add_dbserver())?;
-        Ok(ServerHandle::new(cluster, &server))
+    #[options("timeout")]
+    fn add_dbserver(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
+        options.within_timeout(&run.control, || {
+            require_control(run, cluster)?;
+            let server = Activity::change(run, ClusterChange::ServerAdded, || cluster.add_dbserver())?;
+            Ok(ServerHandle::new(cluster, &server))
+        })
     }
 
     /// Partitions the network between groups of servers.
@@ -630,13 +654,14 @@ pub mod natives {
 
     /// Changes the configuration of all running agents.
     ///
-    /// `cluster.configure_agents(changes: map) -> map`
+    /// `cluster.configure_agents(changes: map, options?: map) -> map`
     ///
     /// `changes` has any of `supervision_grace_period`, `supervision_ok_threshold`, `supervision_delay_add_follower`,
     /// `supervision_delay_failed_follower` (seconds; the delays in whole seconds) and
     /// `supervision_failed_leader_adds_follower`; or it is the result of an earlier call, which is
     /// restored. Returns the previous values by agent name. To delay the replacement of a failed follower, set both
     /// delays, because either job replaces it.
+    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10) before any agent is changed; `cluster.not_configured` (4) after all were tried,
     /// with `failures` and `previous` in its `context`.
     /// arangosh equivalent: `agencyMgr.delaySupervisionFailoverActions(value)`, which stopped at the first failure.
@@ -647,42 +672,47 @@ pub mod natives {
     /// assert::equal(before.agent1.supervision_delay_add_follower, 0);
     /// assert::equal(cluster.configure_agents(before).agent1.supervision_delay_add_follower, 7);
     /// ```
-    fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map) -> Result<Map> {
-        run.require(Permission::AgencyWrites)?;
-        let known = cluster.servers_with(Role::Agent)?;
-        // If the keys are names of agents, the argument is the result of an earlier call.
-        let is_restore = !changes.is_empty() && changes.keys().all(|key| known.iter().any(|agent| agent.name == **key));
-        if is_restore {
-            for (agent, own) in changes.iter().filter(|(_, own)| !own.is_unit()) {
-                let settings = own
-                    .read_lock::<Map>()
-                    .ok_or_else(|| argument::wrong_type(agent, "a map", own))?;
-                check_settings(&settings)?;
-            }
-        } else {
-            check_settings(&changes)?;
-        }
-
-        let agents = running_servers(cluster, Some(Role::Agent))?;
-        change_all(&agents, run, "the change of the configuration", |agent| {
-            let changes = if is_restore {
-                changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>())
+    #[options("timeout")]
+    fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map, options: CallOptions) -> Result<Map> {
+        options.within_timeout(&run.control, || {
+            run.require(Permission::AgencyWrites)?;
+            let known = cluster.servers_with(Role::Agent)?;
+            // If the keys are names of agents, the argument is the result of an earlier call.
+            let is_restore =
+                !changes.is_empty() && changes.keys().all(|key| known.iter().any(|agent| agent.name == **key));
+            if is_restore {
+                for (agent, own) in changes.iter().filter(|(_, own)| !own.is_unit()) {
+                    let settings = own
+                        .read_lock::<Map>()
+                        .ok_or_else(|| argument::wrong_type(agent, "a map", own))?;
+                    check_settings(&settings)?;
+                }
             } else {
-                Some(changes.clone())
-            };
-            match changes {
-                Some(changes) => configure_agent(run, agent, &changes),
-                None => Ok(Dynamic::UNIT),
+                check_settings(&changes)?;
             }
+
+            let agents = running_servers(cluster, Some(Role::Agent))?;
+            change_all(&agents, run, "the change of the configuration", |agent| {
+                let changes = if is_restore {
+                    changes.get(agent.name()).and_then(|own| own.clone().try_cast::<Map>())
+                } else {
+                    Some(changes.clone())
+                };
+                match changes {
+                    Some(changes) => configure_agent(run, agent, &changes),
+                    None => Ok(Dynamic::UNIT),
+                }
+            })
         })
     }
 
     /// Sets a log level of all running servers, or of those with one role.
     ///
-    /// `cluster.set_log_level(role: string | (), topic: string, level: string) -> map`
+    /// `cluster.set_log_level(role: string | (), topic: string, level: string, options?: map) -> map`
     ///
     /// `role` is `()` for all; `topic` is a log topic such as `agency`; `level` one of its levels, such as `trace`.
     /// Returns the previous levels by server name.
+    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10) for another role; `cluster.not_configured` (4) after all were tried.
     /// arangosh equivalent: `instance.setLogLevel(level)` and PUT `/_admin/log/level`.
     ///
@@ -692,19 +722,29 @@ pub mod natives {
     /// assert::equal(before.keys(), ["agent1", "agent2", "agent3"]);
     /// cluster.set_log_level((), "supervision", before.agent1);
     /// ```
-    fn set_log_level(run: &Run, cluster: &mut Cluster, role: Dynamic, topic: &str, level: &str) -> Result<Map> {
-        run.require(Permission::AgencyWrites)?;
-        let role = Some(role).filter(|role| !role.is_unit());
-        let role = role.map(|role| argument::string(&role, "role")).transpose()?;
-        let role = role.map(|role| role.parse()).transpose()?;
+    #[options("timeout")]
+    fn set_log_level(
+        run: &Run,
+        cluster: &mut Cluster,
+        role: Dynamic,
+        topic: &str,
+        level: &str,
+        options: CallOptions,
+    ) -> Result<Map> {
+        options.within_timeout(&run.control, || {
+            run.require(Permission::AgencyWrites)?;
+            let role = Some(role).filter(|role| !role.is_unit());
+            let role = role.map(|role| argument::string(&role, "role")).transpose()?;
+            let role = role.map(|role| role.parse()).transpose()?;
 
-        let servers = running_servers(cluster, role)?;
-        change_all(&servers, run, "the change of the log level", |server| {
-            let path = "/_admin/log/level";
-            let before = send(server, "GET", path, None, run)?;
-            send(server, "PUT", path, Some(&json!({ topic: level })), run)?;
-            let before = before.get(topic).and_then(Value::as_str).unwrap_or_default();
-            Ok(before.to_lowercase().into())
+            let servers = running_servers(cluster, role)?;
+            change_all(&servers, run, "the change of the log level", |server| {
+                let path = "/_admin/log/level";
+                let before = send(server, "GET", path, None, run)?;
+                send(server, "PUT", path, Some(&json!({ topic: level })), run)?;
+                let before = before.get(topic).and_then(Value::as_str).unwrap_or_default();
+                Ok(before.to_lowercase().into())
+            })
         })
     }
 }

@@ -2,23 +2,27 @@
 
 use crate::cluster::activity::{Activity, ClusterChange};
 use agencysh_model::paths;
+use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
 use super::wait::wait_for;
 use super::{Action, Role, ServerHandle, status_json};
+use crate::agency::within_timeout;
 use crate::http::{DEFAULT_TIMEOUT, MESSAGE_OPTIONS, new_request, set_body};
 use crate::response::text_response;
 
 /// Changes the state of a server, if the run has permission to.
-fn act(run: &Run, server: &ServerHandle, action: Action) -> Result<()> {
+fn act(run: &Run, server: &ServerHandle, options: &CallOptions, action: Action) -> Result<()> {
     super::methods::require_control(run, server.cluster())?;
     run.control.check()?;
 
     let change = ClusterChange::Server(server.name().to_owned(), action.clone());
-    Ok(Activity::change(run, change, || {
-        server.cluster().act(server.name(), &action)
-    })?)
+    options.within_timeout(&run.control, || {
+        Ok(Activity::change(run, change, || {
+            server.cluster().act(server.name(), &action)
+        })?)
+    })
 }
 
 /// The id under which the supervision records the health of a server.
@@ -33,28 +37,13 @@ fn supervised_id(server: &ServerHandle) -> Result<String> {
     })
 }
 
-/// Parses command-line arguments: an array of strings, or a map of option names and values.
-fn parse_arguments(arguments: &Dynamic) -> Result<Vec<String>> {
-    if let Some(map) = arguments.read_lock::<Map>() {
-        let mut argv = Vec::new();
-        for (name, value) in map.iter() {
-            let values = value.clone().into_array().unwrap_or_else(|_| vec![value.clone()]);
-            argv.extend(values.iter().flat_map(|value| [format!("--{name}"), value.to_string()]));
-        }
-        return Ok(argv);
-    }
-
-    let argv = arguments.clone().into_array();
-    let argv = argv.and_then(|argv| argv.into_iter().map(Dynamic::into_string).collect());
-    argv.map_err(|_| wrong_type("arguments", "an array of strings, or a map of options", arguments))
-}
-
 #[natives("server")]
 pub mod natives {
     /// Suspends a server, as SIGSTOP does: it sends nothing, and requests to it wait.
     ///
-    /// `server.suspend() -> ()`
+    /// `server.suspend(options?: map) -> ()`
     ///
+    /// Option: `timeout`.
     /// Errors: `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11) when this run cannot control
     /// it.
     /// arangosh equivalent: `instance.suspend()`.
@@ -64,14 +53,16 @@ pub mod natives {
     /// dbserver.suspend();
     /// assert::equal(dbserver.state, "suspended");
     /// ```
-    fn suspend(run: &Run, server: &mut ServerHandle) -> Result<()> {
-        act(run, server, Action::Suspend)
+    #[options("timeout")]
+    fn suspend(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
+        act(run, server, &options, Action::Suspend)
     }
 
     /// Resumes a suspended server.
     ///
-    /// `server.resume() -> ()`
+    /// `server.resume(options?: map) -> ()`
     ///
+    /// Option: `timeout`.
     /// Errors: `cluster.wrong_state` (10) when it is not suspended; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.resume()`.
     ///
@@ -81,16 +72,18 @@ pub mod natives {
     /// dbserver.resume();
     /// assert::equal(dbserver.state, "running");
     /// ```
-    fn resume(run: &Run, server: &mut ServerHandle) -> Result<()> {
-        act(run, server, Action::Resume)
+    #[options("timeout")]
+    fn resume(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
+        act(run, server, &options, Action::Resume)
     }
 
     /// Kills a server, as a crash would, and waits until it has ended.
     ///
-    /// `server.kill(signal?: integer) -> ()`
+    /// `server.kill(signal?: integer, options?: map) -> ()`
     ///
     /// `signal` defaults to `process::SIGKILL`; servers inside this process treat all signals alike. The server does
     /// not unregister from the agency.
+    /// Option: `timeout`.
     /// Errors: `cluster.wrong_state` (10) when it is not running; `argument.invalid` (10) for an unknown signal;
     /// `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.killWithCoreDump()`, and signal 9 to its process.
@@ -101,17 +94,19 @@ pub mod natives {
     /// assert::equal(dbserver.state, "stopped");
     /// assert(agency::current().exists("Current/DBServers/" + dbserver.id));
     /// ```
-    fn kill(run: &Run, server: &mut ServerHandle, signal: Option<INT>) -> Result<()> {
+    #[options("timeout")]
+    fn kill(run: &Run, server: &mut ServerHandle, signal: Option<INT>, options: CallOptions) -> Result<()> {
         let number = i32::try_from(signal.unwrap_or(Signal::SIGKILL as INT)).unwrap_or_default();
-        act(run, server, Action::Kill(number))
+        act(run, server, &options, Action::Kill(number))
     }
 
     /// Kills a server as a crash of its machine would: it loses the data that it has not synced to its disk.
     ///
-    /// `server.power_off() -> ()`
+    /// `server.power_off(options?: map) -> ()`
     ///
     /// A DB-server loses the entries of replicated logs that it got without `waitForSync` in the last 5 s. An agent
     /// loses only writes that it has not confirmed. `restart` starts it again.
+    /// Option: `timeout`.
     /// Errors: `cluster.unsupported` (9) unless it is inside this process; `cluster.wrong_state` (10) when it is not
     /// running.
     ///
@@ -121,15 +116,17 @@ pub mod natives {
     /// assert::equal(dbserver.state, "stopped");
     /// dbserver.restart();
     /// ```
-    fn power_off(run: &Run, server: &mut ServerHandle) -> Result<()> {
-        act(run, server, Action::PowerOff)
+    #[options("timeout")]
+    fn power_off(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
+        act(run, server, &options, Action::PowerOff)
     }
 
     /// Stops a server gracefully and waits until it has ended; it is killed if that takes too long.
     ///
-    /// `server.stop() -> ()`
+    /// `server.stop(options?: map) -> ()`
     ///
     /// A DB-server or coordinator unregisters from the agency.
+    /// Option: `timeout`.
     /// Errors: `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.shutdownArangod(false)`.
     ///
@@ -138,17 +135,19 @@ pub mod natives {
     /// dbserver.stop();
     /// assert::equal(dbserver.state, "stopped");
     /// ```
-    fn stop(run: &Run, server: &mut ServerHandle) -> Result<()> {
-        act(run, server, Action::Stop)
+    #[options("timeout")]
+    fn stop(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
+        act(run, server, &options, Action::Stop)
     }
 
     /// Restarts a server with the same id and endpoint.
     ///
-    /// `server.restart(arguments?: array | map) -> ()`
+    /// `server.restart(arguments?: array, options?: map) -> ()`
     ///
-    /// `arguments` are command-line options that replace those with the same names, as an array or as a map such as
-    /// `#{ "log.level": "agency=trace" }`; they also apply to later restarts. A running server is stopped first.
+    /// `arguments` are command-line options that replace those with the same names, such as
+    /// `["--log.level", "agency=trace"]`; they also apply to later restarts. A running server is stopped first.
     /// Waits up to 60 s until the server responds and, if it is a DB-server or coordinator, has registered again.
+    /// Option: `timeout`.
     /// Errors: `cluster.not_ready` and `cluster.ended_at_start` (4) when it does not come back; `cluster.unsupported`
     /// (9) for arguments of a server inside this process; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.restartOneInstance(moreArgs)`.
@@ -160,30 +159,43 @@ pub mod natives {
     /// assert(dbserver.pid != before.pid && dbserver.port == before.port);
     /// assert::equal(agency::current().get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
     /// ```
-    fn restart(run: &Run, server: &mut ServerHandle, arguments: Option<Dynamic>) -> Result<()> {
-        let arguments = arguments.unwrap_or_else(|| rhai::Array::new().into());
-        act(run, server, Action::Restart(parse_arguments(&arguments)?))
+    #[options("timeout")]
+    fn restart(run: &Run, server: &mut ServerHandle, arguments: Option<Array>, options: CallOptions) -> Result<()> {
+        let arguments = arguments.unwrap_or_default();
+        let arguments = arguments
+            .iter()
+            .map(|word| Ok(argument::string(word, "each argument")?.to_string()));
+        act(
+            run,
+            server,
+            &options,
+            Action::Restart(arguments.collect::<Result<_>>()?),
+        )
     }
 
     /// Returns the health status that the supervision has recorded: "GOOD", "BAD" or "FAILED".
     ///
-    /// `server.health() -> string | ()`
+    /// `server.health(options?: map) -> string | ()`
     ///
     /// It is `()` for an agent, and for a server without a record. A server stays GOOD for some seconds after a fault;
     /// `server.wait_until_healthy` is not misled by that.
+    /// Option: `timeout`.
     /// Errors: those of `agency.get`.
     ///
     /// ```rhai
     /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
     /// ```
-    fn health(server: &mut ServerHandle) -> Result<Dynamic> {
-        let status = server.status()?;
-        let Some(id) = status.id.filter(|_| status.role != Role::Agent) else {
-            return Ok(Dynamic::UNIT);
-        };
+    #[options("timeout")]
+    fn health(server: &mut ServerHandle, options: CallOptions) -> Result<Dynamic> {
+        within_timeout(&server.cluster().agency()?, &options, |agency| {
+            let status = server.status()?;
+            let Some(id) = status.id.filter(|_| status.role != Role::Agent) else {
+                return Ok(Dynamic::UNIT);
+            };
 
-        let record = server.cluster().agency()?.get(&paths::health(&id))?.unwrap_or_default();
-        Ok(from_json(record["Status"].clone()))
+            let record = agency.get(&paths::health(&id))?.unwrap_or_default();
+            Ok(from_json(record["Status"].clone()))
+        })
     }
 
     /// Waits until the supervision says that a DB-server or coordinator is FAILED.

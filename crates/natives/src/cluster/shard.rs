@@ -2,15 +2,17 @@
 
 use std::sync::{Arc, Mutex};
 
+use agencysh_client::AgencyClient;
 use agencysh_model::{Shard as PlannedShard, Tree, paths};
 use agencysh_runtime::prelude::*;
 
 use super::wait::{Observation, Verdict, leader_of, replicas_of, wait_in_scope};
 use super::{Cluster, ServerHandle, Shard};
+use crate::agency::within_timeout;
 
-/// Reads the agency's tree of a cluster.
-pub(super) fn read_tree(cluster: &Cluster) -> Result<Tree> {
-    Ok(cluster.agency()?.snapshot_of_tree()?.tree)
+/// Reads the whole tree of an agency.
+pub(super) fn read_tree(agency: &AgencyClient) -> Result<Tree> {
+    Ok(agency.snapshot_of_tree()?.tree)
 }
 
 /// The error for a shard or a collection that is not in the Plan.
@@ -107,9 +109,10 @@ fn wait_for_shard<T>(
 pub mod natives {
     /// Returns the server that leads a shard now, according to the Plan.
     ///
-    /// `shard.leader() -> Server`
+    /// `shard.leader(options?: map) -> Server`
     ///
     /// A server that has just failed is the leader until the failover, see `shard.wait_for_failover`.
+    /// Option: `timeout`.
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; `cluster.no_leader` (4) during an
     /// election with replication version 2; those of `agency.read`.
     ///
@@ -118,22 +121,26 @@ pub mod natives {
     /// let shard = db::create("orders").shard("first");
     /// assert::equal(shard.leader().role, "dbserver");
     /// ```
-    fn leader(shard: &mut Shard) -> Result<ServerHandle> {
-        let tree = read_tree(&shard.cluster)?;
-        let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
-            let message = format!("{shard} has no leader now; wait_for_failover() returns the next one");
-            return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
-        };
+    #[options("timeout")]
+    fn leader(shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
+        within_timeout(&shard.cluster.agency()?, &options, |agency| {
+            let tree = read_tree(agency)?;
+            let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
+                let message = format!("{shard} has no leader now; wait_for_failover() returns the next one");
+                return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
+            };
 
-        *lock(&shard.known_leader) = Some(id.to_owned());
-        find_server(shard, id)
+            *lock(&shard.known_leader) = Some(id.to_owned());
+            find_server(shard, id)
+        })
     }
 
     /// Lists the servers that follow a shard now, according to the Plan; they need not be in sync.
     ///
-    /// `shard.followers() -> array`
+    /// `shard.followers(options?: map) -> array`
     ///
     /// Each is a `Server`.
+    /// Option: `timeout`.
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; those of `agency.read`.
     ///
     /// ```rhai
@@ -141,13 +148,16 @@ pub mod natives {
     /// let shard = db::create("orders", #{ replicationFactor: 3 }).shard("first");
     /// assert::equal(shard.followers().len(), 2);
     /// ```
-    fn followers(shard: &mut Shard) -> Result<Array> {
-        let tree = read_tree(&shard.cluster)?;
-        let planned = find_planned(shard, &tree)?;
-        let followers = replicas_of(&planned)
-            .into_iter()
-            .filter(|id| Some(*id) != leader_of(&planned));
-        followers.map(|id| find_server(shard, id).map(Dynamic::from)).collect()
+    #[options("timeout")]
+    fn followers(shard: &mut Shard, options: CallOptions) -> Result<Array> {
+        within_timeout(&shard.cluster.agency()?, &options, |agency| {
+            let tree = read_tree(agency)?;
+            let planned = find_planned(shard, &tree)?;
+            let followers = replicas_of(&planned)
+                .into_iter()
+                .filter(|id| Some(*id) != leader_of(&planned));
+            followers.map(|id| find_server(shard, id).map(Dynamic::from)).collect()
+        })
     }
 
     /// Waits until another server has taken over as the leader of a shard, and returns it.
