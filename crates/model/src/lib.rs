@@ -8,7 +8,7 @@
 //! | [`Tree`], [`Node`] | any value; what was read, and which parts were not given |
 //! | [`Server`] | its names and health; whether it may take over or get shards |
 //! | [`Collection`], [`Shard`], [`ShardGroup`] | who holds every write, who may lead; locked, built, moved |
-//! | [`Log`] | the same for replicated logs |
+//! | [`Log`] | the same for replicated logs, and whether one is ready |
 //! | [`Outage`] | why a shard or log cannot be read or written |
 //! | [`Job`], [`Lock`], [`Lease`] | jobs and their locks; maintenance and hot backups |
 //!
@@ -25,6 +25,7 @@ mod maintenance;
 mod node;
 mod parts;
 pub mod paths;
+mod readiness;
 mod replicated_log;
 mod server;
 mod shard;

@@ -154,6 +154,11 @@ pub struct LogTargetConfig {
     pub wait_for_sync: bool,
 }
 
+/// The write concern that the supervision plans for a [`LogTargetConfig`] while this many participants are usable.
+pub fn effective_write_concern(write_concern: u64, soft_write_concern: Option<u64>, usable: usize) -> u64 {
+    write_concern.max(soft_write_concern.unwrap_or(write_concern).min(usable as u64))
+}
+
 /// The state machine that uses a log.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]

@@ -29,6 +29,24 @@ pub const HOT_BACKUP_LOCK: &str = "/arango/Target/HotBackup/Create";
 /// State of the replication between data centres, which arangosync keeps outside of `/arango`.
 pub const REPLICATION_STATE: &str = "/arangodb/arangosync/synchronizationState";
 
+/// The paths that the rules about a [`Server`](crate::Server) read.
+pub const SERVER_STATE: [&str; 14] = [
+    HEALTH,
+    SERVER_LOCKS,
+    SHORT_IDS,
+    PLAN_DB_SERVERS,
+    PLAN_COORDINATORS,
+    CURRENT_DB_SERVERS,
+    CURRENT_COORDINATORS,
+    REGISTERED_SERVERS,
+    KNOWN_SERVERS,
+    CLEANED_SERVERS,
+    TO_BE_CLEANED_SERVERS,
+    FAILED_SERVERS,
+    TARGET_SERVER_MAINTENANCE,
+    CURRENT_SERVER_MAINTENANCE,
+];
+
 /// Defines constants that are documented by their path.
 macro_rules! constants {
     ($($(#[$doc:meta])* $name:ident = $path:literal;)*) => {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use agencysh_agency::absolute_path;
 use agencysh_client::AgencyClient;
+use agencysh_cluster::{Cluster, State};
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
 use agencysh_model::{Agents, Server, Snapshot, Tree, paths};
@@ -160,10 +161,35 @@ fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
             "locked": is_locked,
             "building": collection.is_building(),
             "resigned": shard.is_resigned(),
+            "lags_behind_log": shard.lags_behind_log(),
         })));
     }
 
     Ok(rows)
+}
+
+/// Reads these paths, or else the whole tree, and adds what the backend knows about the servers.
+fn snapshot_of_cluster(cluster: &Cluster, wanted: &[ImmutableString]) -> Result<Snapshot> {
+    let wanted: Vec<&str> = match wanted {
+        [] => vec![paths::ROOT],
+        _ => wanted
+            .iter()
+            .map(ImmutableString::as_str)
+            .chain(paths::SERVER_STATE)
+            .collect(),
+    };
+    let tree = Tree::new(cluster.agency()?.read_value(&wanted)?);
+
+    let down = cluster
+        .servers()?
+        .into_iter()
+        .filter(|server| server.state != State::Running);
+    let silent = down.filter_map(|server| Some((server.id?, format!("it is {}", server.state))));
+    Ok(Snapshot {
+        tree: tree.with_silent_servers(silent.collect()),
+        now: Some(cluster.control().environment().system_now()),
+        ..Snapshot::default()
+    })
 }
 
 #[natives("model")]
@@ -173,10 +199,12 @@ pub mod natives {
 
     /// Reads a cluster once, from an agency or a dump, into the model that `doctor` and the repairs use.
     ///
-    /// `model::read(source: Agency | Dump | map, paths?: array) -> Model`
+    /// `model::read(source: Agency | Cluster | Dump | map, paths?: array) -> Model`
     ///
     /// A map is a tree with `arango` in it, such as the result of `agency.read`. If `paths` are given, only these are
     /// read from an agency. If the leader cannot be read, another agent's copy of the tree is used.
+    /// A `Cluster` is read only from the leader, always with the state of its DB-servers and coordinators, and without
+    /// that of its agents. A server that is known not to run is BAD, even before the supervision has noticed.
     /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
     ///
     /// ```rhai
@@ -193,6 +221,8 @@ pub mod natives {
 
         let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
             Source::Live(agency.clone()).snapshot_of(&paths.iter().map(ImmutableString::as_str).collect::<Vec<_>>())?
+        } else if let Some(cluster) = source.read_lock::<Cluster>() {
+            snapshot_of_cluster(&cluster, &paths)?
         } else if let Some(dump) = source.read_lock::<Dump>() {
             snapshot_of_dump(run, &dump)?
         } else if let Some(map) = source.read_lock::<Map>() {
@@ -202,7 +232,9 @@ pub mod natives {
             );
             Snapshot::of_dump(to_json(&source)?.into(), None, Agents::default())
         } else {
-            return Err(NativeError::wrong_type("the source must be an Agency, a Dump or a map"));
+            return Err(NativeError::wrong_type(
+                "the source must be an Agency, a Cluster, a Dump or a map",
+            ));
         };
         Ok(super::Model(Arc::new(snapshot)))
     }
@@ -311,7 +343,8 @@ pub mod natives {
     /// Ids of servers: `leader`; `planned`; `in_sync`; `complete_copies`, which are planned and hold every acknowledged
     /// write; `successors`, the followers that may lead all shards with the same `prototype` in `distributeShardsLike`.
     /// Its state: `job` (the id of a running one, or `()`), `locked`, `building`, `resigned`.
-    /// Errors: `deadline.run`, `deadline.script`.
+    /// `lags_behind_log` is true while the shard lists other servers than its replicated log has.
+    /// Errors: `deadline.script`.
     ///
     /// ```rhai
     /// let report = #{ servers: ["A"], failoverCandidates: ["A", "C"] };
@@ -330,7 +363,8 @@ pub mod natives {
     /// `model.logs() -> array`
     ///
     /// Each is a map of `database`, `id`, `term`, `leader`, `established`, `participants`, `write_concern`, `voters`
-    /// (the participants that would vote in an election, and may be elected) and `required_votes`.
+    /// (the participants that would vote in an election, and may be elected), `required_votes` and `problem` (why it is
+    /// not ready, or `()`).
     ///
     /// ```rhai
     /// let plan = #{ currentTerm: #{ term: 2 }, participantsConfig: #{ participants: #{ A: #{}, B: #{} } } };
@@ -349,6 +383,7 @@ pub mod natives {
                 "write_concern": log.write_concern(),
                 "voters": log.voters(),
                 "required_votes": log.required_votes(),
+                "problem": log.problem(),
             }))
         });
         rows.collect()

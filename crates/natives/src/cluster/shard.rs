@@ -43,25 +43,11 @@ fn find_server(shard: &Shard, id: &str) -> Result<ServerHandle> {
     Ok(ServerHandle::new(&shard.cluster, &shard.cluster.find(id)?))
 }
 
-/// The paths with the state of the servers and with the running jobs.
-const SHARED_PATHS: [&str; 11] = [
-    paths::HEALTH,
-    paths::SHORT_IDS,
-    paths::PLAN_DB_SERVERS,
-    paths::CURRENT_DB_SERVERS,
-    paths::REGISTERED_SERVERS,
-    paths::KNOWN_SERVERS,
-    paths::CLEANED_SERVERS,
-    paths::FAILED_SERVERS,
-    paths::TARGET_SERVER_MAINTENANCE,
-    paths::CURRENT_SERVER_MAINTENANCE,
-    paths::PENDING_JOBS,
-];
-
 /// The paths to read while waiting for a shard. Its prototype, group and log are included once `tree` names them.
 fn observed_paths(shard: &Shard, tree: &Tree) -> Vec<String> {
     let (database, id) = (&shard.database, &shard.collection_id);
-    let mut observed = Vec::from(SHARED_PATHS.map(str::to_owned));
+    let mut observed = Vec::from(paths::SERVER_STATE.map(str::to_owned));
+    observed.push(paths::PENDING_JOBS.to_owned());
     observed.extend([paths::plan_database(database), paths::current_collection(database, id)]);
 
     let prototype = tree

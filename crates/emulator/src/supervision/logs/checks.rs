@@ -308,8 +308,7 @@ fn set_allowed_in_quorum(participant: &ServerId, flags: ParticipantFlags, allowe
 
 /// Returns the soft write concern, limited by the number of servers, but at least the write concern.
 fn effective_write_concern(target: &LogTargetConfig, servers: usize) -> u64 {
-    let soft = target.soft_write_concern.unwrap_or(target.write_concern);
-    target.write_concern.max(soft.min(servers as u64))
+    agencysh_model::log::effective_write_concern(target.write_concern, target.soft_write_concern, servers)
 }
 
 /// Plans the effective write concern, then waitForSync.

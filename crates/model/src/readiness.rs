@@ -1,0 +1,209 @@
+//! The rule that says whether a replicated log is ready: it can commit, and has become what its Target requests.
+
+use crate::log::effective_write_concern;
+use crate::{Log, Outage, ParticipantFlags, Shard, child_str};
+
+impl<'a> Log<'a> {
+    /// Returns why the log is not ready, as a clause for a message; `None` if it is ready.
+    ///
+    /// This is stricter than [`Self::outage`], which needs evidence of harm. Here only healthy servers count.
+    pub fn problem(&self) -> Option<String> {
+        let problem = self
+            .outage_if(&mut |id| !self.is_healthy(id))
+            .map(|outage| self.describe(outage))
+            .or_else(|| self.unplanned_request())
+            .or_else(|| self.uncommitted_config())
+            .or_else(|| self.late_participant())
+            .or_else(|| self.stale_shard())?;
+
+        let reports = self.current.at("supervision/StatusReport").elements();
+        let reasons: Vec<&str> = reports.iter().filter_map(|report| child_str(report, "type")).collect();
+        if reasons.is_empty() {
+            return Some(problem);
+        }
+        Some(format!("{problem} (the supervision reports {})", reasons.join(", ")))
+    }
+
+    fn is_healthy(&self, id: &str) -> bool {
+        let server = self.tree().server(id);
+        server.is_good() && !server.is_down()
+    }
+
+    fn healthy_participants(&self) -> impl Iterator<Item = &'a str> {
+        self.participants().into_iter().filter(|id| self.is_healthy(id))
+    }
+
+    fn name_of(&self, id: &str) -> String {
+        self.tree().server(id).name().to_owned()
+    }
+
+    fn describe(&self, outage: Outage) -> String {
+        let term = self.term().unwrap_or_default();
+        match outage {
+            Outage::LeaderDown(id) => format!("the leader {} is not healthy", self.name_of(&id)),
+            Outage::NotLeading(id) if self.has_leader_restarted() => {
+                format!("the leader {} has restarted, which ends term {term}", self.name_of(&id))
+            }
+            Outage::NotLeading(_) => format!("no leader is established in term {term}"),
+            Outage::WriteConcernUnmet(required) => {
+                format!("it has no quorum: fewer than {required} participants are healthy and allowed in one")
+            }
+            Outage::WaitsForFollowers(ids) => {
+                let names: Vec<String> = ids.iter().map(|id| self.name_of(id)).collect();
+                format!("a forced participant is not healthy: {}", names.join(", "))
+            }
+            _ => format!("term {term} has no leader"),
+        }
+    }
+
+    /// Compares the Plan with the Target. The versions alone do not tell: the supervision confirms one even while a
+    /// participant cannot be removed (cluster-model.md §4.7), and a Target need not have one.
+    fn unplanned_request(&self) -> Option<String> {
+        if !self.target.exists() {
+            return None;
+        }
+
+        let is_whole = self.participants().iter().all(|id| self.is_healthy(id));
+        let is_unconfirmed = is_whole && self.has_pending_request();
+        self.unplanned_participant()
+            .or_else(|| self.unplanned_leader())
+            .or_else(|| self.unplanned_config())
+            .or_else(|| is_unconfirmed.then(|| "the version of the Target is not confirmed".to_owned()))
+    }
+
+    fn unplanned_participant(&self) -> Option<String> {
+        let (requested, planned) = (self.target.at("participants"), self.participants());
+        requested.keys().iter().chain(&planned).find_map(|id| {
+            let request = requested.child(*id);
+            let problem = if !planned.contains(id) {
+                "is not a participant yet"
+            } else if !request.exists() {
+                "is still a participant"
+            } else if ParticipantFlags::read(&request) != self.flags(id) {
+                "does not have the requested flags yet"
+            } else {
+                return None;
+            };
+            Some(format!("{} {problem}", self.name_of(id)))
+        })
+    }
+
+    /// A requested leader that cannot lead does not count, or else the log would not be ready after its failover.
+    fn unplanned_leader(&self) -> Option<String> {
+        let id = self.target.at("leader").string()?;
+        let can_lead = self.healthy_participants().any(|other| other == id) && self.flags(id).allowed_as_leader;
+        (can_lead && self.leader() != Some(id)).then(|| format!("{} is not the leader", self.name_of(id)))
+    }
+
+    fn unplanned_config(&self) -> Option<String> {
+        let (requested, planned) = (self.target.at("config"), self.plan.at("participantsConfig/config"));
+        if requested.at("waitForSync").is_true() != planned.at("waitForSync").is_true() {
+            return Some("the Plan does not have the requested waitForSync yet".to_owned());
+        }
+
+        let soft = requested.at("softWriteConcern").number();
+        let due = effective_write_concern(self.write_concern(), soft, self.healthy_participants().count());
+        (self.effective_write_concern() != Some(due)).then(|| format!("the effective write concern is not {due} yet"))
+    }
+
+    fn uncommitted_config(&self) -> Option<String> {
+        let planned = self.plan.at("participantsConfig/generation").number()?;
+        let committed = self
+            .current
+            .at("leader/committedParticipantsConfig/generation")
+            .number();
+        (committed < Some(planned)).then(|| format!("generation {planned} of the participants is not committed"))
+    }
+
+    fn late_participant(&self) -> Option<String> {
+        let term = self.term()?;
+        let late = self.healthy_participants().find(|id| {
+            let status = self.current.at("localStatus").child(*id);
+            status.at("term").number() != Some(term) || status.at("state").string() != Some("ServiceOperational")
+        })?;
+        Some(format!("{} is not operational in term {term}", self.name_of(late)))
+    }
+
+    /// Coordinators go by the servers that a shard lists, which the supervision copies from its log some rounds later.
+    fn stale_shard(&self) -> Option<String> {
+        let stale = self.shards().into_iter().find(Shard::lags_behind_log)?;
+        Some(format!("shard {} does not list the servers of its log yet", stale.name))
+    }
+}
+
+impl Shard<'_> {
+    /// Returns whether the shard lists other servers, or another leader, than its replicated log has.
+    pub fn lags_behind_log(&self) -> bool {
+        self.log().is_some_and(|log| {
+            let (listed, participants) = (self.planned(), log.participants());
+            log.leader().is_some_and(|leader| self.leader() != Some(leader))
+                || listed.len() != participants.len()
+                || listed.iter().any(|id| !participants.contains(id))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::Tree;
+
+    /// Returns the problem of a ready log on A and B after one value has been replaced.
+    fn problem_with(pointer: &str, value: Value) -> Option<String> {
+        let both = |entry: Value| json!({ "A": entry, "B": entry });
+        let mut tree = json!({
+            "Target": {"ReplicatedLogs": {"d": {"1": {
+                "version": 1, "leader": "A", "participants": both(json!({})),
+                "config": {"writeConcern": 2, "waitForSync": false},
+            }}}},
+            "Plan": {"DBServers": both(json!("none")), "ReplicatedLogs": {"d": {"1": {
+                "currentTerm": {"term": 3, "leader": {"serverId": "A", "rebootId": 1}},
+                "participantsConfig": {
+                    "generation": 1, "participants": both(json!({})),
+                    "config": {"effectiveWriteConcern": 2, "waitForSync": false},
+                },
+            }}}},
+            "Current": {
+                "ServersKnown": both(json!({"rebootId": 1})),
+                "ServersRegistered": both(json!({})),
+                "ReplicatedLogs": {"d": {"1": {
+                    "leader": {
+                        "term": 3, "leadershipEstablished": true, "committedParticipantsConfig": {"generation": 1},
+                    },
+                    "localStatus": both(json!({"term": 3, "state": "ServiceOperational"})),
+                    "supervision": {"targetVersion": 1},
+                }}},
+            },
+            "Supervision": {"Health": both(json!({"Status": "GOOD"}))},
+        });
+        *tree.pointer_mut(&pointer.replace("LOG", "ReplicatedLogs/d/1")).unwrap() = value;
+
+        let tree = Tree::new(json!({ "arango": tree }).into());
+        tree.log("d", "1".into()).unwrap().problem()
+    }
+
+    #[test]
+    fn a_log_is_ready_only_if_it_can_commit_and_matches_its_target() {
+        assert_eq!(problem_with("/Target/LOG/leader", json!("gone")), None);
+        assert_eq!(problem_with("/Target/LOG/version", Value::Null), None);
+
+        for (pointer, value, expected) in [
+            ("/Supervision/Health/A/Status", json!("BAD"), "leader A is not healthy"),
+            ("/Supervision/Health/B/Status", json!("BAD"), "no quorum"),
+            ("/Current/ServersKnown/A/rebootId", json!(2), "has restarted"),
+            ("/Current/LOG/leader/term", json!(2), "no leader is established"),
+            ("/Current/LOG/localStatus/B/term", json!(2), "B is not operational"),
+            ("/Plan/LOG/participantsConfig/generation", json!(2), "not committed"),
+            ("/Target/LOG/leader", json!("B"), "B is not the leader"),
+            ("/Target/LOG/participants", json!({"A": {}}), "B is still"),
+            ("/Target/LOG/participants/B", json!({"forced": true}), "flags"),
+            ("/Target/LOG/config/waitForSync", json!(true), "waitForSync"),
+            ("/Target/LOG/config/writeConcern", json!(1), "write concern is not 1"),
+            ("/Target/LOG/version", json!(2), "not confirmed"),
+        ] {
+            let problem = problem_with(pointer, value).unwrap_or_default();
+            assert!(problem.contains(expected), "{pointer}: {problem}");
+        }
+    }
+}
