@@ -14,7 +14,7 @@ for i in 0..count {
 let shard = db::collection("c0").shard("key");
 let dead = shard.leader();
 dead.kill();
-shard.wait_for_failover(#{ timeout: 600 });
+shard.wait_for_failover(dead, #{ timeout: 600 });
 
 // The supervision adds and removes followers in batches, so the failover is over when the Plan stays the same.
 let agency = agency::current();

@@ -112,7 +112,7 @@ fn show_failover(orders) {
 
     server.suspend();
     print(`  ${server} leads shard ${shard.name} and is suspended; the supervision waits for its grace period`);
-    let successor = shard.wait_for_failover();
+    let successor = shard.wait_for_failover(server);
     print(`  ${server} is ${server.health()}, and ${successor} has taken over`);
     server.resume();
     server.cluster.wait_until_healthy();

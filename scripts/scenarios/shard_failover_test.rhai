@@ -8,9 +8,10 @@ fn test_documents_survive_the_loss_of_a_leader() {
     let orders = db::create("orders", #{ replicationFactor: 2 });
     orders.insert(#{ _key: "first", coins: 3 });
     let shard = orders.shard("first");
+    let leader = shard.leader();
 
-    shard.leader().kill();
-    shard.wait_for_failover();
+    leader.kill();
+    shard.wait_for_failover(leader);
 
     assert::equal(orders.get("first").coins, 3);
 }

@@ -37,7 +37,7 @@ fn survive_two_failovers(orders, take_down, bring_back) {
         let former = shard.leader();
         let followers = shard.followers();
         take_down.call(former);
-        let leader = shard.wait_for_failover();
+        let leader = shard.wait_for_failover(former);
         assert(leader in followers && leader == shard.leader());
         assert::equal(orders.get("first").coins, 3);
 
@@ -68,8 +68,8 @@ fn test_a_failover_that_is_over_already_counts_once() {
     former.wait_until_failed();
     time::sleep(10);
 
-    assert(shard.wait_for_failover(#{ timeout: 5 }) != former);
-    assert::throws(|| shard.wait_for_failover(#{ timeout: 5 }), "wait.timeout");
+    assert(shard.wait_for_failover(former, #{ timeout: 5 }) != former);
+    assert::throws(|| shard.wait_for_failover(shard.leader(), #{ timeout: 5 }), "wait.timeout");
 }
 
 fn test_the_state_before_a_fault_ends_no_wait() {
@@ -105,12 +105,12 @@ fn test_a_timeout_says_what_was_awaited_and_what_was_seen() {
     let leader = shard.leader();
     leader.kill();
 
-    let error = assert::throws(|| shard.wait_for_failover(#{ timeout: 30 }), "wait.timeout");
+    let error = assert::throws(|| shard.wait_for_failover(leader, #{ timeout: 30 }), "wait.timeout");
     assert::equal(error.context.label, `a failover of shard ${shard.name} of shop/orders`);
     // a real server may be shown with its short name, too
     let name = leader.name + "(/DBServer[0-9]+)?";
     assert::matches(error.context.reason, `^${name} is still the leader; replicas: ${name} .stopped, FAILED.`);
-    assert::throws(|| time::with_deadline(1, || shard.wait_for_failover()), "deadline.script");
+    assert::throws(|| time::with_deadline(1, || shard.wait_for_failover(leader)), "deadline.script");
 }
 
 fn test_shards_are_found_until_they_are_dropped() {

@@ -76,6 +76,7 @@ constants! {
     FINISHED_JOBS = "/arango/Target/Finished";
     FAILED_JOBS = "/arango/Target/Failed";
     FAILED_SERVERS = "/arango/Target/FailedServers";
+    REMOVED_SERVERS = "/arango/Target/RemovedServers";
     /// Servers that have been cleaned out.
     CLEANED_SERVERS = "/arango/Target/CleanedServers";
     /// Servers with a running `cleanOutServer` or `resignLeadership` job.

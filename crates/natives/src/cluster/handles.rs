@@ -67,8 +67,6 @@ pub struct Shard {
     pub collection: String,
     /// The key of its collection in the Plan.
     pub collection_id: String,
-    /// The id of the leader that the script last saw, shared by all copies. A failover is a change from this leader.
-    pub known_leader: Arc<Mutex<Option<String>>>,
 }
 
 impl PartialEq for Shard {

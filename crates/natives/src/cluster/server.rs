@@ -6,7 +6,7 @@ use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use nix::sys::signal::Signal;
 
-use super::wait::wait_for;
+use super::wait::{Observation, Verdict, wait_for};
 use super::{Action, Role, ServerHandle, status_json};
 use crate::agency::within_timeout;
 use crate::http::{DEFAULT_TIMEOUT, MESSAGE_OPTIONS, new_request, set_body};
@@ -35,6 +35,29 @@ fn supervised_id(server: &ServerHandle) -> Result<String> {
         );
         NativeError::arango("usage.role", ErrorCode::BadParameter, message)
     })
+}
+
+/// Waits until `check` accepts the id of a DB-server or coordinator. The wait ends if the server is removed.
+fn wait_for_member(
+    run: &Run,
+    server: &ServerHandle,
+    goal: &str,
+    options: &CallOptions,
+    check: impl Fn(&Observation<'_>, &str) -> Verdict,
+) -> Result<()> {
+    let id = supervised_id(server)?;
+    wait_for(run, server.cluster(), goal, options, |seen| {
+        let known = seen.tree.server(&id);
+        if known.entry(paths::REMOVED_SERVERS).exists() && known.reboot_id().is_none() {
+            let message = format!("{} has been removed from the cluster", server.name());
+            return Ok(Err(NativeError::arango(
+                "cluster.unknown_server",
+                ErrorCode::BadParameter,
+                message,
+            )));
+        }
+        check(seen, &id).map(Ok)
+    })?
 }
 
 #[natives("server")]
@@ -203,7 +226,7 @@ pub mod natives {
     /// `server.wait_until_failed(options?: map) -> ()`
     ///
     /// Option: `timeout` (120 s).
-    /// Errors: as for `wait::poll`; `usage.role` (10) for an agent.
+    /// Errors: as for `wait::poll`; `cluster.unknown_server` once it is removed; `usage.role` (10) for an agent.
     ///
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
@@ -212,13 +235,12 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn wait_until_failed(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
-        let id = supervised_id(server)?;
         let goal = format!("{} to be FAILED", server.name());
-        wait_for(run, server.cluster(), &goal, &options, |seen| {
-            if seen.tree.server(&id).is_failed() {
+        wait_for_member(run, server, &goal, &options, |seen, id| {
+            if seen.tree.server(id).is_failed() {
                 Ok(())
             } else {
-                Err(seen.describe(&id))
+                Err(seen.describe(id))
             }
         })
     }
@@ -230,7 +252,7 @@ pub mod natives {
     /// A server stays GOOD for some seconds after a fault. So only a heartbeat that it sends during the wait counts,
     /// and the wait takes about a second at least. An agent is healthy when it responds and knows the leader.
     /// Option: `timeout` (120 s).
-    /// Errors: as for `wait::poll`.
+    /// Errors: as for `wait::poll`; `cluster.unknown_server` once it is removed.
     ///
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
@@ -247,8 +269,7 @@ pub mod natives {
             });
         }
 
-        let id = supervised_id(server)?;
-        wait_for(run, server.cluster(), &goal, &options, |seen| seen.check_server(&id))
+        wait_for_member(run, server, &goal, &options, |seen, id| seen.check_server(id))
     }
 
     /// Returns the properties of a server as a map.

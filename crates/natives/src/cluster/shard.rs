@@ -1,13 +1,11 @@
 //! Methods of `Shard`. They read the agency at each call.
 
-use std::sync::{Arc, Mutex};
-
 use agencysh_client::AgencyClient;
 use agencysh_model::{Shard as PlannedShard, Tree, paths};
 use agencysh_runtime::prelude::*;
 
 use super::wait::{Observation, Verdict, leader_of, replicas_of, wait_in_scope};
-use super::{Cluster, ServerHandle, Shard};
+use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
 
 /// Reads the whole tree of an agency.
@@ -20,7 +18,7 @@ pub(super) fn unknown_shard(message: String) -> NativeError {
     NativeError::arango("cluster.unknown_shard", ErrorCode::ArangoDataSourceNotFound, message)
 }
 
-/// Creates the `Shard` of a script. It remembers the present leader, so that a later failover can be recognized.
+/// Creates the `Shard` of a script.
 pub(super) fn shard_handle(cluster: &Cluster, shard: &PlannedShard<'_>) -> Shard {
     let collection = &shard.collection;
     Shard {
@@ -29,7 +27,6 @@ pub(super) fn shard_handle(cluster: &Cluster, shard: &PlannedShard<'_>) -> Shard
         database: collection.database.to_owned(),
         collection: collection.name().unwrap_or(collection.id).to_owned(),
         collection_id: collection.id.to_owned(),
-        known_leader: Arc::new(Mutex::new(leader_of(shard).map(str::to_owned))),
     }
 }
 
@@ -112,11 +109,10 @@ pub mod natives {
         within_timeout(&shard.cluster.agency()?, &options, |agency| {
             let tree = read_tree(agency)?;
             let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
-                let message = format!("{shard} has no leader now; wait_for_failover() returns the next one");
+                let message = format!("{shard} has no leader now; wait_for_failover(former) returns the next one");
                 return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
             };
 
-            *lock(&shard.known_leader) = Some(id.to_owned());
             find_server(shard, id)
         })
     }
@@ -146,34 +142,39 @@ pub mod natives {
         })
     }
 
-    /// Waits until another server has taken over as the leader of a shard, and returns it.
+    /// Waits until another server than `former` has taken over as the leader of a shard, and returns it.
     ///
-    /// `shard.wait_for_failover(options?: map) -> Server`
+    /// `shard.wait_for_failover(former: Server | string, options?: map) -> Server`
     ///
-    /// The former leader is the one that `leader` or this function returned last, or else the leader at the time when
-    /// the script got the shard. So get the shard before the fault; it does not matter how long ago the fault was. The
-    /// new leader must be healthy, as for `server.wait_until_healthy`. Option: `timeout` (120 s).
+    /// It does not matter how long ago the fault was. The new leader must be healthy, as for
+    /// `server.wait_until_healthy`. Option: `timeout` (120 s).
     /// Errors: as for `wait::poll`; `cluster.unknown_shard` (1203).
     ///
     /// ```rhai
     /// import "db" as db;
     /// let shard = db::create("orders", #{ replicationFactor: 2 }).shard("first");
     /// let follower = shard.followers()[0];
-    /// shard.leader().kill();
-    /// assert(shard.wait_for_failover() == follower);
+    /// let leader = shard.leader();
+    /// leader.kill();
+    /// assert(shard.wait_for_failover(leader) == follower);
     /// ```
     #[options("timeout")]
-    fn wait_for_failover(run: &Run, shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
-        let former = lock(&shard.known_leader).clone();
+    fn wait_for_failover(run: &Run, shard: &mut Shard, former: Dynamic, options: CallOptions) -> Result<ServerHandle> {
+        let former = options.within_timeout(&run.control, || Ok(shard.cluster.find(&identifier(&former)?)?))?;
+        ensure!(
+            former.role == Role::DbServer,
+            "{} is not a DB-server, so it has not led {shard}",
+            former.name
+        );
+
         let goal = format!("a failover of {shard}");
         let id = wait_for_shard(run, shard, &goal, &options, |seen, planned| {
-            if let Some(former) = former.as_deref().filter(|id| leader_of(planned) == Some(id)) {
+            if let Some(former) = former.id.as_deref().filter(|id| leader_of(planned) == Some(id)) {
                 return Err(format!("{} is still the leader", seen.name(former)));
             }
             seen.check_leader(planned).map(str::to_owned)
         })?;
 
-        *lock(&shard.known_leader) = Some(id.clone());
         find_server(shard, &id)
     }
 
