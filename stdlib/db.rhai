@@ -15,9 +15,6 @@
 //! ```
 
 import "db/adapter" as adapter;
-import "db/collection" as collections;
-import "db/cursor" as cursors;
-import "db/transaction" as stream_transactions;
 
 const TRANSACTION_OPTIONS = ["allow_implicit", "lock_timeout", "max_transaction_size", "wait_for_sync"];
 
@@ -56,7 +53,7 @@ fn properties() { send("db", "_properties", []) }
 
 /// Creates a collection and returns it; its methods are in `db/collection`.
 ///
-/// `db::create(name: string, properties?: map, options?: map) -> map`
+/// `db::create(name: string, properties?: map, options?: map) -> Collection`
 ///
 /// `properties` include `numberOfShards`, `replicationFactor`, and `type`, which is 3 for edges.
 /// Options: `wait_for_sync_replication`, `enforce_replication_factor`; both are true by default.
@@ -64,17 +61,17 @@ fn create(name) { create(name, #{}, #{}) }
 fn create(name, properties) { create(name, properties, #{}) }
 fn create(name, properties, options) {
     let options = adapter::options(options, ["enforce_replication_factor", "wait_for_sync_replication"]);
-    collections::of(handle("db", "_create", [name, properties, properties?.type, options]))
+    adapter::collection(handle("db", "_create", [name, properties, properties?.type, options]))
 }
 
 /// Returns the collection with a name or an id.
 ///
-/// `db::collection(collection: string) -> map`
+/// `db::collection(collection: string) -> Collection`
 ///
 /// Errors: 1203 if there is none.
 fn collection(name) {
     let existing = handle("db", "_collection", [name]);
-    collections::of(existing ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `collection '${name}'`))
+    adapter::collection(existing ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `collection '${name}'`))
 }
 
 /// Lists the names of the collections, including system collections.
@@ -106,11 +103,11 @@ fn query(text, bind_vars, options) { cursor(text, take(bind_vars), options).rest
 
 /// Like `query`, but returns a cursor, for rows one by one and for statistics; its methods are in `db/cursor`.
 ///
-/// `db::cursor(text: string, bind_vars?: map, options?: map) -> map`
+/// `db::cursor(text: string, bind_vars?: map, options?: map) -> Cursor`
 fn cursor(text) { cursor(text, #{}, #{}) }
 fn cursor(text, bind_vars) { cursor(text, bind_vars, #{}) }
 fn cursor(text, bind_vars, options) {
-    cursors::open(js::require("arangosh/db"), "_query", text, take(bind_vars), options)
+    adapter::cursor(js::require("arangosh/db"), "_query", text, take(bind_vars), options)
 }
 
 /// Returns `plan`, `warnings` and `stats` of a query without running it.
@@ -143,14 +140,15 @@ fn kill_query(id) { send("aql/queries", "kill", [id]); () }
 
 /// Begins a stream transaction; its methods are in `db/transaction`.
 ///
-/// `db::begin(collections: map, options?: map) -> map`
+/// `db::begin(collections: map, options?: map) -> Transaction`
 ///
 /// In `collections`, the members `read`, `write` and `exclusive` are each a name or an array of names.
 /// Options: `allow_implicit`, `lock_timeout`, `max_transaction_size`, `wait_for_sync`.
 fn begin(collections) { begin(collections, #{}) }
 fn begin(collections, options) {
     let spec = adapter::options(options, global::TRANSACTION_OPTIONS) + #{ collections: collections };
-    stream_transactions::of(handle("db", "_createTransaction", [spec]))
+    let object = handle("db", "_createTransaction", [spec]);
+    new_handle("Transaction", `transaction ${object._id}`, #{ id: object._id, _handle: object })
 }
 
 /// Lists `id` and `state` of the stream transactions.

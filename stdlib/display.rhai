@@ -1,8 +1,7 @@
 //! Asks the cluster about the handles that the REPL shows. `src/cli/repl/show.rs` lays out the answers.
 //!
-//! A `kind` is the type of a handle, such as `Server`, or the module that has its methods, such as `db/collection`.
+//! A `kind` is the type of a handle, such as `Server`, or the module of an arangosh object, such as `arangosh/cursor`.
 
-import "agency/log" as log;
 import "agency/support/readiness" as readiness;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
@@ -21,7 +20,7 @@ const EDGE_TYPE = 3;
 fn cursor(kind, handle) {
     let cursor = switch kind {
         "arangosh/cursor" => handle,
-        "db/cursor" => handle._handle,
+        "Cursor" => handle._handle,
         "arangosh/example_cursor" => {
             // This runs the query.
             handle.hasNext();
@@ -36,7 +35,7 @@ fn cursor(kind, handle) {
         rows: js::plain(js::drop(cursor.data.result, cursor._position)),
         has_more: cursor.data.hasMore == true,
         warnings: (js::plain(cursor.getExtra().warnings) ?? []).map(|warning| warning.message),
-        reader: if kind == "db/cursor" { "rest" } else { "toArray" },
+        reader: if kind == "Cursor" { "rest" } else { "toArray" },
     }
 }
 
@@ -50,16 +49,16 @@ fn states(kind, handles) {
         "Server" => servers(handles),
         "arangosh/server" => servers(handles.map(|server| cluster::current().find(server.name))),
         "Shard" => shards(handles),
-        "agency/log" => logs(handles),
-        "arangosh/replicated_log" => logs(handles.map(|of| log::of(cluster::current(), of._dbName, of._id))),
-        "agency/jobs" => jobs(handles),
+        "Log" => logs(handles),
+        "arangosh/replicated_log" => logs(handles.map(|of| store::log_handle(cluster::current(), of._dbName, of._id))),
+        "Job" => jobs(handles),
         "arangosh/collection" => collections(handles),
-        "db/collection" => collections(handles.map(|collection| collection._handle)),
+        "Collection" => collections(handles.map(|collection| collection._handle)),
     }
 }
 
 private fn servers(handles) {
-    let identify = |server| #{ name: server.name, endpoint: server.endpoint, state: server.state };
+    let identify = |server| #{ name: server.name, endpoint: server.endpoint, state: server.state() };
     let read = |server| #{ short_name: server.short_name, health: server.health() };
     table(handles, ["name"], ["state", "health", "short_name", "endpoint"], identify, read)
 }
@@ -115,15 +114,15 @@ private fn shard_state(shard) {
         return #{ state: "dropped" };
     }
     if planned.log != () {
-        return log_state(log::of(shard.cluster, shard.database, parse_int(planned.log)));
+        return log_state(store::log_handle(shard.cluster, shard.database, parse_int(planned.log)));
     }
 
     let problems = [];
     for id in planned.planned {
         let server = shard.cluster.find(id);
         let health = server.health();
-        if server.state != "running" {
-            problems.push(`${server} is ${server.state}`);
+        if server.state() != "running" {
+            problems.push(`${server} is ${server.state()}`);
         } else if health != "GOOD" {
             problems.push(`${server} is ${health}`);
         } else if id !in planned.in_sync {

@@ -1,7 +1,6 @@
 // agencysh test scripts/scenarios/server_removal_test.rhai
 
 import "agency/logs" as logs;
-import "agency/servers" as servers;
 import "db" as db;
 
 test::skip_without("replication2");
@@ -27,7 +26,7 @@ fn test_a_failed_leader_is_replaced_and_removed() {
     log.wait_for_failover();
     log.add_participant("dbserver3");
     log.remove_participant(leader);
-    servers::remove(leader);
+    leader.remove();
 
     assert(leader !in cluster::current().servers());
     assert::equal(log.entry(index).coins, 3);

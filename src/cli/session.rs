@@ -101,7 +101,7 @@ impl Session<'_> {
         if Role::ALL.into_iter().any(|role| is_numbered(name, role))
             && let Ok(cluster) = self.run.extension::<Clusters>().current()
             && let Ok(server) = cluster.find(name)
-            && let Some(known) = cluster.short_name(&server).or(server.id)
+            && let Some(known) = cluster.short_name(&server).ok().flatten().or(server.id)
         {
             return known;
         }

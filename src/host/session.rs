@@ -13,7 +13,6 @@ use agencysh_os::lock;
 use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
-use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, ASTNode, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
@@ -48,9 +47,6 @@ const PREDEFINED_VARIABLES: [(&str, &str); 5] = [
     ("cluster", "cluster"),
     ("db", "arangosh/db"),
 ];
-
-/// The module of the standard library that inputs can use without an import.
-const DB_MODULE: &str = "db";
 
 /// A REPL session.
 pub struct Session {
@@ -153,31 +149,15 @@ impl Session {
     }
 
     /// Returns the inputs that must run before `text`: a declaration for each undeclared predefined variable that it
-    /// uses, and the import of the module `db` if that is missing.
+    /// uses.
     pub fn missing_declarations(&self, text: &str) -> Vec<String> {
         let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
         let used = Self::predefined_variables().filter(|variable| globals.contains(&variable.name));
-        let variables = used.map(PredefinedVariable::declaration);
-        let import = self
-            .lacks_db_module(text)
-            .then(|| format!("import \"{DB_MODULE}\" as {DB_MODULE};"));
-        variables.chain(import).collect()
-    }
-
-    /// Returns whether an input uses `db::` although no input so far, including this one, imports such a module.
-    fn lacks_db_module(&self, text: &str) -> bool {
-        let index = ScriptIndex::new(text.to_owned());
-        index.has_tokens(&[DB_MODULE, "::"])
-            && !index.has_tokens(&["as", DB_MODULE])
-            && !self.modules.contains_key(DB_MODULE)
+        used.map(PredefinedVariable::declaration).collect()
     }
 
     /// Parses an input as if the predefined variables were declared, and returns those that it needs.
     fn parse(&self, text: &str) -> Result<(Vec<&'static str>, Result<(), ParseError>), HostError> {
-        if self.lacks_db_module(text) {
-            self.host.interpreter.resolver.parser.declare_module(DB_MODULE);
-        }
-
         self.host.start_run(None, self.host.timeout);
         let scope = Arc::clone(&self.scope);
         let input = text.to_owned();
@@ -366,14 +346,12 @@ impl Session {
         let modules = imported
             .map(|(alias, _)| alias.as_str())
             .chain(namespaces)
-            .chain([DB_MODULE]);
+            .chain(super::stdlib::PRELUDE.map(|(name, _)| name));
 
         agencysh_port::SessionNames {
             variables,
             constants: names_where(Dynamic::is_read_only),
-            rhai_data: names_where(|value| {
-                value.is_array() || value.is_map() && agencysh_runtime::script_handle::kind(value).is_none()
-            }),
+            rhai_data: names_where(|value| value.is_array() || value.is_map()),
             functions: self
                 .functions
                 .iter_functions()

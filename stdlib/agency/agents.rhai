@@ -70,7 +70,7 @@ fn elect_new_leader(options) {
     successor
 }
 
-/// Finds the credentials of a server in its command line, such as `server.arguments`.
+/// Finds the credentials of a server in its command line, such as `server.status().arguments`.
 ///
 /// `agents::credentials_in(arguments: array) -> map`
 ///
@@ -132,9 +132,9 @@ private fn wait_for_common_leader(agents, timeout) {
 }
 
 private fn expect_alive(agent) {
-    if agent.state in ["stopped", "crashed"] {
-        let context = #{ agent: agent.name, exit_status: agent.exit_status, log_file: agent.log_file };
-        throw errors::of_kind("agency.agent_died", `${agent.name} has ${agent.state}; restart it first`, context);
+    if agent.state() in ["stopped", "crashed"] {
+        let context = #{ agent: agent.name, exit_status: agent.status().exit_status, log_file: agent.log_file };
+        throw errors::of_kind("agency.agent_died", `${agent.name} has ${agent.state()}; restart it first`, context);
     }
 }
 

@@ -18,7 +18,6 @@
 //! assert::equal(log.entry(index).coins, 3);
 //! ```
 
-import "agency/jobs" as jobs;
 import "agency/support/readiness" as readiness;
 import "agency/support/requests" as requests;
 import "agency/support/specs" as specs;
@@ -31,36 +30,6 @@ const CHANGE_OPTIONS = WAIT_OPTIONS + #{ wait: true };
 
 // The leader that the script last saw, by log. It cannot be in the handle, which Rhai copies whenever it is passed.
 const KNOWN_LEADERS = js::object();
-
-/// Returns the handle of a log, whether it exists or not. Scripts use `logs::get`.
-///
-/// `log::of(cluster: Cluster, database: string, id: integer) -> log`
-fn of(cluster, database, id) {
-    store::address(cluster, database, id) + #{
-        _kind: "agency/log",
-        read: Fn("read"),
-        term: Fn("term"),
-        leader: Fn("leader"),
-        followers: Fn("followers"),
-        participants: Fn("participants"),
-        flags: Fn("flags"),
-        commit_failure: Fn("commit_failure"),
-        append: Fn("append"),
-        entry: Fn("entry"),
-        add_participant: Fn("add_participant"),
-        remove_participant: Fn("remove_participant"),
-        set_flags: Fn("set_flags"),
-        set_leader: Fn("set_leader"),
-        bump_term: Fn("bump_term"),
-        reconfigure: Fn("reconfigure"),
-        update_target: Fn("update_target"),
-        update_plan: Fn("update_plan"),
-        drop: Fn("drop"),
-        wait_until_ready: Fn("wait_until_ready"),
-        wait_for_failover: Fn("wait_for_failover"),
-        wait_until: Fn("wait_until"),
-    }
-}
 
 /// Returns `target`, `plan` and `current` as the agency has them at one moment; a missing part is `()`.
 ///
@@ -250,7 +219,7 @@ fn bump_term(options) {
 
 /// Starts a job of the supervision that changes participants and leader together, and returns the job.
 ///
-/// `log.reconfigure(changes: map) -> job`
+/// `log.reconfigure(changes: map) -> Job`
 ///
 /// `changes` may have `add` and `remove`, which are arrays of servers, and a `leader`, which may be a server in `add`.
 /// Errors: `log.already_a_participant`, `log.not_a_participant` and `argument.invalid`, before the job is started.

@@ -14,7 +14,6 @@
 //! assert(log in logs::all());
 //! ```
 
-import "agency/log" as handle;
 import "agency/support/readiness" as readiness;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
@@ -22,7 +21,7 @@ import "options" as options;
 
 /// Creates a log on random healthy DB-servers, and returns it when it is ready.
 ///
-/// `logs::create(config?: map, options?: map) -> log`
+/// `logs::create(config?: map, options?: map) -> Log`
 ///
 /// `config` may have `replicationFactor` (3), `writeConcern` (2, or 1 with only one participant), `softWriteConcern`
 /// and `waitForSync` (false). Options: `servers`, the participants; `leader`, one of them; `state_type` ("black-hole");
@@ -45,7 +44,7 @@ fn create(config, options) {
     let leader = if options.leader != () { store::dbserver_id(cluster, options.leader) };
     let servers = choose_servers(cluster, config.remove("replicationFactor"), options.servers, leader);
 
-    let log = handle::of(cluster, options.database, cluster.agency().unique_id());
+    let log = store::log_handle(cluster, options.database, cluster.agency().unique_id());
     if options.plan_only {
         let config = #{ effectiveWriteConcern: config.writeConcern, waitForSync: config.waitForSync };
         store::set_part(log, "Plan", specs::plan(log, config, servers, leader ?? servers[0], options.state_type));
@@ -61,7 +60,7 @@ fn create(config, options) {
 
 /// Returns the log with an id.
 ///
-/// `logs::get(id: integer | string, options?: map) -> log`
+/// `logs::get(id: integer | string, options?: map) -> Log`
 ///
 /// Options: `database`, `cluster`.
 /// Errors: `log.not_found`.
@@ -87,12 +86,12 @@ fn all(options) {
     if ids.is_empty() && !options.cluster.agency().exists(`Plan/Databases/${options.database}`) {
         throw errors::of_kind("argument.invalid", `there is no database '${options.database}'`);
     }
-    ids.map(|id| handle::of(options.cluster, options.database, id))
+    ids.map(|id| store::log_handle(options.cluster, options.database, id))
 }
 
 /// Returns the log that replicates a shard.
 ///
-/// `logs::of_shard(shard: Shard) -> log`
+/// `logs::of_shard(shard: Shard) -> Log`
 ///
 /// Errors: `log.unsupported` without replication version 2; `log.not_found` if the shard has been dropped.
 /// arangosh equivalent: `agencyMgr.getShardsToLogsMapping`.
@@ -104,7 +103,7 @@ fn of_shard(shard) {
     if id == () {
         throw errors::of_kind("log.not_found", `the Plan has no log for shard ${shard.name}; has it been dropped?`);
     }
-    handle::of(shard.cluster, shard.database, id)
+    store::log_handle(shard.cluster, shard.database, id)
 }
 
 /// Checks options and adds their defaults, among them the current cluster and database.

@@ -12,7 +12,6 @@
 
 import "agency/agents" as agents;
 import "agency/recovery" as recovery;
-import "agency/servers" as procedures;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
 import "arangosh/support/logs" as logs;
@@ -235,7 +234,7 @@ fn getServerRebootId(id) { getAt(`Current/ServersKnown/${id}/rebootId`) }
 /// `agency_mgr::bumpServerRebootId(id: string) -> integer`
 ///
 /// Errors: `cluster.unknown_server`.
-fn bumpServerRebootId(id) { procedures::bump_reboot_id(cluster::current().find(id)) }
+fn bumpServerRebootId(id) { cluster::current().find(id).bump_reboot_id() }
 
 /// Returns the entry of a server in `Current/DBServers`; undefined if there is none.
 ///
@@ -261,10 +260,10 @@ fn serverFailed(id) { checkServerHealth(id, "FAILED") }
 ///
 /// `agency_mgr::removeServerFromAgency(id: string) -> ()`
 ///
-/// Errors: those of `servers::remove`.
+/// Errors: those of `server.remove`.
 fn removeServerFromAgency(id) {
     try {
-        procedures::remove(cluster::current().find(id));
+        cluster::current().find(id).remove();
     } catch (error) {
         let is_unknown = errors::normalize(error).kind == "cluster.unknown_server";
         if !is_unknown || servers::agency().exists(`Supervision/Health/${id}`) { throw; }
@@ -587,6 +586,6 @@ private fn warn_on_error(warning, action) {
 private fn check_of(log, problem_of) {
     || {
         let problem = problem_of.call(log);
-        if problem == () { true } else { js::error(`${log._label}: ${problem}`) }
+        if problem == () { true } else { js::error(`${log}: ${problem}`) }
     }
 }

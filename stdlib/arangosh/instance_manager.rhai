@@ -120,9 +120,9 @@ fn stopServerWaitFailed(server) {
 fn continueServerWaitOk() { continueServerWaitOk(()) }
 fn continueServerWaitOk(server) {
     let suspended = if js::is_nil(server) {
-        cluster::current().servers().filter(|server| server.state == "suspended")
+        cluster::current().servers().filter(|server| server.state() == "suspended")
     } else {
-        [servers::instance_of(server)].filter(|server| server.state != "running")
+        [servers::instance_of(server)].filter(|server| server.state() != "running")
     };
 
     for server in suspended {
@@ -216,7 +216,7 @@ fn debugClearFailAt(point, role, server) { fail_points::clear_on(point, role, se
 fn debugResetRaceControl() { debugResetRaceControl((), ()) }
 fn debugResetRaceControl(role) { debugResetRaceControl(role, ()) }
 fn debugResetRaceControl(role, server) {
-    for instance in servers::matching(role, server).filter(|instance| instance.state == "running") {
+    for instance in servers::matching(role, server).filter(|instance| instance.state() == "running") {
         instance.request("DELETE", "/_admin/debug/raceControl");
     }
 }
@@ -241,8 +241,8 @@ private fn check_statuses(cluster) {
 
     for server in cluster.servers("dbserver") + cluster.servers("coordinator") {
         let health = server.health();
-        if server.state != "running" || health != "GOOD" {
-            return `${server.name} is ${server.state}, its health status is ${health ?? "unknown"}`;
+        if server.state() != "running" || health != "GOOD" {
+            return `${server.name} is ${server.state()}, its health status is ${health ?? "unknown"}`;
         }
     }
     true

@@ -300,7 +300,7 @@ fn killExternal(pid, signal) {
     // The cluster would mistake a signal that it did not send for a crash.
     if signal == process::SIGTERM { instance.stop() } else { instance.kill(signal) }
     let status = if signal == process::SIGTERM { "TERMINATED" } else { "ABORTED" };
-    js::object(#{ pid: pid, status: status } + (instance.exit_status ?? #{}))
+    js::object(#{ pid: pid, status: status } + (instance.status().exit_status ?? #{}))
 }
 
 /// Suspends a process, or the server with this `pid` on any backend; returns false if there is none.

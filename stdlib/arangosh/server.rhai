@@ -35,13 +35,13 @@ fn get_shortName() { servers::instance_of(this).short_name }
 /// `server.get_pid() -> integer`
 fn get_pid() {
     let instance = servers::instance_of(this);
-    if is_running(instance) { values::or_null(instance.pid) } else { js::NULL }
+    if is_running(instance) { values::or_null(instance.status().pid) } else { js::NULL }
 }
 
 /// Whether the server is suspended.
 ///
 /// `server.get_suspended() -> boolean`
-fn get_suspended() { servers::instance_of(this).state == "suspended" }
+fn get_suspended() { servers::instance_of(this).state() == "suspended" }
 
 /// `status`, and `exit` or `signal`; null while the server runs.
 ///
@@ -52,14 +52,14 @@ fn get_exitStatus() {
         return js::NULL;
     }
 
-    let end = instance.exit_status ?? #{};
+    let end = instance.status().exit_status ?? #{};
     js::object(end + #{ status: if "signal" in end { "ABORTED" } else { "TERMINATED" } })
 }
 
 /// The command-line options, by name without dashes.
 ///
 /// `server.get_args() -> Object`
-fn get_args() { js::value(process::parse_argv(split_options(servers::instance_of(this).arguments))) }
+fn get_args() { js::value(process::parse_argv(split_options(servers::instance_of(this).status().arguments))) }
 
 /// The directory of the server's data; null if it has none.
 ///
@@ -122,7 +122,7 @@ fn checkArangoAlive() { is_running(servers::instance_of(this)) }
 /// `server.suspend() -> boolean`
 fn suspend() {
     let instance = servers::instance_of(this);
-    if instance.state != "suspended" {
+    if instance.state() != "suspended" {
         // `instance.suspend()` would call this very function.
         server::suspend(instance);
     }
@@ -134,7 +134,7 @@ fn suspend() {
 /// `server.resume() -> boolean`
 fn resume() {
     let instance = servers::instance_of(this);
-    if instance.state != "running" {
+    if instance.state() != "running" {
         // `instance.resume()` would call this very function.
         server::resume(instance);
         fail_points::clear_postponed(instance);
@@ -223,7 +223,7 @@ fn debugTerminate() {
     }
 }
 
-private fn is_running(instance) { instance.state in ["running", "suspended"] }
+private fn is_running(instance) { instance.state() in ["running", "suspended"] }
 
 /// Splits each `--name=value` into two words.
 private fn split_options(words) {

@@ -8,7 +8,6 @@
 //! assert::equal(helper::getEndpointById(agent.id), agent.endpoint);
 //! ```
 
-import "agency/servers" as procedures;
 import "arangosh/arango" as connection;
 import "arangosh/internal" as internal;
 import "arangosh/support/fail_points" as fail_points;
@@ -298,7 +297,7 @@ fn reconnectRetry(endpoint, database, user, password) {
 /// Returns whether a server has failure points.
 ///
 /// `test_helper_common::debugCanUseFailAt(server: string) -> boolean`
-fn debugCanUseFailAt(server) { procedures::has_fail_points(servers::instance_of(server)) }
+fn debugCanUseFailAt(server) { servers::instance_of(server).supports_fail_points() }
 
 /// Sets a failure point on a server.
 ///

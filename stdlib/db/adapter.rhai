@@ -5,6 +5,11 @@
 //! assert::equal(adapter::options(#{ return_new: true }, ["return_new"]), #{ returnNew: true });
 //! ```
 
+const QUERY_OPTIONS = [
+    "allow_dirty_reads", "batch_size", "cache", "count", "fail_on_warning", "full_count", "max_runtime", "memory_limit",
+    "optimizer", "profile", "stream", "ttl",
+];
+
 /// Calls a method on an arangosh object, and returns the result as maps and arrays.
 ///
 /// `adapter::value(object: Object, method: string, arguments: array) -> any`
@@ -21,6 +26,22 @@ fn handle(object, method, arguments) {
     } catch (error) {
         throw if type_of(error) == "Object" && error.errorNum != () { arango_error(error) } else { error };
     }
+}
+
+/// Returns the handle for a collection of `arangosh/db`.
+///
+/// `adapter::collection(object: Object) -> Collection`
+fn collection(object) {
+    let properties = #{ name: object._name, id: object._id, database: object._dbName, _handle: object };
+    new_handle("Collection", `collection ${object._name}`, properties)
+}
+
+/// Runs a query by calling a method on an arangosh object; the other arguments are those of `db::query`.
+///
+/// `adapter::cursor(owner: Object, method: string, text: string, bind_vars: map, given_options: map) -> Cursor`
+fn cursor(owner, method, text, bind_vars, given_options) {
+    let object = handle(owner, method, [text, take(bind_vars), options(given_options, global::QUERY_OPTIONS)]);
+    new_handle("Cursor", "cursor", #{ _handle: object })
 }
 
 /// Returns a map of options with the names that ArangoDB has for them: `returnNew` for `return_new`.

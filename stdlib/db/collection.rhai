@@ -1,6 +1,6 @@
 //! The methods of the collections that `db` returns.
 //!
-//! A collection is a map with `name`, `id`, `database` and these methods. It stays bound to its database. A *selector*
+//! A collection has the properties `name`, `id` and `database`. It stays bound to its database. A *selector*
 //! is a key, `NAME/KEY`, or a map with `_id` or `_key`; with `_rev`, the document must have this revision (1200).
 //! For an array of documents or selectors, the result is an array in the same order, in which a failed element is a map
 //! with `error`, `errorNum` and `errorMessage`.
@@ -22,41 +22,6 @@ const DOCUMENT_COLLECTION = 2;
 const REMOVE_OPTIONS = ["refill_index_caches", "return_old", "silent", "wait_for_sync"];
 const STORE_OPTIONS = REMOVE_OPTIONS + ["return_new", "skip_document_validation", "version_attribute"];
 const MERGE_OPTIONS = STORE_OPTIONS + ["keep_null", "merge_objects"];
-
-/// Wraps a collection handle of `arangosh/db` as a collection of this module.
-///
-/// `collection::of(handle: Object) -> map`
-fn of(handle) {
-    #{
-        name: handle._name,
-        id: handle._id,
-        database: handle._dbName,
-        _handle: handle,
-        _label: `collection ${handle._name}`,
-        _kind: "db/collection",
-        insert: Fn("insert"),
-        get: Fn("get"),
-        exists: Fn("exists"),
-        replace: Fn("replace"),
-        update: Fn("update"),
-        remove: Fn("remove"),
-        all: Fn("all"),
-        find: Fn("find"),
-        count: Fn("count"),
-        truncate: Fn("truncate"),
-        properties: Fn("properties"),
-        shards: Fn("shards"),
-        shard: Fn("shard"),
-        shard_of: Fn("shard_of"),
-        start_writer: Fn("start_writer"),
-        figures: Fn("figures"),
-        checksum: Fn("checksum"),
-        indexes: Fn("indexes"),
-        ensure_index: Fn("ensure_index"),
-        drop_index: Fn("drop_index"),
-        drop: Fn("drop"),
-    }
-}
 
 /// Inserts a document or an array of them, and returns `_id`, `_key` and `_rev`.
 ///

@@ -1,6 +1,6 @@
 //! The methods of the cursor that `db::cursor` returns. A cursor requests further batches as its rows are read.
 //!
-//! A cursor is a map with these methods; its copies share one position.
+//! The copies of a cursor share one position.
 //!
 //! ```rhai
 //! import "db" as db;
@@ -10,28 +10,6 @@
 //! ```
 
 import "db/adapter" as adapter;
-
-const OPTIONS = [
-    "allow_dirty_reads", "batch_size", "cache", "count", "fail_on_warning", "full_count", "max_runtime", "memory_limit",
-    "optimizer", "profile", "stream", "ttl",
-];
-
-/// Runs a query by calling a method on an arangosh object; the other arguments are those of `db::query`.
-///
-/// `cursor::open(owner: Object, method: string, text: string, bind_vars: map, options: map) -> map`
-fn open(owner, method, text, bind_vars, options) {
-    #{
-        _handle: adapter::handle(owner, method, [text, take(bind_vars), adapter::options(options, global::OPTIONS)]),
-        _label: "cursor",
-        _kind: "db/cursor",
-        has_next: Fn("has_next"),
-        next: Fn("next"),
-        rest: Fn("rest"),
-        count: Fn("count"),
-        extra: Fn("extra"),
-        close: Fn("close"),
-    }
-}
 
 /// Returns whether there is another row.
 ///

@@ -71,7 +71,7 @@ fn start_tests(folder: &Folder) -> (Child, Vec<Pid>) {
         fn test_a() {
             let c = cluster::current();
             c.find(\"dbserver1\").suspend();
-            let pids = c.servers().map(|server| server.pid);
+            let pids = c.servers().map(|server| server.status().pid);
             fs::write(\"pids\", json::stringify(pids), #{ atomic: true });
             loop { try { sleep(1000); } catch { } }
         }
@@ -276,7 +276,7 @@ fn servers_of_another_program_get_cluster_options() {
         fn test_a() {
             let c = cluster::current();
             assert::equal([c.backend, c.capabilities().real_servers], ["processes", true]);
-            assert(c.servers().all(|server| "startup=debug" in server.arguments));
+            assert(c.servers().all(|server| "startup=debug" in server.status().arguments));
             let info = cluster_info("coordinator1");
             assert::equal(info.arangods.map(|server| server.name), ["agent1", "dbserver1", "coordinator1"]);
             assert::equal(info.arangods.map(|server| server.endpoint), c.servers().map(|server| server.endpoint));

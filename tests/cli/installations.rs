@@ -111,7 +111,7 @@ fn assert_fails(result: &ProgramOutput, part: &str) {
 
 #[track_caller]
 fn assert_starts(folder: &Folder, arangod: &str) {
-    let code = r#"print(c.find("coordinator1").state)"#;
+    let code = r#"print(c.find("coordinator1").state())"#;
     let result = with_cluster(folder, &format!("tls: true, arangod: {arangod:?}"), code);
     assert_succeeds(&result);
     assert_eq!(result.stdout, "running\n");

@@ -384,10 +384,9 @@ fn without_an_option_dbservers_start_when_a_script_needs_them() {
 #[test]
 fn a_run_says_once_what_the_emulator_does_not_support() {
     let code = r#"
-        import "agency/servers" as servers;
         import "arangosh/test_helper_common" as helper;
-        servers::fail_at("dbserver1", "one/of two?");
-        servers::fail_at("coordinator1", "one/of two?");
+        cluster::current().find("dbserver1").fail_at("one/of two?");
+        cluster::current().find("coordinator1").fail_at("one/of two?");
         try { helper::getMetricSingle("missing"); } catch (error) { print(error.message); }
     "#;
     let output = agencysh(&["--simulated=1,1,1", "--seed", "1", "eval", code]);

@@ -522,13 +522,13 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
         }
         fn test_a() {}
         fn test_b() {
-            let victim = cluster::current().find(\"dbserver1\").pid;
+            let victim = cluster::current().find(\"dbserver1\").status().pid;
             process::run(\"kill\", [\"-9\", victim.to_string()]);
             let a = agency::current();
             let has_failed_server = |health| health.values().filter(|record| record.Status == \"FAILED\").len() == 1;
             a.wait_until(\"Supervision/Health\", has_failed_server);
         }
-        fn test_c() { if cluster::current().find(\"dbserver1\").state != \"running\" { throw \"the same cluster\"; } }
+        fn test_c() { if cluster::current().find(\"dbserver1\").state() != \"running\" { throw \"the same cluster\"; } }
     ";
     folder.file("a_test.rhai", script);
 

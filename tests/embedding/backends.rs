@@ -590,7 +590,7 @@ fn a_server_is_found_by_each_of_its_names(backend: BackendKind) {
     let test = TestCluster::start(backend, 1, 1, 1);
     let short_names = [None, Some("DBServer0001"), Some("Coordinator0001")];
     for (server, short_name) in test.cluster.servers().unwrap().into_iter().zip(short_names) {
-        assert_eq!(test.cluster.short_name(&server).as_deref(), short_name);
+        assert_eq!(test.cluster.short_name(&server).unwrap().as_deref(), short_name);
 
         let (id, upper_case) = (server.id.as_deref().unwrap(), server.name.to_uppercase());
         for name in [&*server.name, &upper_case, id, &server.endpoint, &server.url]

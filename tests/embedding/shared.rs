@@ -77,7 +77,7 @@ fn scripts_and_the_program_control_the_same_servers() {
 
     let leader = cluster.agency().unwrap().leader().unwrap().id;
     cluster.kill(&leader).unwrap();
-    let states = "cluster::current().servers().map(|server| server.state)";
+    let states = "cluster::current().servers().map(|server| server.state())";
     let states = eval_json(&host, states);
     let stopped = states
         .as_array()

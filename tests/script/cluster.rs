@@ -97,7 +97,7 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
 
         // suspended servers are still suspended
         c.find("dbserver1").suspend();
-        assert::equal(cluster::adopt(c.snapshot()).find("dbserver1").state, "suspended");
+        assert::equal(cluster::adopt(c.snapshot()).find("dbserver1").state(), "suspended");
     "#,
     );
 }
@@ -128,10 +128,10 @@ fn m13_a_snapshot_has_secrets_only_on_request() {
 
         // and the processes can be signalled
         agent.suspend();
-        wait::poll(|| c.find("agent1").state == "suspended" || agent.state == "suspended");
+        wait::poll(|| c.find("agent1").state() == "suspended" || agent.state() == "suspended");
         agent.resume();
         agent.kill();
-        assert::equal(agent.state, "stopped");
+        assert::equal(agent.state(), "stopped");
         wait::poll(|| !c.check_alive().is_empty());
     "#);
 }
@@ -174,7 +174,7 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
         members.sort();
         assert::equal(members, ["start coordinator", "start dbserver", "start dbserver"]);
         assert::equal(order.extract(4), ["end coordinator", "end dbserver", "end dbserver", "end agent"]);
-        assert::equal(c.servers().map(|server| server.state), ["stopped", "stopped", "stopped", "stopped"]);
+        assert::equal(c.servers().map(|server| server.state()), ["stopped", "stopped", "stopped", "stopped"]);
         assert::throws(|| c.find("agent1").restart(), "cluster.wrong_state");
         "#,
     );
@@ -191,8 +191,8 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         });
         let dbserver = c.find("dbserver1");
         dbserver.kill();
-        assert::equal(dbserver.exit_status, #{ signal: 9 });
-        assert::equal(dbserver.pid, ());
+        assert::equal(dbserver.status().exit_status, #{ signal: 9 });
+        assert::equal(dbserver.status().pid, ());
 
         dbserver.restart();
         dbserver.stop();
@@ -200,15 +200,15 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
 
         let agent = c.find("agent1");
         fs::write(folder + "/root/agent1/alubsan.log.agencysh.1", "heap-use-after-free");
-        process::kill(agent.pid, process::SIGKILL);
+        process::kill(agent.status().pid, process::SIGKILL);
         wait::poll(|| !c.check_alive().is_empty(), #{ timeout: 60 });
         let crash = c.check_alive()[0];
-        assert::equal([crash.server, crash.pid, crash.signal], ["agent1", agent.pid, 9]);
+        assert::equal([crash.server, crash.pid, crash.signal], ["agent1", agent.status().pid, 9]);
         assert(crash.log.contains("serves at"));
 
         // crash files are moved from the server's folder to the output directory
         assert::equal(crash.files, [`${folder}/out/agent1_${crash.pid}_alubsan.log.agencysh.1`]);
-        assert::equal(agent.state, "crashed");
+        assert::equal(agent.state(), "crashed");
         "#,
     );
 
@@ -224,7 +224,7 @@ fn m82_a_crash_can_expire_the_scripts_deadline_with_a_reason() {
             agents: 1, program: program, root: folder + "/root", output_directory: folder + "/out",
             on_crash: "deadline",
         });
-        let pid = c.find("agent1").pid;
+        let pid = c.find("agent1").status().pid;
         process::kill(pid, process::SIGABRT);
         let error = assert::throws(|| { sleep(60); sleep(60); }, "deadline.script");
         assert(error.message.contains(`agent1 (process ${pid}) crashed: signal 6`));
@@ -239,11 +239,11 @@ fn me8_a_stopped_server_has_no_pid_and_reports_its_exit() {
             cluster::launch(#{ backend: "embedded", agents: 1, dbservers: 1 }),
         ].map(|c| c.find("dbserver1"));
         for server in servers {
-            let before = server.pid;
+            let before = server.status().pid;
             server.stop();
-            assert::equal([server.state, server.pid, server.exit_status.exit], ["stopped", (), 0]);
+            assert::equal([server.state(), server.status().pid, server.status().exit_status.exit], ["stopped", (), 0]);
             server.restart();
-            assert(server.pid != () && server.pid != before);
+            assert(server.status().pid != () && server.status().pid != before);
         }
     "#);
 }
@@ -269,9 +269,9 @@ fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
         assert::equal(levels.call(after.arguments), 1);
         assert("all=debug" in after.arguments && !("all=info" in after.arguments));
         dbserver.restart();
-        assert("all=debug" in dbserver.arguments);
+        assert("all=debug" in dbserver.status().arguments);
 
-        process::kill(dbserver.pid, process::SIGABRT);
+        process::kill(dbserver.status().pid, process::SIGABRT);
         wait::poll(|| !c.check_alive().is_empty(), #{ timeout: 60 });
         assert::equal(c.check_alive()[0].signal, 6);
         assert::equal(servers::revive_all(#{ cluster: c }).map(|server| server.name), ["dbserver1"]);
@@ -289,16 +289,16 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
         assert(c.capabilities().control);
 
         c.find("dbserver1").suspend();
-        assert::equal(ours.find("dbserver1").state, "suspended");
+        assert::equal(ours.find("dbserver1").state(), "suspended");
         c.find(ours.find("dbserver1").id).resume();
         c.find("dbserver1").kill();
-        assert::equal(c.find("dbserver1").exit_status, #{ signal: 9 });
+        assert::equal(c.find("dbserver1").status().exit_status, #{ signal: 9 });
         c.find("dbserver1").restart();
-        assert::equal(c.find("dbserver1").state, "running");
+        assert::equal(c.find("dbserver1").state(), "running");
 
         // an option that the server rejects is not kept
         assert::throws(|| c.find("dbserver1").restart(["--no-such-option", "1"]));
-        assert("--no-such-option" !in ours.find("dbserver1").arguments);
+        assert("--no-such-option" !in ours.find("dbserver1").status().arguments);
 
         assert::throws(|| c.add_dbserver(), "cluster.not_ours");
         assert::throws(|| cluster::adopt(folder + "/none.json"), "cluster.no_topology");

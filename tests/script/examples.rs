@@ -12,7 +12,13 @@ use axum::response::IntoResponse;
 use axum::routing::{any, get};
 
 /// Their functions need a database and a log or shard first, so they share the example of their module.
-const LOG_AND_JOB_MODULES: [&str; 4] = ["agency/jobs", "agency/log", "agency/logs", "agency/recovery"];
+const LOG_AND_JOB_MODULES: [&str; 5] = [
+    "agency/job",
+    "agency/jobs",
+    "agency/log",
+    "agency/logs",
+    "agency/recovery",
+];
 
 /// Starts a server with `/echo`, `/status/NNN` and `/json`, and returns its URL.
 fn start_fixture_server() -> String {
@@ -110,7 +116,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
         "shard" | "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
         "arangosh/cluster_info" | "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
         name if LOG_AND_JOB_MODULES.contains(&name) => (1, 3, 1),
-        "arango" | "agency/servers" => (1, 1, 1),
+        "arango" | "agency/server" | "agency/servers" => (1, 1, 1),
         "agency/agents" => (3, 0, 0),
         "db" | "db/collection" | "db/cursor" | "writer" => (1, 2, 1),
         _ => (1, 0, 0),

@@ -10,7 +10,6 @@ use crate::mock_network::{CLOSED_PORT, MockNetwork};
 use crate::server::{MockResponse, json, redirect};
 
 const IMPORTS: &str = r#"
-    import "agency/servers" as servers;
     import "agency/state" as state;
     import "arangosh/support/operations" as operations;
 "#;
@@ -145,7 +144,7 @@ fn removal(statuses: &'static [u16]) -> Value {
             dbservers: [#{{ id: "PRMR-a", endpoint: "{CLOSED_PORT}" }}],
             coordinators: ["{CLOSED_PORT}", "{url}"],
         }});
-        try {{ servers::remove(cluster.find("PRMR-a")); }} catch (error) {{ return error.kind; }}
+        try {{ cluster.find("PRMR-a").remove(); }} catch (error) {{ return error.kind; }}
         "removed""#
     );
     run(&network, &script).0

@@ -12,7 +12,7 @@ fn tear_down() { servers::revive_all(); }
 fn test_an_election_replaces_the_leader_and_leaves_it_running() {
     let old_leader = agents::wait_until_ready();
     assert(agents::elect_new_leader() != old_leader);
-    assert::equal(old_leader.state, "running");
+    assert::equal(old_leader.state(), "running");
 }
 
 /// Lets a follower win an election in which the only other candidate lacks the latest write.

@@ -3,7 +3,6 @@
 import "agency/jobs" as jobs;
 import "agency/logs" as logs;
 import "agency/recovery" as recovery;
-import "agency/servers" as servers;
 import "db" as db;
 import "wait" as wait;
 
@@ -59,7 +58,6 @@ fn test_m42_a_log_is_a_handle() {
     assert::equal(logs::get(`${log.id}`), log);
     assert(log in logs::all());
     assert::equal([`${log}`, term::compact(log)], [`log shop/${log.id}`, `[log shop/${log.id}]`]);
-    assert::equal(`${#{ _label: "data" }}`, `#{"_label": "data"}`);
 
     log.drop();
     assert::throws(|| logs::get(log.id), "log.not_found");
@@ -198,7 +196,7 @@ fn test_z2_a_failed_leader_is_replaced_and_stays_removed() {
     assert(logs::get(log.id).wait_for_failover() != leader);
 
     log.remove_participant(leader);
-    servers::remove(leader);
+    leader.remove();
     assert(agency.exists(`Target/RemovedServers/${leader.id}`));
 
     // Three heartbeats do not bring it back.

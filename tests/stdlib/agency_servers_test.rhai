@@ -9,10 +9,10 @@ private fn is_in_maintenance() { agency::current().exists("Supervision/Maintenan
 fn test_md84_a_server_is_found_by_all_its_names() {
     let server = cluster::current().find("dbserver1");
     for name in [server.id, server.name, server.short_name, server.url, server.endpoint] {
-        assert::equal(servers::reboot_id(name), servers::reboot_id(server), name);
+        assert::equal(cluster::current().find(name).reboot_id(), server.reboot_id(), name);
     }
-    assert::throws(|| servers::remove("DBServer0099"), "cluster.unknown_server");
-    assert::throws(|| servers::remove("agent1"), "usage.role");
+    assert::throws(|| cluster::current().find("DBServer0099").remove(), "cluster.unknown_server");
+    assert::throws(|| cluster::current().find("agent1").remove(), "usage.role");
 }
 
 fn test_m61_suspended_and_stopped_servers_are_revived() {
@@ -29,11 +29,11 @@ fn test_m61_suspended_and_stopped_servers_are_revived() {
 
 fn test_m68_a_rolling_restart_leaves_maintenance_mode_as_it_was() {
     for on in [true, false] {
-        let reboot_id = servers::reboot_id("dbserver2");
+        let reboot_id = cluster::current().find("dbserver2").reboot_id();
         servers::set_maintenance(on);
 
         assert::equal(servers::rolling_restart(#{ roles: ["dbserver"] }), cluster::current().servers("dbserver"));
-        assert(servers::reboot_id("dbserver2") > reboot_id);
+        assert(cluster::current().find("dbserver2").reboot_id() > reboot_id);
         assert::equal(is_in_maintenance(), on);
     }
 }
@@ -48,9 +48,9 @@ fn test_m68_a_failed_restart_ends_maintenance_mode() {
 }
 
 fn test_m60_only_an_existing_reboot_id_is_incremented() {
-    let before = servers::reboot_id("dbserver1");
-    assert::equal(servers::bump_reboot_id("dbserver1"), before + 1);
+    let before = cluster::current().find("dbserver1").reboot_id();
+    assert::equal(cluster::current().find("dbserver1").bump_reboot_id(), before + 1);
 
-    assert::throws(|| servers::bump_reboot_id("agent1"), "cluster.unknown_server");
-    assert::equal(servers::reboot_id("agent1"), ());
+    assert::throws(|| cluster::current().find("agent1").bump_reboot_id(), "cluster.unknown_server");
+    assert::equal(cluster::current().find("agent1").reboot_id(), ());
 }

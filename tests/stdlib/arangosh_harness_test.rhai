@@ -50,8 +50,8 @@ fn test_failure_points_go_to_the_servers_that_match() {
 fn test_a_failure_point_needs_a_name_and_a_server() {
     let second = helper::getDBServers()[1];
     assert::throws(|| instanceManager::debugSetFailAt("point", "agent", second.id), "cluster.nobody_selected");
-    assert::throws(|| servers::fail_at("dbserver1", ""), "argument.invalid");
-    assert::throws(|| servers::clear_fail_at("dbserver1", ""), "argument.invalid");
+    assert::throws(|| cluster::current().find("dbserver1").fail_at(""), "argument.invalid");
+    assert::throws(|| cluster::current().find("dbserver1").clear_fail_at(""), "argument.invalid");
 }
 
 fn test_a_suspended_server_is_cleared_when_it_resumes() {

@@ -10,7 +10,7 @@ fn tear_down() {
     let c = cluster::current();
     c.heal();
     for server in c.servers() {
-        switch server.state {
+        switch server.state() {
             "stopped" => server.restart(),
             "suspended" => server.resume(),
         }

@@ -110,7 +110,7 @@ fn wait_until_healthy() { cluster::current().wait_until_healthy(#{ timeout: glob
 /// Brings back all servers, and waits until the cluster has recovered.
 fn recover() {
     for server in cluster::current().servers() {
-        switch server.state {
+        switch server.state() {
             "running" => (),
             "suspended" => server.resume(),
             _ => server.restart(),

@@ -1,6 +1,6 @@
 //! The handle of a cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
@@ -31,6 +31,17 @@ fn is_short_name(name: &str) -> bool {
         .strip_prefix("dbserver")
         .or_else(|| name.strip_prefix("coordinator"));
     number.is_some_and(|number| number.len() >= 4 && number.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+/// Returns whether `name` is the name, id, URL or endpoint of a server.
+fn is_listed_name(server: &Server, name: &str) -> bool {
+    server.name.eq_ignore_ascii_case(name)
+        || server.id.as_deref() == Some(name)
+        || Endpoint::parse(name).is_ok_and(|endpoint| endpoint.url() == server.url)
+}
+
+fn runs_on(server: &Server, host_or_pod: &str) -> bool {
+    is_host_or_pod(host_or_pod, server.id.as_deref().unwrap_or_default(), &server.endpoint)
 }
 
 /// Looks a server up in the value of [`paths::SHORT_IDS`].
@@ -71,6 +82,8 @@ pub struct Cluster {
     hosts: Option<Arc<AllowedHosts>>,
     /// Created on first use.
     agency: Arc<Mutex<Option<AgencyClient>>>,
+    /// The short names that have been read so far, by server id. They outlast an outage and the removal of a server.
+    short_names: Arc<Mutex<BTreeMap<String, String>>>,
 }
 
 impl Drop for Cluster {
@@ -104,6 +117,7 @@ impl Cluster {
             operation_timeout: None,
             hosts: None,
             agency: Arc::default(),
+            short_names: Arc::default(),
         }
     }
 
@@ -294,12 +308,7 @@ impl Cluster {
         }
 
         let mut servers = self.servers()?;
-        let url = Endpoint::parse(name).ok().map(|endpoint| endpoint.url());
-        let mut position = servers.iter().position(|server| {
-            server.name.eq_ignore_ascii_case(name)
-                || server.id.as_deref() == Some(name)
-                || url.as_ref() == Some(&server.url)
-        });
+        let mut position = servers.iter().position(|server| is_listed_name(server, name));
 
         // short names are tried last, because they cost a request to the agency
         if position.is_none() && is_short_name(name) && servers.iter().any(|server| server.role != Role::Agent) {
@@ -313,9 +322,7 @@ impl Cluster {
             return Ok(servers.swap_remove(index));
         }
 
-        let (mut on_host, others): (Vec<_>, Vec<_>) = servers
-            .into_iter()
-            .partition(|server| is_host_or_pod(name, server.id.as_deref().unwrap_or_default(), &server.endpoint));
+        let (mut on_host, others): (Vec<_>, Vec<_>) = servers.into_iter().partition(|server| runs_on(server, name));
         match on_host.len() {
             0 => Err(ClusterError::UnknownServer {
                 name: name.to_owned(),
@@ -329,13 +336,38 @@ impl Cluster {
         }
     }
 
-    /// The short name of a server, such as `DBServer0001`; `None` for an agent, and while the agency does not respond.
-    pub fn short_name(&self, server: &Server) -> Option<String> {
-        if server.role == Role::Agent {
-            return None;
+    /// Returns whether `name` is one of the names by which [`Self::find`] finds a server.
+    ///
+    /// # Errors
+    /// As [`Self::short_name`] for a short name, and as [`Self::servers`] for a host.
+    pub fn is_name_of(&self, server: &Server, name: &str) -> Result<bool> {
+        if is_listed_name(server, name) {
+            return Ok(true);
         }
-        let names = self.agency().ok()?.get(paths::SHORT_IDS).ok()??;
-        short_name(&names, server).map(str::to_owned)
+        if is_short_name(name) {
+            return Ok(self
+                .short_name(server)?
+                .is_some_and(|short| short.eq_ignore_ascii_case(name)));
+        }
+        Ok(runs_on(server, name) && self.servers()?.iter().filter(|other| runs_on(other, name)).count() == 1)
+    }
+
+    /// The short name of a server, such as `DBServer0001`; `None` unless it is a registered DB-server or coordinator.
+    ///
+    /// # Errors
+    /// The name has not been read before, and the agency does not respond.
+    pub fn short_name(&self, server: &Server) -> Result<Option<String>> {
+        let (Some(id), Role::DbServer | Role::Coordinator) = (&server.id, server.role) else {
+            return Ok(None);
+        };
+
+        if !lock(&self.short_names).contains_key(id) {
+            let names = self.agency()?.get(paths::SHORT_IDS)?.unwrap_or_default();
+            let entries = names.as_object().into_iter().flatten();
+            let names = entries.filter_map(|(id, entry)| Some((id.clone(), entry["ShortName"].as_str()?.to_owned())));
+            lock(&self.short_names).extend(names);
+        }
+        Ok(lock(&self.short_names).get(id).cloned())
     }
 
     /// Changes the state of a server, and waits until that is done.

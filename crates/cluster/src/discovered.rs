@@ -45,6 +45,26 @@ impl Cluster {
         };
         Ok(Self::new(Arc::new(backend), control))
     }
+
+    /// As [`Self::discover`] for the client of an agency, and also returns the agents. This needs no quorum.
+    ///
+    /// # Errors
+    /// No agent responds.
+    pub fn discover_agents(client: AgencyClient) -> Result<(Self, Vec<Server>)> {
+        let mut seen = Servers::new();
+        for agent in client.agents()? {
+            record(&mut seen, Role::Agent, &agent.id, Some(&agent.endpoint), None);
+        }
+
+        let agents = seen.values().cloned().collect();
+        let control = client.control().clone();
+        let backend = Discovered {
+            agency: client,
+            listed: None,
+            seen: Mutex::new(seen),
+        };
+        Ok((Self::new(Arc::new(backend), control), agents))
+    }
 }
 
 /// Servers by their role and number.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agencysh_runtime::LargeInteger;
 use agencysh_runtime::tree::{of_tree, open_tree};
-use agencysh_runtime::{DataHandle, HandleContent, SharedData, script_handle};
+use agencysh_runtime::{DataHandle, HandleContent, SharedData};
 use rhai::{Array, Dynamic, INT, ImmutableString, Map};
 
 use crate::coercion::{non_array_to_string, primitive_to_string};
@@ -48,10 +48,6 @@ pub(crate) fn to_js(value: Dynamic) -> Dynamic {
 
 /// Like [`to_js`], for data from JSON: `()` inside of arrays and maps is `null`.
 pub(crate) fn from_data(value: Dynamic) -> Dynamic {
-    // A handle that is written in Rhai, such as a replicated log, is a map but not data.
-    if script_handle::kind(&value).is_some() {
-        return value;
-    }
     convert(open_tree(value), from_nested_data)
 }
 

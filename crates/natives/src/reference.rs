@@ -1,7 +1,9 @@
 //! The reference of all built-in functions, read from their doc comments.
 
-use std::sync::LazyLock;
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{LazyLock, OnceLock};
 
+use agencysh_runtime::handle::HandleType;
 use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::stdlib;
 use rhai::Engine;
@@ -100,24 +102,73 @@ pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
 
 /// Returns the documentation of the standard library, sorted by module and name.
 pub fn stdlib_reference() -> Vec<NativeDoc> {
+    let modules = stdlib::module_names();
+    modules
+        .iter()
+        .flat_map(|name| module_reference(name))
+        .cloned()
+        .collect()
+}
+
+/// Returns the documentation of one module of the standard library, sorted by name. It is read on first use.
+pub fn module_reference(module: &str) -> &'static [NativeDoc] {
+    static MODULES: LazyLock<HashMap<String, OnceLock<Vec<NativeDoc>>>> = LazyLock::new(|| {
+        let names = stdlib::module_names().into_iter();
+        names.map(|name| (name, OnceLock::new())).collect()
+    });
+    MODULES
+        .get(module)
+        .map_or(&[], |docs| docs.get_or_init(|| read_module(module)))
+}
+
+fn read_module(module: &str) -> Vec<NativeDoc> {
     let mut engine = Engine::new_raw();
     // a raw engine has a lower expression depth than the host's
     engine.set_max_expr_depths(0, 0);
+    let Some(ast) = stdlib::module_source(module).and_then(|text| engine.compile(text).ok()) else {
+        return Vec::new();
+    };
 
-    let mut docs = Vec::new();
-    for name in stdlib::module_names() {
-        let Some(ast) = stdlib::module_source(&name).and_then(|text| engine.compile(text).ok()) else {
-            continue;
-        };
-        // the engine lists closures as public functions
-        let public = ast
-            .iter_functions()
-            .filter(|function| function.access.is_public() && !function.name.starts_with(CLOSURE_PREFIX));
-        docs.extend(public.map(|function| NativeDoc::parse(&name, function.name, &function.comments.join("\n"))));
-    }
-
+    // the engine lists closures as public functions
+    let mut docs = ast
+        .iter_functions()
+        .filter(|function| function.access.is_public() && !function.name.starts_with(CLOSURE_PREFIX))
+        .map(|function| NativeDoc::parse(module, function.name, &function.comments.join("\n")))
+        .collect();
     merge_overloads(&mut docs);
     docs
+}
+
+/// Returns the namespaces that need no import, sorted. They may be written in Rust or in Rhai.
+pub fn namespaces() -> &'static [&'static str] {
+    static NAMES: LazyLock<Vec<&str>> = LazyLock::new(|| {
+        let built_in = NAMESPACES.iter().map(|(name, _)| *name);
+        let names: BTreeSet<&str> = built_in.chain(stdlib::PRELUDE.map(|(name, _)| name)).collect();
+        names.into_iter().collect()
+    });
+    &NAMES
+}
+
+/// Returns the functions of one of the [`namespaces`], without methods.
+pub fn functions_of(namespace: &str) -> impl Iterator<Item = &'static NativeDoc> {
+    let (name, docs) = match stdlib::prelude_module(namespace) {
+        Some(path) => (path, module_reference(path)),
+        None => (namespace, reference()),
+    };
+    docs.iter()
+        .filter(move |doc| doc.namespace == name && doc.signature.receiver().is_none())
+}
+
+/// Returns the methods of a type of handles: first those that are written in Rust, then those in Rhai.
+pub fn methods_of(handle: &HandleType) -> impl Iterator<Item = &'static NativeDoc> {
+    let docs = reference()
+        .iter()
+        .chain(handle.module.into_iter().flat_map(module_reference));
+    docs.filter(|doc| {
+        doc.signature
+            .receiver()
+            .is_some_and(|receiver| receiver.eq_ignore_ascii_case(handle.name))
+    })
 }
 
 #[cfg(test)]

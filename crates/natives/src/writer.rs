@@ -6,26 +6,35 @@ use std::time::Duration;
 
 use agencysh_client::connection::{Writer, WriterOptions};
 use agencysh_runtime::prelude::*;
-use rhai::Module;
 use serde_json::json;
 
 use crate::arango::ArangoTarget;
+use crate::handle::{Declaration, Handle};
 
 const DEFAULT_WRITES_PER_SECOND: FLOAT = 10.0;
 const WRITES_PER_SECOND: RangeInclusive<FLOAT> = 0.001..=1000.0;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The `Writer` of a script. It stops when its last copy is dropped.
-type SharedWriter = Arc<Writer>;
+pub(crate) type SharedWriter = Arc<Writer>;
 
-/// Registers the type and its operators.
-pub(crate) fn register(module: &mut Module) {
-    module.set_custom_type::<SharedWriter>("Writer");
-    for name in ["to_string", "to_debug"] {
-        module.set_native_fn(name, |writer: SharedWriter| Ok(writer.to_string()));
+impl Handle for SharedWriter {
+    const DECLARATION: Declaration = Declaration {
+        alternatives: &[
+            ("acknowledged", "stop().acknowledged"),
+            ("failed", "stop().failed"),
+            ("unknown", "stop().unknown"),
+        ],
+        ..Declaration::new("Writer", "a writer")
+    };
+
+    fn label(&self) -> String {
+        self.to_string()
     }
-    module.set_native_fn("==", |a: SharedWriter, b: SharedWriter| Ok(Arc::ptr_eq(&a, &b)));
-    module.set_native_fn("!=", |a: SharedWriter, b: SharedWriter| Ok(!Arc::ptr_eq(&a, &b)));
+
+    fn is_same(&self, other: &Self) -> Result<bool> {
+        Ok(Arc::ptr_eq(self, other))
+    }
 }
 
 #[natives("writer")]

@@ -3,6 +3,7 @@
 use std::any::TypeId;
 use std::time::Duration;
 
+use crate::handle::HandleType;
 use crate::prelude::*;
 
 /// Longer durations are clamped to this value, over 2000 years, so that they cannot overflow `Instant`.
@@ -119,6 +120,6 @@ pub(crate) fn type_id_with_article(id: TypeId) -> &'static str {
         id if id == TypeId::of::<rhai::Map>() => "a map",
         id if id == TypeId::of::<rhai::Blob>() => "a blob",
         id if id == TypeId::of::<rhai::FnPtr>() => "a function",
-        _ => "a value of another type",
+        _ => HandleType::with_id(id).map_or("a value of another type", |handle| handle.noun),
     }
 }

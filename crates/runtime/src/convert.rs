@@ -6,6 +6,7 @@ use serde::ser::Error;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
+use super::handle::{self, HandleType};
 use super::large_integer::LargeInteger;
 use super::tree::{of_tree, to_tree};
 use super::{DataHandle, HandleContent};
@@ -43,10 +44,11 @@ pub fn from_json(value: Value) -> Dynamic {
     }
 }
 
-/// Converts a script value to JSON. NaN and infinities become null, and blobs become arrays of numbers.
+/// Converts a script value to JSON. NaN and infinities become null, and blobs become arrays of numbers. A handle
+/// with an id or a name, such as a server, becomes that.
 ///
 /// # Errors
-/// `argument.invalid` for functions and custom types.
+/// `argument.invalid` for functions and other custom types.
 pub fn to_json(value: &Dynamic) -> Result<Value> {
     to_json_within(value, MAX_DEPTH)
 }
@@ -146,8 +148,11 @@ fn to_json_within(value: &Dynamic, levels: usize) -> Result<Value> {
                 object_to_json(members.iter().map(|(key, value)| (key.as_str(), value)), below)?
             }
         }
+    } else if let Some(key) = handle::key(value) {
+        to_json_within(&key, below)?
     } else {
-        bail!("a value of type {} cannot be represented in JSON", value.type_name());
+        let type_name = HandleType::of(value).map_or(value.type_name(), |handle| handle.name);
+        bail!("a value of type {type_name} cannot be represented in JSON");
     })
 }
 

@@ -37,6 +37,18 @@ fn optional_type(id: TypeId) -> Option<(TypeId, ToOption)> {
     found.map(|(_, inner, convert)| (inner, convert))
 }
 
+/// Returns the numbers of arguments that a built-in function takes as a method of the type `receiver`, if it is one.
+pub fn method_arities(native: &FnManifestEntry, receiver: TypeId) -> Vec<usize> {
+    let mut arities = Vec::new();
+    native.with_param_types(&mut |types| {
+        if native.namespace() == FnNamespace::Global && types.first() == Some(&receiver) {
+            let required = types[1..].iter().filter(|id| optional_type(**id).is_none());
+            arities.extend(required.count()..types.len());
+        }
+    });
+    arities
+}
+
 /// Builds the module from `manifests`, without doc comments.
 pub fn build_module(namespace: &'static str, manifests: impl Iterator<Item = &'static ModuleManifest>) -> Module {
     let mut module = Module::new();

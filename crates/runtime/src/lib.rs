@@ -10,7 +10,7 @@
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
 //! | `callbacks` | faster calls of closures by `map`, `filter` and similar functions |
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
-//! | `data_handle`, `query` | values that refer to shared data; jq |
+//! | [`handle`], `data_handle`, `query` | opaque values, such as servers; values that refer to shared data; jq |
 //!
 //! Start with [`script`]. The context of a run, its errors and its permissions refer to each other: the context holds
 //! the permissions and the importer, a check of a permission returns an error, and an error takes its trace from the
@@ -53,6 +53,7 @@ pub mod difference;
 pub mod dispatch;
 mod engine_error;
 pub mod error;
+pub mod handle;
 mod json_parser;
 pub mod json_path;
 mod large_integer;
@@ -66,7 +67,6 @@ pub mod printing;
 mod query;
 pub mod random;
 pub mod script;
-pub mod script_handle;
 mod sorting;
 pub mod standard_functions;
 mod suggestion;
@@ -110,7 +110,6 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         standard_functions::replace_index_of(&mut module);
         bounded_functions::register(&mut module);
         callbacks::register(&mut module);
-        script_handle::register(&mut module);
         sorting::register(&mut module);
         tree::register(&mut module);
         large_integer::register(&mut module);

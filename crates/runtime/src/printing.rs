@@ -2,15 +2,14 @@
 
 use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::Mutex;
 
-use agencysh_client::connection::Writer;
 use agencysh_control::RunControl;
 
 use super::LargeInteger;
 use super::error::{format_error, is_error_map};
+use super::handle::label;
 use super::link::written_name;
-use super::script_handle::label;
 use super::tree::{of_tree, top_level};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
@@ -20,17 +19,6 @@ const MAX_DEPTH: usize = 64;
 
 /// `print` truncates longer strings inside arrays and maps.
 const MAX_STRING_CHARS: usize = 256;
-
-/// Returns the label of a value whose type a higher crate defines, such as a server.
-type Labels = fn(&Dynamic) -> Option<String>;
-
-/// The label function is a static because it is the same for all hosts, and values are also printed outside a run.
-static LABELS: OnceLock<Labels> = OnceLock::new();
-
-/// Sets the function that labels values of types from higher crates. Later calls are ignored.
-pub fn set_labels(labels: Labels) {
-    LABELS.get_or_init(|| labels);
-}
 
 /// Formats a value on one line.
 pub fn compact(value: &Dynamic) -> String {
@@ -131,20 +119,14 @@ impl<'d> Printer<'d> {
                 out.push_str(&format!("[{}]", format_error(&map)));
                 return;
             }
-            if let Some(label) = label(&map) {
-                out.push_str(&format!("[{}]", escape_control_characters(&label)));
-                return;
-            }
             let items = map.iter().map(|(key, item)| (Some(key.as_str()), item));
             self.list(items, ['{', '}'], depth, out);
         } else if let Some(json) = of_tree(value) {
             self.write(&top_level(&json), depth, out);
         } else if let Some(number) = value.read_lock::<LargeInteger>() {
             out.push_str(&number.0.to_string());
-        } else if let Some(label) = LABELS.get().and_then(|label_of| label_of(value)) {
-            out.push_str(&format!("[{label}]"));
-        } else if let Some(writer) = value.read_lock::<Arc<Writer>>() {
-            out.push_str(&format!("[{}]", *writer));
+        } else if let Some(label) = label(value) {
+            out.push_str(&format!("[{}]", escape_control_characters(&label)));
         } else if let Some(handle) = DataHandle::of(value) {
             self.handle(handle, depth, out);
         } else {

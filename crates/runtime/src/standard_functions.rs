@@ -10,6 +10,7 @@ use super::call;
 use super::decimals::fixed;
 use super::dispatch::add_function;
 use super::tree::{of_tree, top_level};
+use crate::handle::HandleType;
 use crate::prelude::*;
 
 /// Maximum number of decimals; a float has no more.
@@ -41,7 +42,7 @@ fn add_extract(module: &mut Module) {
 
 /// Replaces `index_of` for a string argument, which Rhai first tries as a function name (docs/upstream.md).
 pub(super) fn replace_index_of(module: &mut Module) {
-    fn position(array: &Array, text: &str, start: INT) -> EngineResult<INT> {
+    fn position(call: &Call, array: &Array, text: &str, start: INT) -> EngineResult<INT> {
         let distance = usize::try_from(start.unsigned_abs()).unwrap_or(usize::MAX);
         let start = if start < 0 {
             array.len().saturating_sub(distance)
@@ -49,14 +50,25 @@ pub(super) fn replace_index_of(module: &mut Module) {
             distance
         };
 
-        let mut items = (0..).zip(array).skip(start);
-        let first = items.find(|(_, item)| (item.is_string() || item.is_char()) && item.to_string() == text);
-        Ok(first.map_or(-1, |(index, _)| index))
+        for (index, item) in (0..).zip(array).skip(start) {
+            let is_equal = if HandleType::of(item).is_some() {
+                // A handle may equal its name.
+                call.call_native_fn("==", (item.clone(), ImmutableString::from(text)))?
+            } else {
+                (item.is_string() || item.is_char()) && item.to_string() == text
+            };
+            if is_equal {
+                return Ok(index);
+            }
+        }
+        Ok(-1)
     }
 
-    module.set_native_fn("index_of", |array: &mut Array, text: &str| position(array, text, 0));
-    module.set_native_fn("index_of", |array: &mut Array, text: &str, start: INT| {
-        position(array, text, start)
+    module.set_native_fn("index_of", |call: Call, array: &mut Array, text: &str| {
+        position(&call, array, text, 0)
+    });
+    module.set_native_fn("index_of", |call: Call, array: &mut Array, text: &str, start: INT| {
+        position(&call, array, text, start)
     });
 }
 

@@ -86,7 +86,7 @@ pub(crate) fn server_names(host: &TestHost, events: &[Event]) -> Option<String> 
             // Agents have no short names, so events show their ids.
             let shown = match server.role {
                 Role::Agent => server.id.clone(),
-                _ => cluster.short_name(server),
+                _ => cluster.short_name(server).ok().flatten(),
             };
             Some(format!("{} is {}", shown?, server.name))
         })

@@ -76,7 +76,7 @@ fn index(modules: &[String]) -> Page {
     page.list(namespaces.iter().map(|name| index_item(name, "../")));
 
     page.block("## Standard library");
-    page.block("These modules are part of the program. Import one before you use it: `import \"wait\" as wait;`.");
+    page.block("These modules are part of the program. `db` and those in `agency/` need no import: `logs::create()`.");
     let own_modules = modules.iter().filter(|name| !name.starts_with(ARANGOSH_PREFIX));
     page.list(own_modules.map(|name| index_item(name, "../")));
 

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use agencysh_natives::handle;
 use agencysh_natives::js::{inspection, member_name};
 use agencysh_natives::language_reference::methods_by_type;
 use agencysh_natives::reference::{self, NativeDoc, Signature};
 use agencysh_natives::{escape_control_characters, open_tree};
-use agencysh_runtime::script_handle;
 use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
 
@@ -87,9 +87,7 @@ impl CompletionSources<'_> {
             .filter(|function| function.module.as_deref() == Some(module));
         let mut items: Vec<Pair> = imported.map(|function| call(&function.name)).collect();
         if items.is_empty() {
-            let functions = doc::functions().iter();
-            let functions = functions.filter(|doc| doc.namespace == module && !doc.is_method);
-            items.extend(functions.map(|doc| call(&doc.name)));
+            items.extend(reference::functions_of(module).map(|doc| call(&doc.name)));
             items.extend(reference::constants(module).into_iter().flatten().map(candidate));
         }
         items
@@ -111,6 +109,9 @@ impl CompletionSources<'_> {
             properties.retain(|(name, value)| !name.starts_with('_') && !value.is_fnptr());
         }
         members.extend(properties.iter().map(|(name, _)| candidate(name)));
+        if let Some(handle) = handle::type_named(&namespace) {
+            members.extend(handle.properties.iter().copied().map(candidate));
+        }
 
         if namespace == DB {
             let collections = self.names.get(&Subject::Collections).into_iter();
@@ -148,7 +149,7 @@ impl CompletionSources<'_> {
         let variables = self.session.variables().into_iter();
         let functions = self.session.functions();
         let own_functions = functions.iter().filter(|function| function.module.is_none());
-        let modules = doc::namespaces().iter().copied().chain(self.session.modules());
+        let modules = reference::namespaces().iter().copied().chain(self.session.modules());
         let global_functions = ["print", "sleep", "exit", "type_of"].into_iter();
         let commands = ["clear", "exit", "help"].into_iter().filter(|_| is_first);
 
@@ -184,10 +185,10 @@ fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
     }
 }
 
-/// The namespace or module in the reference that documents the methods of an expression.
+/// The name under which the reference documents the methods of an expression: a type of handles, or a module.
 pub(super) fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
-        let module = script_handle::kind(&value).or_else(|| inspection::arangosh_module(&value));
+        let module = inspection::arangosh_module(&value);
         return module.or_else(|| Some(session.type_name(&value).to_lowercase()));
     }
 
@@ -207,6 +208,10 @@ pub(super) fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option
 
 /// The methods in a namespace of the reference. In an arangosh module, every function is a method of the module object.
 fn documented_methods(namespace: &str) -> Vec<&'static NativeDoc> {
+    if let Some(handle) = handle::type_named(namespace) {
+        return reference::methods_of(handle).collect();
+    }
+
     let is_object = namespace.starts_with(doc::ARANGOSH_PREFIX);
     let docs = doc::functions().iter();
     docs.filter(|doc| doc.namespace == namespace && (doc.is_method || is_object))
@@ -234,10 +239,7 @@ fn documented_function(
 ) -> Option<&'static NativeDoc> {
     let candidates = match receiver {
         Some(receiver) => documented_methods(&namespace_of(session, receiver)?),
-        None => {
-            let functions = doc::functions().iter().filter(|doc| !doc.is_method);
-            functions.filter(|doc| Some(&*doc.namespace) == module).collect()
-        }
+        None => reference::functions_of(module?).collect(),
     };
     candidates.into_iter().find(|doc| doc.name == name)
 }
@@ -262,7 +264,7 @@ pub(super) fn help_topics(prefix: &str) -> Vec<Pair> {
     let topics: Vec<String> = if prefix.contains("::") {
         doc::functions().iter().map(NativeDoc::full_name).collect()
     } else {
-        doc::namespaces().iter().map(|name| (*name).to_owned()).collect()
+        reference::namespaces().iter().map(|name| (*name).to_owned()).collect()
     };
     topics
         .into_iter()

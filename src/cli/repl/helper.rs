@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use agencysh_natives::escape_control_characters;
+use agencysh_natives::{escape_control_characters, reference};
 use rustyline::completion::{Completer, FilenameCompleter, Pair};
 use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::{Hint, Hinter};
@@ -18,7 +18,6 @@ use super::cursor::{self, CursorContext};
 use super::indentation::{Indentation, ends_with_empty_lines};
 use super::lookup::ClusterNames;
 use super::{command, language, tokens, without_prompts};
-use crate::cli::doc;
 use crate::host::{Session, TargetProbe};
 
 /// Uses the session without running code.
@@ -163,7 +162,7 @@ impl Highlighter for LineHelper {
         } else {
             tokens::bracket_pair(line, position)
         };
-        tokens::highlight(line, brackets, doc::namespaces()).into()
+        tokens::highlight(line, brackets, reference::namespaces()).into()
     }
 
     fn highlight_hint<'h>(&self, hint: &'h str) -> Cow<'h, str> {

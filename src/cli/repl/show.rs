@@ -5,7 +5,7 @@
 
 use agencysh_natives::js::inspection;
 use agencysh_natives::{self as natives, DataHandle, escape_control_characters};
-use agencysh_runtime::script_handle;
+use agencysh_runtime::handle::HandleType;
 use rhai::{Array, Dynamic};
 use serde::Deserialize;
 
@@ -103,18 +103,20 @@ pub(in crate::cli) fn print_handles(session: &mut Session, mut outcome: ScriptOu
     Ok(outcome)
 }
 
-/// Returns whether the value prints as its type name only, such as an agency.
+/// Returns whether the value prints as its type name only, such as a dump.
 pub(super) fn is_opaque(value: &Dynamic) -> bool {
     let is_data = value.is_string() || value.is::<DataHandle>() || natives::of_tree(value).is_some();
-    // Clusters, servers and shards print with their names.
+    // Handles print with their names.
     !is_data && value.to_string() == value.type_name() && natives::compact(value) == value.type_name()
 }
 
 /// Returns the type of a handle, or the module that has its methods; `None` for data.
 fn kind_of(session: &Session, value: &Dynamic) -> Option<String> {
     match session.type_name(value) {
-        name @ ("Server" | "Shard") => Some(name.to_owned()),
-        _ => script_handle::kind(value).or_else(|| inspection::arangosh_module(value)),
+        // These have no state to show.
+        "Agency" | "Cluster" | "Writer" => None,
+        name if HandleType::of(value).is_some() => Some(name.to_owned()),
+        _ => inspection::arangosh_module(value),
     }
 }
 

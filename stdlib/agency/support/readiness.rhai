@@ -93,7 +93,7 @@ fn random_servers(cluster, count) {
 /// Lists the DB-servers that are both running and GOOD. The agency still shows a server as GOOD just after it stops.
 fn healthy_servers(cluster) {
     let health = cluster.agency().tree("Supervision/Health");
-    let running = cluster.servers("dbserver").filter(|server| server.state == "running" && server.id != ());
+    let running = cluster.servers("dbserver").filter(|server| server.state() == "running" && server.id != ());
     running.map(|server| server.id).filter(|id| health?[id]?.Status == "GOOD")
 }
 

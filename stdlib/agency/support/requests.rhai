@@ -30,7 +30,7 @@ fn to_server(server, method, path, options) {
 fn to_coordinator(cluster, method, path, options) {
     let failure = errors::of_kind("cluster.no_coordinator", `${method} ${path} needs a running coordinator`);
 
-    for coordinator in cluster.servers("coordinator").filter(|server| server.state == "running") {
+    for coordinator in cluster.servers("coordinator").filter(|server| server.state() == "running") {
         try {
             return to_server(coordinator, method, path, options);
         } catch (error) {

@@ -109,5 +109,5 @@ private fn properties(state_type) { #{ implementation: #{ type: state_type, para
 
 private fn bad_spec(log, part, problem) {
     let context = #{ database: log.database, log_id: log.id };
-    errors::of_kind("log.bad_spec", `the ${part} of ${log._label} ${problem}`, context)
+    errors::of_kind("log.bad_spec", `the ${part} of ${log} ${problem}`, context)
 }

@@ -1,13 +1,15 @@
 //! Reads and writes the agency keys that describe replicated logs.
 //!
-//! A `log` is a handle or an `address`. A `part` is "Target", "Plan" or "Current". Each write raises the version of its
-//! part in the same transaction, which makes the servers read it.
+//! A `part` is "Target", "Plan" or "Current". Each write raises the version of its part in the same transaction, which
+//! makes the servers read it.
 
 import "agency/state" as state;
 import "wait" as wait;
 
-/// Returns what identifies a log: a handle without methods.
-fn address(cluster, database, id) { #{ _label: `log ${database}/${id}`, cluster: cluster, database: database, id: id } }
+/// Returns the handle of a log, whether it exists or not.
+fn log_handle(cluster, database, id) {
+    new_handle("Log", `log ${database}/${id}`, #{ cluster: cluster, database: database, id: id })
+}
 
 /// Lists the paths of the three parts.
 fn paths(log) { ["Target", "Plan", "Current"].map(|part| path(log, part)) }
@@ -28,7 +30,7 @@ fn read_part(log, part) {
     let value = log.cluster.agency().get(path(log, part));
     if value == () {
         let cause = if part == "Target" { "exists only in the Plan" } else { "is not ready yet" };
-        let message = `${log._label} has no ${part}: it has been dropped, or ${cause}`;
+        let message = `${log} has no ${part}: it has been dropped, or ${cause}`;
         throw errors::of_kind("log.not_found", message, #{ database: log.database, log_id: log.id });
     }
     value
@@ -49,7 +51,7 @@ fn update_part(log, part, change) {
         if state::try_update(assignment(log, part, value), options).applied { true } else { "another write came first" }
     };
 
-    wait::poll(compare_and_swap, #{ label: `a change of the ${part} of ${log._label}`, timeout: 30 });
+    wait::poll(compare_and_swap, #{ label: `a change of the ${part} of ${log}`, timeout: 30 });
     value
 }
 
@@ -66,7 +68,7 @@ fn remove_parts(log, parts) {
 /// Writes a job that reconfigures a log, and returns its id.
 fn add_job(log, operations) {
     if type_of(operations) != "array" || operations.is_empty() {
-        throw errors::of_kind("argument.invalid", `a job needs at least one change of ${log._label}`);
+        throw errors::of_kind("argument.invalid", `a job needs at least one change of ${log}`);
     }
 
     let agency = log.cluster.agency();

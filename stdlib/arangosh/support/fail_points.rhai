@@ -5,7 +5,6 @@
 //! fail_points::clear_on((), "agent", ());
 //! ```
 
-import "agency/servers" as procedures;
 import "arangosh/support/servers" as servers;
 import "wait" as wait;
 
@@ -18,12 +17,12 @@ const POSTPONED = js::list();
 ///
 /// Errors: `cluster.nobody_selected`; `cluster.unsupported` for servers without failure points.
 fn set_on(point, role, server) {
-    let selected = servers::matching(role, server).filter(|instance| instance.state == "running");
+    let selected = servers::matching(role, server).filter(|instance| instance.state() == "running");
     if selected.is_empty() {
         throw errors::of_kind("cluster.nobody_selected", "the selection contains no running server");
     }
     for instance in selected {
-        procedures::fail_at(instance, point);
+        instance.fail_at(point);
     }
 }
 
@@ -35,9 +34,9 @@ fn set_on(point, role, server) {
 fn clear_on(point, role, server) {
     let point = if js::truthy(point) { point } else { () };
     for instance in servers::matching(role, server) {
-        if instance.state == "running" {
+        if instance.state() == "running" {
             clear_now(instance, point);
-        } else if instance.state == "suspended" {
+        } else if instance.state() == "suspended" {
             js::handle(global::POSTPONED).push(#{ name: instance.name, point: point });
         }
     }
@@ -59,7 +58,7 @@ fn clear_postponed(instance) {
 /// `fail_points::list_on(server: any) -> List`
 fn list_on(server) {
     let instance = servers::instance_of(server);
-    js::list(if_supported(|| procedures::fail_points(instance)) ?? [])
+    js::list(if_supported(|| instance.fail_points()) ?? [])
 }
 
 /// Ends a server at once, and waits until it has ended.
@@ -78,7 +77,7 @@ fn crash(instance) {
         }
     }
 
-    if !procedures::has_fail_points(instance) {
+    if !instance.supports_fail_points() {
         throw errors::of_kind("cluster.unsupported", `${instance.name} has no failure points, and is not ours to kill`);
     }
 
@@ -87,7 +86,7 @@ fn crash(instance) {
 }
 
 private fn clear_now(instance, point) {
-    if_supported(|| procedures::clear_fail_at(instance, point));
+    if_supported(|| instance.clear_fail_at(point));
 }
 
 /// Calls a function; the result is `()` if the server has no failure points.

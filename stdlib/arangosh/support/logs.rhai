@@ -13,7 +13,7 @@ import "agency/support/store" as store;
 import "arangosh/support/servers" as servers;
 import "wait" as wait;
 
-/// Returns the address of a log whose id is a number or a string of digits.
+/// Returns the handle of a log whose id is a number or a string of digits.
 fn at(database, id) {
     let number = js::number(id);
     if type_of(number) != "i64" {
@@ -22,7 +22,7 @@ fn at(database, id) {
     if type_of(database) != "string" || database == "" || "/" in database {
         throw errors::of_kind("argument.invalid", `${term::compact(database)} is not the name of a database`);
     }
-    store::address(cluster::current(), database, number)
+    store::log_handle(cluster::current(), database, number)
 }
 
 /// Returns the ids of the given number of random DB-servers, 3 if the number is `()`.
@@ -117,7 +117,7 @@ fn of_collection(database, collection) {
 
 /// Waits until a function, such as `not_established`, finds no problem.
 fn wait_for_leader(log, problem) {
-    let polling = #{ label: `${log._label} to have a leader`, agency: servers::agency(), watch: store::paths(log) };
+    let polling = #{ label: `${log} to have a leader`, agency: servers::agency(), watch: store::paths(log) };
     wait::poll(|| problem.call() ?? true, polling);
 }
 

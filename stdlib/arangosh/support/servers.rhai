@@ -60,7 +60,7 @@ fn instance_with_pid(pid) {
     if js::is_empty(global::HANDLES) {
         return;
     }
-    all_instances().find(|instance| instance.pid == pid)
+    all_instances().find(|instance| instance.status().pid == pid)
 }
 
 /// Returns the handle of an instance.
@@ -127,7 +127,7 @@ private fn build_details() {
     let build = global::BUILD;
     if !("details" in build) {
         // A test may have stopped the frontend, and the others may be out of reach.
-        let running = all_instances().filter(|instance| instance.state == "running");
+        let running = all_instances().filter(|instance| instance.state() == "running");
         let instance = running.find(|instance| instance.role == "coordinator") ?? running.get(0);
         if instance == () {
             return #{};

@@ -32,14 +32,6 @@ impl ServerHandle {
         &self.name
     }
 
-    /// The server's name, followed by its short name if the two have different numbers.
-    pub fn label(&self) -> String {
-        match self.status() {
-            Ok(server) => self.cluster.labels(&[server]).concat(),
-            Err(_) => self.name().to_owned(),
-        }
-    }
-
     /// The cluster it belongs to.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
@@ -83,14 +75,6 @@ impl fmt::Display for Shard {
             self.name, self.database, self.collection
         )
     }
-}
-
-/// Returns the text with which a cluster, a server or a shard is printed; `None` for other values.
-pub(crate) fn label(value: &Dynamic) -> Option<String> {
-    let cluster = value.read_lock::<Cluster>().map(|cluster| format!("{:?}", *cluster));
-    cluster
-        .or_else(|| Some(value.read_lock::<ServerHandle>()?.label()))
-        .or_else(|| Some(value.read_lock::<Shard>()?.to_string()))
 }
 
 /// Creates clusters for scripts, within the permissions of their run.

@@ -258,11 +258,9 @@ pub mod natives {
     ///
     /// `role` is `agent`, `dbserver` or `coordinator`. Agents come first, then DB-servers, then coordinators, each in
     /// start order. A `Server` has the properties `name` (such as `dbserver1`), `role`, `id` (such as `PRMR-…`; `()`
-    /// until it is known), `short_name` (such as `DBServer0001`; `()` for agents), `pid` (`()` once it has been
-    /// stopped), `url`, `endpoint`, `port`, `state` ("running", "suspended", "stopped", "crashed"), `exit_status`
-    /// (`()`, or a map with `exit` or `signal`), `data_dir`, `log_file`, `arguments` and `cluster`. Servers inside this
-    /// process have numbers from 2147483648 on in place of a pid. A server that is down and has been removed from the
-    /// agency is omitted.
+    /// until it is known), `short_name` (such as `DBServer0001`; `()` for agents), `url`, `endpoint`, `port`,
+    /// `data_dir`, `log_file` and `cluster`. It equals each of its names. A server that is down and has been removed
+    /// from the agency is omitted.
     /// Option: `timeout`.
     /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not
     /// start.
@@ -603,7 +601,7 @@ pub mod natives {
     /// let cluster = cluster::launch(#{ backend: "embedded", agents: 1 });
     /// assert::equal(cluster.servers().len(), 1);
     /// assert(cluster.shutdown(#{ dump: false }).clean);
-    /// assert::equal(cluster.servers()[0].state, "stopped");
+    /// assert::equal(cluster.servers()[0].state(), "stopped");
     /// ```
     #[options("dump", "maintenance", "timeout")]
     fn shutdown(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {

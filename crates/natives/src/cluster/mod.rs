@@ -29,8 +29,6 @@ use serde_json::Value;
 use crate::agency::discovered_cluster;
 
 pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
-#[doc(hidden)]
-pub use properties::register;
 
 /// The option names of `cluster::launch`. The run's [`ClusterLauncher`] reads their values.
 const LAUNCH_OPTIONS: &[&str] = &[
@@ -135,7 +133,7 @@ pub mod natives {
     /// let adopted = cluster::adopt(#{ agents: [agent.endpoint] });
     /// assert::equal(adopted.backend, "attached");
     /// assert(!adopted.capabilities().control);
-    /// assert::equal(adopted.agency().leader(), cluster::current().leader().id);
+    /// assert::equal(adopted.agency().leader(), cluster::current().leader());
     /// ```
     fn adopt(run: &Run, source: Dynamic) -> Result<Cluster> {
         run.require(Permission::Processes)?;
@@ -163,7 +161,7 @@ pub mod natives {
     ///
     /// Its servers are started on first use. If the run has only the endpoint of an agent or a coordinator, the servers
     /// are the ones that this endpoint lists: they have ids, health, requests and waits, but cannot be controlled, and
-    /// their `state` is "running" for as long as they are listed. A single server is listed alone, with the role
+    /// their `state()` is "running" for as long as they are listed. A single server is listed alone, with the role
     /// "single".
     /// Errors: `cluster.not_ours` (11) when the run has neither a cluster nor an agency; those of `agency.config`.
     /// arangosh equivalent: `global.instanceManager`.

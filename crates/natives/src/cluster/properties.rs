@@ -1,105 +1,183 @@
-//! Types and properties of clusters, servers and shards in scripts, such as `cluster.number` and `server.id`.
+//! Agencies, clusters, servers and shards as handles, with properties such as `cluster.number` and `server.id`.
 
 use std::path::PathBuf;
 
+use agencysh_client::AgencyClient;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::{call, did_you_mean};
-use rhai::Module;
 use serde_json::{Map as JsonMap, Value};
 
 use super::{Cluster, Crash, Exit, Server, ServerHandle, Shard, State};
+use crate::handle::{Declaration, Handle};
 
-/// Registers the types, their properties and operators.
-pub fn register(module: &mut Module) {
-    agencysh_runtime::printing::set_labels(super::handles::label);
+impl Handle for AgencyClient {
+    const DECLARATION: Declaration = Declaration {
+        alternatives: &[
+            ("contains", "exists(…)"),
+            ("delete", "remove(…)"),
+            ("status", "health()"),
+            ("term", "config().term"),
+        ],
+        ..Declaration::new("Agency", "an agency")
+    };
 
-    module.set_custom_type::<Cluster>("Cluster");
-    // Rhai falls back to the indexer for a property without a getter, so the indexer can suggest a similar name.
-    module.set_native_fn("index$get$", |ctx: Call, cluster: &mut Cluster, key: &str| {
-        call(&ctx, "cluster", |_| cluster_property(cluster, key))
-    });
-    for name in ["to_string", "to_debug"] {
-        module.set_native_fn(name, |cluster: Cluster| Ok(format!("{cluster:?}")));
+    fn label(&self) -> String {
+        Self::DECLARATION.name.to_owned()
     }
-    module.set_native_fn("==", |a: Cluster, b: Cluster| Ok(a == b));
-    module.set_native_fn("!=", |a: Cluster, b: Cluster| Ok(a != b));
 
-    module.set_custom_type::<ServerHandle>("Server");
-    module.set_native_fn("index$get$", |ctx: Call, server: &mut ServerHandle, key: &str| {
-        call(&ctx, "server", |_| server_property(server, key))
-    });
-    module.set_native_fn("to_string", |server: ServerHandle| Ok(server.name().to_owned()));
-    module.set_native_fn("to_debug", |server: ServerHandle| {
-        Ok(format!("Server({})", server.label()))
-    });
-    module.set_native_fn("==", |a: ServerHandle, b: ServerHandle| Ok(a == b));
-    module.set_native_fn("!=", |a: ServerHandle, b: ServerHandle| Ok(a != b));
-
-    module.set_custom_type::<Shard>("Shard");
-    module.set_native_fn("index$get$", |ctx: Call, shard: &mut Shard, key: &str| {
-        call(&ctx, "shard", |_| shard_property(shard, key))
-    });
-    module.set_native_fn("to_string", |shard: Shard| Ok(shard.name));
-    module.set_native_fn("to_debug", |shard: Shard| Ok(format!("Shard({})", shard.name)));
-    module.set_native_fn("==", |a: Shard, b: Shard| Ok(a == b));
-    module.set_native_fn("!=", |a: Shard, b: Shard| Ok(a != b));
-}
-
-fn unknown_property(owner: &str, key: &str, known: &[&str]) -> NativeError {
-    let hint = did_you_mean(key, known).unwrap_or_else(|| format!("the properties are {}", known.join(", ")));
-    NativeError::bad_parameter(format!("{owner} has no property '{key}': {hint}"))
-}
-
-fn cluster_property(cluster: &Cluster, key: &str) -> Result<Dynamic> {
-    Ok(match key {
-        "servers" | "leader" | "agency" => bail!("'{key}' of a cluster is a method: write {key}()"),
-        "number" => cluster.number().into(),
-        "backend" => cluster.backend().kind().to_string().into(),
-        "seed" => from_json(cluster.seed().into()),
-        "root" => from_json(path_json(cluster.backend().root())),
-        _ => {
-            let known = ["backend", "number", "root", "seed"];
-            return Err(unknown_property("a cluster", key, &known));
+    fn is_same(&self, other: &Self) -> Result<bool> {
+        let endpoints = self.endpoints();
+        if other.endpoints().iter().any(|endpoint| endpoints.contains(endpoint)) {
+            return Ok(true);
         }
-    })
+
+        // A client need not know all endpoints of its agency.
+        let [left, right] = [self.agents()?, other.agents()?].map(|agents| agents.into_iter().map(|agent| agent.id));
+        Ok(left.eq(right))
+    }
 }
 
-fn server_property(server: &ServerHandle, key: &str) -> Result<Dynamic> {
-    Ok(match key {
-        "name" => server.name().to_owned().into(),
-        "cluster" => Dynamic::from(server.cluster().clone()),
-        "health" | "status" => bail!("'{key}' of a server is a method: write {key}()"),
-        "short_name" => server
-            .cluster()
-            .short_name(&server.status()?)
-            .map_or(Dynamic::UNIT, Into::into),
-        _ => {
-            let mut properties = status_json(server.status()?);
-            let Some(value) = properties.remove(key) else {
-                let others = ["cluster", "short_name"];
-                let known: Vec<&str> = properties.keys().map(|key| &**key).chain(others).collect();
-                return Err(unknown_property("a server", key, &known));
-            };
-            from_json(value)
-        }
-    })
+impl Handle for Cluster {
+    const DECLARATION: Declaration = Declaration {
+        properties: &["backend", "number", "root", "seed"],
+        alternatives: &[
+            ("agents", "servers(\"agent\")"),
+            ("coordinators", "servers(\"coordinator\")"),
+            ("dbservers", "servers(\"dbserver\")"),
+            ("server", "find(…)"),
+        ],
+        ..Declaration::new("Cluster", "a cluster")
+    };
+
+    fn label(&self) -> String {
+        format!("{self:?}")
+    }
+
+    fn property(&self, name: &str) -> Result<Option<Dynamic>> {
+        Ok(Some(match name {
+            "backend" => self.backend().kind().to_string().into(),
+            "number" => self.number().into(),
+            "root" => from_json(path_json(self.backend().root())),
+            "seed" => from_json(self.seed().into()),
+            _ => return Ok(None),
+        }))
+    }
+
+    fn is_same(&self, other: &Self) -> Result<bool> {
+        Ok(self == other)
+    }
 }
 
-fn shard_property(shard: &Shard, key: &str) -> Result<Dynamic> {
-    Ok(match key {
-        "cluster" => Dynamic::from(shard.cluster.clone()),
-        "collection" => shard.collection.clone().into(),
-        "database" => shard.database.clone().into(),
-        "name" => shard.name.clone().into(),
-        "leader" | "followers" => bail!("'{key}' of a shard is a method: write {key}()"),
-        _ => {
-            return Err(unknown_property(
-                "a shard",
-                key,
-                &["cluster", "collection", "database", "name"],
-            ));
+impl Handle for ServerHandle {
+    const DECLARATION: Declaration = Declaration {
+        module: Some("agency/server"),
+        properties: &[
+            "cluster",
+            "data_dir",
+            "endpoint",
+            "id",
+            "log_file",
+            "name",
+            "port",
+            "role",
+            "short_name",
+            "url",
+        ],
+        key_property: Some("id"),
+        alternatives: &[
+            ("arguments", "status().arguments"),
+            ("exit_status", "status().exit_status"),
+            ("has_fail_points", "supports_fail_points()"),
+            ("pid", "status().pid"),
+            ("start", "restart()"),
+        ],
+        ..Declaration::new("Server", "a server")
+    };
+
+    /// The server's name, followed by its short name if the two have different numbers.
+    fn label(&self) -> String {
+        match self.status() {
+            Ok(server) => self.cluster().labels(&[server]).concat(),
+            Err(_) => self.text(),
         }
-    })
+    }
+
+    fn text(&self) -> String {
+        self.name().to_owned()
+    }
+
+    fn debug_text(&self) -> String {
+        format!("Server({})", self.label())
+    }
+
+    fn property(&self, name: &str) -> Result<Option<Dynamic>> {
+        Ok(match name {
+            "name" => Some(self.text().into()),
+            "cluster" => Some(Dynamic::from(self.cluster().clone())),
+            "short_name" => Some(from_json(self.cluster().short_name(&self.status()?)?.into())),
+            _ if Self::DECLARATION.properties.contains(&name) => {
+                status_json(self.status()?).remove(name).map(from_json)
+            }
+            _ => None,
+        })
+    }
+
+    fn is_same(&self, other: &Self) -> Result<bool> {
+        if self.cluster() == other.cluster() {
+            return Ok(self.name() == other.name());
+        }
+
+        // A script can reach the same servers twice, for example through `cluster::adopt` or `agency::connect`.
+        let (left, right) = (self.status()?, other.status()?);
+        Ok(match (left.id, right.id) {
+            (Some(left), Some(right)) => left == right,
+            _ => left.url == right.url,
+        })
+    }
+
+    fn has_any_name(&self, names: &[&str]) -> Result<bool> {
+        let server = self.status()?;
+        for name in names {
+            if self.cluster().is_name_of(&server, name)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+impl Handle for Shard {
+    const DECLARATION: Declaration = Declaration {
+        properties: &["cluster", "collection", "database", "name"],
+        key_property: Some("name"),
+        alternatives: &[("id", "name")],
+        ..Declaration::new("Shard", "a shard")
+    };
+
+    fn label(&self) -> String {
+        self.to_string()
+    }
+
+    fn text(&self) -> String {
+        self.name.clone()
+    }
+
+    fn debug_text(&self) -> String {
+        format!("Shard({})", self.name)
+    }
+
+    fn property(&self, name: &str) -> Result<Option<Dynamic>> {
+        Ok(Some(match name {
+            "cluster" => Dynamic::from(self.cluster.clone()),
+            "collection" => self.collection.clone().into(),
+            "database" => self.database.clone().into(),
+            "name" => self.name.clone().into(),
+            _ => return Ok(None),
+        }))
+    }
+
+    fn is_same(&self, other: &Self) -> Result<bool> {
+        Ok(self == other)
+    }
 }
 
 fn path_json(path: Option<PathBuf>) -> Value {
@@ -111,7 +189,7 @@ pub(super) fn port_of(server: &Server) -> Option<u16> {
     server.url.rsplit(':').next()?.parse().ok()
 }
 
-/// The properties of a server except `cluster` and `short_name`.
+/// The result of `server.status()`.
 pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
     let port = port_of(&status);
     // the pid of a stopped process may have been reused

@@ -74,7 +74,7 @@ pub mod natives {
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.suspend();
-    /// assert::equal(dbserver.state, "suspended");
+    /// assert::equal(dbserver.state(), "suspended");
     /// ```
     #[options("timeout")]
     fn suspend(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
@@ -93,7 +93,7 @@ pub mod natives {
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.suspend();
     /// dbserver.resume();
-    /// assert::equal(dbserver.state, "running");
+    /// assert::equal(dbserver.state(), "running");
     /// ```
     #[options("timeout")]
     fn resume(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
@@ -114,7 +114,7 @@ pub mod natives {
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.kill();
-    /// assert::equal(dbserver.state, "stopped");
+    /// assert::equal(dbserver.state(), "stopped");
     /// assert(agency::current().exists("Current/DBServers/" + dbserver.id));
     /// ```
     #[options("timeout")]
@@ -136,7 +136,7 @@ pub mod natives {
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.power_off();
-    /// assert::equal(dbserver.state, "stopped");
+    /// assert::equal(dbserver.state(), "stopped");
     /// dbserver.restart();
     /// ```
     #[options("timeout")]
@@ -156,7 +156,7 @@ pub mod natives {
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
     /// dbserver.stop();
-    /// assert::equal(dbserver.state, "stopped");
+    /// assert::equal(dbserver.state(), "stopped");
     /// ```
     #[options("timeout")]
     fn stop(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
@@ -179,7 +179,7 @@ pub mod natives {
     /// let dbserver = cluster::current().find("dbserver1");
     /// let before = dbserver.status();
     /// dbserver.restart();
-    /// assert(dbserver.pid != before.pid && dbserver.port == before.port);
+    /// assert(dbserver.status().pid != before.pid && dbserver.port == before.port);
     /// assert::equal(agency::current().get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
     /// ```
     #[options("timeout")]
@@ -272,11 +272,27 @@ pub mod natives {
         wait_for_member(run, server, &goal, &options, |seen, id| seen.check_server(id))
     }
 
-    /// Returns the properties of a server as a map.
+    /// Returns the state of a server's process: "running", "suspended", "stopped" or "crashed".
+    ///
+    /// `server.state() -> string`
+    ///
+    /// It changes at once, unlike `server.health()`, which is the opinion of the supervision.
+    /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
+    ///
+    /// ```rhai
+    /// assert::equal(cluster::current().find("agent1").state(), "running");
+    /// ```
+    fn state(server: &mut ServerHandle) -> Result<String> {
+        Ok(server.status()?.state.to_string())
+    }
+
+    /// Returns a map with the `pid`, `exit_status`, `arguments` and `state` of a server's process.
     ///
     /// `server.status() -> map`
     ///
-    /// The keys are those listed at `cluster.servers`, without `cluster` and `short_name`.
+    /// `pid` is `()` once the server has been stopped; servers inside this process have numbers from 2147483648 on in
+    /// place of one. `exit_status` is `()`, or a map with `exit` or `signal`. `arguments` is the command line. The map
+    /// also has the properties that are listed at `cluster.servers`, without `cluster` and `short_name`.
     /// Errors: `cluster.unknown_server` (10) when it is no longer part of the cluster.
     /// arangosh equivalent: `instance.getStructure()`, `instance.status()`.
     ///

@@ -10,7 +10,7 @@ use rhai::{
     Module, Position, Scope, ScriptFuncDef, Shared,
 };
 
-use super::{CLOSURE_PREFIX, Imports, Linker};
+use super::{CLOSURE_PREFIX, Imports, Linker, hidden_methods};
 use crate::{EngineResult, lock};
 
 /// The keyword in the body of a gateway.
@@ -102,6 +102,7 @@ impl File {
         let mut library = linker.method_positions.functions(engine, ast, is_input);
         library.set_id(name.clone());
         library.set_var(FILE_NUMBER, number);
+        hidden_methods::restore(engine, ast, &mut library)?;
 
         // only the parser can make the body of a function
         let count = ast.iter_fn_def().count();
@@ -163,6 +164,11 @@ impl File {
     /// Its name in error locations.
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// Returns a pointer to one of its functions that any file can call.
+    pub(crate) fn pointer_to(&self, function: &str) -> Option<FnPtr> {
+        self.library.get_var_value(function)
     }
 
     /// Returns its public functions and the variables that it has exported so far, in the order of its text.
@@ -396,7 +402,7 @@ impl File {
 }
 
 /// Moves an argument out of the scope of a gateway. A constant cannot be moved, and is copied.
-fn take_argument(scope: &mut Scope<'_>, name: &str) -> Dynamic {
+pub(super) fn take_argument(scope: &mut Scope<'_>, name: &str) -> Dynamic {
     match scope.get_mut(name) {
         Some(value) => value.take(),
         None => scope.get(name).cloned().unwrap_or_default(),

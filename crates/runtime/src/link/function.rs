@@ -15,7 +15,7 @@ pub struct LinkedFunction<'a> {
     pointer: &'a FnPtr,
     file: Arc<File>,
     number: usize,
-    caller: Arc<File>,
+    caller: Option<Arc<File>>,
     gateways: Shared<Module>,
 }
 
@@ -24,17 +24,20 @@ impl<'a> LinkedFunction<'a> {
     ///
     /// Returns `None` if the caller is not linked, or if `pointer` does not point to a function in a linked file.
     pub fn find(call: &NativeCallContext, pointer: &'a FnPtr, arguments: usize) -> Option<Self> {
-        let caller = file_number(call.global_runtime_state())?;
+        file_number(call.global_runtime_state())?;
+        Self::find_for_any_caller(call, pointer, arguments)
+    }
+
+    /// As [`Self::find`], but the caller need not be linked. In that case, the function cannot call its closures.
+    pub(crate) fn find_for_any_caller(call: &NativeCallContext, pointer: &'a FnPtr, arguments: usize) -> Option<Self> {
         let resolver = NativeContext::resolver_of(call)?;
         let files = lock(&resolver.linker.files);
-        let caller = files.get(caller)?;
+        let caller = file_number(call.global_runtime_state()).and_then(|number| files.get(number));
 
         // the closures of a module that has been reloaded have the same names in both versions
         let name = pointer.fn_name();
-        let (file, overloads) = match caller.overloads.get(name) {
-            Some(overloads) => (caller, &overloads[..]),
-            None => files.owner(name)?,
-        };
+        let of_caller = caller.and_then(|caller| Some((caller, &caller.overloads.get(name)?[..])));
+        let (file, overloads) = of_caller.or_else(|| files.owner(name))?;
 
         let wanted = pointer.curry().len() + arguments;
         let fitting = overloads
@@ -44,7 +47,7 @@ impl<'a> LinkedFunction<'a> {
             pointer,
             file: Arc::clone(file),
             number: *fitting.or(overloads.last())?,
-            caller: Arc::clone(caller),
+            caller: caller.cloned(),
             gateways: Shared::clone(&files.gateways),
         })
     }
@@ -83,8 +86,7 @@ impl<'a> LinkedFunction<'a> {
         let padded = padded.chain(std::iter::repeat(Dynamic::UNIT));
         let mut values: Vec<Dynamic> = padded.take(function.params.len()).collect();
 
-        let imports = caller.block_imports(call.global_runtime_state());
-        let result = caller.with_block_imports(imports, || {
+        let run = || {
             // one level below the built-in function; `run` adds two
             let frame = file.frame(gateways, call.call_level().saturating_sub(1));
             let frame = frame.ok_or("the file of this function has not been run")?;
@@ -96,7 +98,11 @@ impl<'a> LinkedFunction<'a> {
                 Some(this),
                 &mut values,
             )
-        });
+        };
+        let result = match caller {
+            Some(caller) => caller.with_block_imports(caller.block_imports(call.global_runtime_state()), run),
+            None => run(),
+        };
         result.map_err(|mut error| {
             error.set_position(call.call_position());
             error

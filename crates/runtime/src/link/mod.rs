@@ -7,11 +7,13 @@
 //!
 //! In a linked file, Rhai's stack of libraries is always: the functions of the file, the gateways of all files, and
 //! the functions of the file again. Rhai takes closures from the first entry, and searches names from the last.
-//! A script that uses neither imports nor `js` is not linked at all, unless its [`CurrentLine`] is tracked.
+//! A script that uses neither modules nor `js` is not linked at all, unless its [`CurrentLine`] is tracked or one of
+//! its functions would hide the method of a handle.
 
 mod current_line;
 mod file;
 mod function;
+mod hidden_methods;
 mod method_positions;
 mod prepare;
 
@@ -154,6 +156,7 @@ impl Linker {
     /// Prepares an engine. Its hooks for variables and tokens must call [`Self::variable`] and [`Self::token`].
     pub fn register(self: &Arc<Self>, engine: &mut Engine) {
         self.current_line.register(engine);
+        hidden_methods::register(engine);
 
         let linker = Arc::clone(self);
         let enter = move |context: &mut EvalContext, numbers: &[Expression]| linker.enter(context, numbers);

@@ -6,8 +6,9 @@ use rhai::{
     AST, ASTNode, Expr, FnCallExpr, FnPtr, ImmutableString, Namespace, ParseError, Position, Shared, Stmt, Token,
 };
 
-use super::{Linker, POINTER_TO};
+use super::{Linker, POINTER_TO, hidden_methods};
 use crate::lock;
+use crate::script::stdlib;
 
 /// Maximum number of attempts to make the closure names of a file unique among all files.
 const MAX_ATTEMPTS: usize = 100;
@@ -19,8 +20,8 @@ pub(crate) struct Usage {
     pub(crate) aliases: Vec<ImmutableString>,
     /// Whether `f!(…)` or `eval` may give it names that it does not declare.
     pub(crate) has_dynamic_names: bool,
-    /// Whether it uses the namespace `js`, whose functions load modules and keep state for each file.
-    uses_js: bool,
+    /// Whether it uses a namespace whose functions load modules: `js`, or one of [`stdlib::PRELUDE`].
+    loads_modules: bool,
     /// Whether it calls `Fn`.
     has_named_pointers: bool,
     /// Levels of sub-modules in its longest path.
@@ -57,7 +58,8 @@ impl Usage {
     }
 
     fn add_path(&mut self, path: &Namespace) {
-        self.uses_js |= path.path.first().is_some_and(|root| root.name == "js");
+        let root = path.path.first().map(|root| root.name.as_str());
+        self.loads_modules |= root.is_some_and(|root| root == "js" || stdlib::prelude_module(root).is_some());
         self.nesting = self.nesting.max(path.path.len().saturating_sub(1));
     }
 }
@@ -67,7 +69,8 @@ impl Linker {
     pub fn is_needed(ast: &AST) -> bool {
         // Code that is passed to `eval` may contain imports.
         let usage = Usage::of(ast);
-        !usage.aliases.is_empty() || usage.has_dynamic_names || usage.uses_js
+        let uses_modules = !usage.aliases.is_empty() || usage.has_dynamic_names || usage.loads_modules;
+        uses_modules || hidden_methods::find(ast).next().is_some()
     }
 
     /// Prepares the parsed `text` for linking, which may need `parse` to parse it again.

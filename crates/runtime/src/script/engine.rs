@@ -8,7 +8,7 @@ use rhai::{Engine, LexError, Module, Position, Shared, Token};
 
 use super::exit::{ExitRequest, register_exit};
 use super::operands::{self, Operands};
-use super::resolver::{Resolver, ResolverHandle};
+use super::resolver::{Resolver, ResolverHandle, register_prelude};
 use super::runtime_checks::RuntimeChecks;
 use crate::link::Linker;
 use crate::log::{LogLevels, log_queued_lines};
@@ -72,6 +72,7 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
     let mut engine = for_parsing(context, &resolver.linker, ReplInput::default());
     engine.register_global_module(standard_package());
     engine.set_module_resolver(ResolverHandle(Arc::clone(resolver)));
+    register_prelude(&mut engine);
     register_exit(&mut engine);
     resolver.linker.register(&mut engine);
 

@@ -1,5 +1,6 @@
 //! Resolves imports: standard library, modules of the host, files beside the importing script, module directories.
 
+mod lazy;
 mod require;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -21,6 +22,8 @@ use super::{script_text, stdlib};
 use crate::link::Linker;
 use crate::{ErrorName, NativeContext, NativeError, lock, with_causes};
 
+pub use lazy::add_library_functions;
+pub(super) use lazy::register_prelude;
 pub use require::require;
 
 /// Called with an importing script and a file.
@@ -108,7 +111,7 @@ impl Resolver {
     pub(super) fn new(search: ModuleSearch, context: Arc<NativeContext>, repl_input: ReplInput) -> Self {
         let linker = Arc::new(Linker::new(context.extension()));
         let parser = Parser::new(engine::for_parsing(&context, &linker, repl_input));
-        for name in &search.namespaces {
+        for name in search.namespaces.iter().chain(&stdlib::PRELUDE.map(|(name, _)| name)) {
             parser.declare_module(name);
         }
 
@@ -242,7 +245,7 @@ impl Resolver {
             }
         }
 
-        if self.search.namespaces.contains(&name) {
+        if self.search.namespaces.contains(&name) || stdlib::prelude_module(name).is_some() {
             let message = format!("'{name}' needs no import: {name}::… can be called directly");
             return Err(
                 NativeError::without_number("import.not_needed", ErrorName::Error, message)

@@ -32,6 +32,35 @@ pub fn module_source(name: &str) -> Option<&'static str> {
     FOLDER.get_file(file)?.contents_utf8()
 }
 
+/// The modules that need no import, each with the name under which scripts use it.
+pub const PRELUDE: [(&str, &str); 7] = [
+    ("agents", "agency/agents"),
+    ("db", "db"),
+    ("jobs", "agency/jobs"),
+    ("logs", "agency/logs"),
+    ("recovery", "agency/recovery"),
+    ("servers", "agency/servers"),
+    ("state", "agency/state"),
+];
+
+/// Returns the path of the module that scripts can use as `name` without an import.
+pub fn prelude_module(name: &str) -> Option<&'static str> {
+    PRELUDE.iter().find(|(known, _)| *known == name).map(|(_, path)| *path)
+}
+
+/// Returns the name and the number of parameters of each public function of a module.
+///
+/// Every start of a host needs these, and parsing the modules would take longer than all the rest of it. So this reads
+/// only the lines that begin with `fn`. A test compares the result with the parser's.
+pub fn public_functions(module: &str) -> impl Iterator<Item = (&'static str, usize)> + use<> {
+    let declarations = module_source(module).unwrap_or_default().split("\nfn ").skip(1);
+    declarations.filter_map(|declaration| {
+        let (name, rest) = declaration.split_once('(')?;
+        let (parameters, _) = rest.split_once(')')?;
+        Some((name, parameters.split_terminator(',').count()))
+    })
+}
+
 /// Returns the names of all modules, sorted.
 pub fn module_names() -> Vec<String> {
     let mut names = Vec::new();
@@ -105,7 +134,27 @@ fn collect(folder: &Dir<'_>, names: &mut Vec<String>) {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
+    use crate::link::CLOSURE_PREFIX;
+
+    #[test]
+    fn the_public_functions_are_those_that_the_parser_finds() {
+        let mut engine = rhai::Engine::new_raw();
+        engine.set_max_expr_depths(0, 0);
+
+        for module in module_names().iter().filter(|name| !name.starts_with("arangosh/")) {
+            let ast = engine.compile(module_source(module).unwrap()).unwrap();
+            let parsed: BTreeSet<_> = ast
+                .iter_functions()
+                .filter(|function| function.access.is_public() && !function.name.starts_with(CLOSURE_PREFIX))
+                .map(|function| (function.name, function.params.len()))
+                .collect();
+
+            assert_eq!(public_functions(module).collect::<BTreeSet<_>>(), parsed, "{module}");
+        }
+    }
 
     #[test]
     fn all_internal_modules_exist() {

@@ -1,0 +1,267 @@
+//! Handles: the opaque values with which scripts refer to things, such as a server or a replicated log.
+//!
+//! A handle has properties, which never change, and methods. The methods are the built-in functions of the namespace
+//! that is named after its type, and the public functions of its module in the standard library, which get it as
+//! `this`. Everything else is the same for all handles, and is registered here. `scripted` has the handles that the
+//! standard library creates.
+
+mod scripted;
+
+use std::any::TypeId;
+use std::sync::LazyLock;
+
+use agencysh_client::AgencyClient;
+use agencysh_cluster::Cluster;
+use agencysh_runtime::dispatch::method_arities;
+use agencysh_runtime::prelude::*;
+use agencysh_runtime::script::resolver::add_library_functions;
+use agencysh_runtime::script::stdlib;
+use agencysh_runtime::tree::MapTree;
+use agencysh_runtime::{call, nearest};
+use rhai::Module;
+
+use crate::NAMESPACES;
+use crate::cluster::{ServerHandle, Shard};
+use crate::writer::SharedWriter;
+use scripted::ScriptedHandle;
+
+pub use agencysh_runtime::handle::HandleType;
+
+/// The members of a type of handles, apart from its methods. [`HandleType`] explains the fields.
+#[derive(Clone, Copy)]
+pub(crate) struct Declaration {
+    pub(crate) name: &'static str,
+    pub(crate) noun: &'static str,
+    pub(crate) module: Option<&'static str>,
+    pub(crate) properties: &'static [&'static str],
+    pub(crate) key_property: Option<&'static str>,
+    pub(crate) alternatives: &'static [(&'static str, &'static str)],
+}
+
+impl Declaration {
+    /// Declares a type that has only built-in methods.
+    pub(crate) const fn new(name: &'static str, noun: &'static str) -> Self {
+        Self {
+            name,
+            noun,
+            module: None,
+            properties: &[],
+            key_property: None,
+            alternatives: &[],
+        }
+    }
+}
+
+/// A Rust type that scripts see as a handle.
+pub(crate) trait Handle: Clone + Send + Sync + 'static {
+    const DECLARATION: Declaration;
+
+    /// The text that `print` shows in brackets.
+    fn label(&self) -> String;
+
+    /// The result of `to_string`.
+    fn text(&self) -> String {
+        self.label()
+    }
+
+    /// The result of `to_debug`.
+    fn debug_text(&self) -> String {
+        self.label()
+    }
+
+    /// The value of a property; `None` if it has no such property.
+    fn property(&self, _name: &str) -> Result<Option<Dynamic>> {
+        Ok(None)
+    }
+
+    /// Returns whether both handles refer to the same thing.
+    fn is_same(&self, other: &Self) -> Result<bool>;
+
+    /// The value of the key property, if it is known.
+    fn key(&self) -> Option<Dynamic> {
+        let key = self.property(Self::DECLARATION.key_property?).ok()?;
+        key.filter(|key| !key.is_unit())
+    }
+
+    /// Returns whether the handle equals any of these strings.
+    fn has_any_name(&self, names: &[&str]) -> Result<bool> {
+        Ok(self.key().is_some_and(|key| names.contains(&key.to_string().as_str())))
+    }
+}
+
+macro_rules! handle_types {
+    ($($handle:ty),+) => {
+        /// Returns the types of all handles.
+        pub fn types() -> &'static [HandleType] {
+            static TYPES: LazyLock<Vec<HandleType>> = LazyLock::new(|| vec![$(describe::<$handle>()),+]);
+            &TYPES
+        }
+
+        /// Registers the types with their properties, operators and those methods that are written in Rhai.
+        pub(crate) fn register(module: &mut Module) {
+            HandleType::declare(types());
+            $(register_type::<$handle>(module);)+
+            scripted::register_constructor(module);
+        }
+    };
+}
+
+handle_types!(
+    AgencyClient,
+    Cluster,
+    ServerHandle,
+    Shard,
+    SharedWriter,
+    ScriptedHandle<scripted::Collection>,
+    ScriptedHandle<scripted::Cursor>,
+    ScriptedHandle<scripted::Job>,
+    ScriptedHandle<scripted::Log>,
+    ScriptedHandle<scripted::Transaction>
+);
+
+/// Finds a type by its name (`Server`), or by the receiver in the signatures of its methods (`server`).
+pub fn type_named(name: &str) -> Option<&'static HandleType> {
+    types().iter().find(|handle| handle.name.eq_ignore_ascii_case(name))
+}
+
+/// Returns the names of the methods of a type, sorted.
+pub fn method_names(handle: &HandleType) -> Vec<&'static str> {
+    let mut names: Vec<&str> = handle.methods.iter().map(|(name, _)| *name).collect();
+    names.dedup();
+    names
+}
+
+/// Returns what a script probably means by a member `name` that it uses wrongly, such as `state()` for `state`.
+pub fn intended_member(handle: &HandleType, name: &str) -> Option<String> {
+    if let Some((_, alternative)) = handle.alternatives.iter().find(|(guess, _)| *guess == name) {
+        return Some((*alternative).to_owned());
+    }
+
+    let members = [&method_names(handle), handle.properties].concat();
+    let member = if members.contains(&name) {
+        name
+    } else {
+        nearest(name, &members)?
+    };
+    Some(if handle.properties.contains(&member) {
+        member.to_owned()
+    } else if handle.accepts(member, 0) {
+        format!("{member}()")
+    } else {
+        format!("{member}(…)")
+    })
+}
+
+/// Returns the message for a property that a type does not have, with the remedy.
+pub fn unknown_property(handle: &HandleType, name: &str) -> String {
+    let noun = handle.noun;
+    let remedy = match intended_member(handle, name) {
+        Some(call) if method_names(handle).contains(&name) => {
+            return format!("'{name}' of {noun} is a method: write {call}");
+        }
+        Some(member) => format!("did you mean '{member}'?"),
+        None if handle.properties.is_empty() => format!("it has only the methods {}", method_names(handle).join(", ")),
+        None => format!("the properties are {}", handle.properties.join(", ")),
+    };
+    format!("{noun} has no property '{name}': {remedy}")
+}
+
+fn describe<T: Handle>() -> HandleType {
+    let Declaration {
+        name,
+        noun,
+        module,
+        properties,
+        key_property,
+        alternatives,
+    } = T::DECLARATION;
+    let id = TypeId::of::<T>();
+
+    let mut methods: Vec<_> = module.into_iter().flat_map(stdlib::public_functions).collect();
+    let parts = NAMESPACES
+        .iter()
+        .filter(|(namespace, _)| namespace.eq_ignore_ascii_case(name));
+    for native in parts.flat_map(|(_, manifest)| manifest.functions()) {
+        methods.extend(
+            method_arities(native, id)
+                .into_iter()
+                .map(|count| (native.name(), count)),
+        );
+    }
+    methods.sort_unstable();
+
+    HandleType {
+        name,
+        noun,
+        id,
+        module,
+        properties,
+        key_property,
+        alternatives,
+        methods,
+        label: |value| Some(value.read_lock::<T>()?.label()),
+        key: |value| value.read_lock::<T>()?.key(),
+    }
+}
+
+fn register_type<T: Handle>(module: &mut Module) {
+    module.set_custom_type::<T>(T::DECLARATION.name);
+    module.set_native_fn("to_string", |handle: T| Ok(handle.text()));
+    module.set_native_fn("to_debug", |handle: T| Ok(handle.debug_text()));
+
+    // Rhai falls back to the indexer for a property without a getter, so the indexer can suggest a similar name.
+    module.set_native_fn("index$get$", |ctx: Call, handle: &mut T, name: &str| {
+        call(&ctx, T::DECLARATION.name, |_| {
+            let unknown = || NativeError::bad_parameter(unknown_property(&describe::<T>(), name));
+            handle.property(name)?.ok_or_else(unknown)
+        })
+    });
+
+    for (operator, if_equal) in [("==", true), ("!=", false)] {
+        module.set_native_fn(operator, move |ctx: Call, left: T, right: T| {
+            call(&ctx, operator, |_| Ok(left.is_same(&right)? == if_equal))
+        });
+    }
+    if T::DECLARATION.key_property.is_some() {
+        register_name_comparisons::<T>(module);
+    }
+    if let Some(path) = T::DECLARATION.module {
+        add_library_functions(module, path, Some(TypeId::of::<T>()));
+    }
+}
+
+/// Lets a handle equal its names, and be `in` a map that has one of them as a key. For arrays, Rhai calls `==`.
+fn register_name_comparisons<T: Handle>(module: &mut Module) {
+    for (operator, if_equal) in [("==", true), ("!=", false)] {
+        let compare = move |ctx: Call, handle: T, name: &str| {
+            call(&ctx, operator, |_| Ok(handle.has_any_name(&[name])? == if_equal))
+        };
+        module.set_native_fn(operator, compare);
+        module.set_native_fn(operator, move |ctx: Call, name: &str, handle: T| {
+            compare(ctx, handle, name)
+        });
+        // The ids of logs and jobs are numbers.
+        module.set_native_fn(operator, move |ctx: Call, handle: T, id: INT| {
+            compare(ctx, handle, &id.to_string())
+        });
+        module.set_native_fn(operator, move |ctx: Call, id: INT, handle: T| {
+            compare(ctx, handle, &id.to_string())
+        });
+    }
+
+    module.set_native_fn("contains", |ctx: Call, map: &mut Map, handle: T| {
+        is_key(&ctx, map, &handle)
+    });
+    module.set_native_fn("contains", |ctx: Call, tree: MapTree, handle: T| {
+        is_key(
+            &ctx,
+            &crate::open_tree(Dynamic::from(tree)).try_cast().unwrap_or_default(),
+            &handle,
+        )
+    });
+}
+
+fn is_key(ctx: &Call, map: &Map, handle: &impl Handle) -> EngineResult<bool> {
+    let keys: Vec<&str> = map.keys().map(|key| key.as_str()).collect();
+    call(ctx, "in", |_| handle.has_any_name(&keys))
+}

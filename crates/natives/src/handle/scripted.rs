@@ -1,0 +1,179 @@
+//! The handles that the standard library creates, and whose methods are all written in Rhai.
+
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+use agencysh_cluster::Cluster;
+use agencysh_runtime::call;
+use agencysh_runtime::prelude::*;
+use rhai::Module;
+
+use super::{Declaration, Handle};
+
+/// What a [`ScriptedHandle`] refers to. This is a type parameter because Rhai selects methods by the Rust type.
+pub(super) trait Kind: Clone + Send + Sync + 'static {
+    const DECLARATION: Declaration;
+}
+
+#[derive(Clone)]
+pub(super) struct Collection;
+
+impl Kind for Collection {
+    const DECLARATION: Declaration = Declaration {
+        module: Some("db/collection"),
+        properties: &["database", "id", "name"],
+        key_property: Some("name"),
+        alternatives: &[
+            ("contains", "exists(…)"),
+            ("document", "get(…)"),
+            ("is_empty", "count() == 0"),
+            ("len", "count()"),
+            ("save", "insert(…)"),
+            ("values", "all()"),
+        ],
+        ..Declaration::new("Collection", "a collection")
+    };
+}
+
+#[derive(Clone)]
+pub(super) struct Cursor;
+
+impl Kind for Cursor {
+    const DECLARATION: Declaration = Declaration {
+        module: Some("db/cursor"),
+        alternatives: &[
+            ("all", "rest()"),
+            ("is_empty", "has_next() == false"),
+            ("len", "count()"),
+            ("to_array", "rest()"),
+        ],
+        ..Declaration::new("Cursor", "a cursor")
+    };
+}
+
+#[derive(Clone)]
+pub(super) struct Job;
+
+impl Kind for Job {
+    const DECLARATION: Declaration = Declaration {
+        module: Some("agency/job"),
+        properties: &["cluster", "id"],
+        key_property: Some("id"),
+        alternatives: &[
+            ("reason", "read().reason"),
+            ("status", "state()"),
+            ("type", "read().type"),
+            ("wait", "wait_until_finished()"),
+        ],
+        ..Declaration::new("Job", "a job")
+    };
+}
+
+#[derive(Clone)]
+pub(super) struct Log;
+
+impl Kind for Log {
+    const DECLARATION: Declaration = Declaration {
+        module: Some("agency/log"),
+        properties: &["cluster", "database", "id"],
+        key_property: Some("id"),
+        alternatives: &[
+            ("add", "add_participant(…)"),
+            ("current", "read().current"),
+            ("get", "entry(…)"),
+            ("insert", "append(…)"),
+            ("plan", "read().plan"),
+            ("remove", "remove_participant(…)"),
+            ("state", "read()"),
+            ("status", "read()"),
+            ("target", "read().target"),
+        ],
+        ..Declaration::new("Log", "a log")
+    };
+}
+
+#[derive(Clone)]
+pub(super) struct Transaction;
+
+impl Kind for Transaction {
+    const DECLARATION: Declaration = Declaration {
+        module: Some("db/transaction"),
+        properties: &["id"],
+        key_property: Some("id"),
+        alternatives: &[("rollback", "abort()"), ("state", "status()")],
+        ..Declaration::new("Transaction", "a transaction")
+    };
+}
+
+#[derive(Clone)]
+pub(super) struct ScriptedHandle<K> {
+    label: ImmutableString,
+    /// The declared properties, and any that only its methods use. The names of those begin with an underscore.
+    properties: Arc<Map>,
+    kind: PhantomData<K>,
+}
+
+impl<K: Kind> ScriptedHandle<K> {
+    fn create(label: ImmutableString, properties: Map) -> Result<Dynamic> {
+        for name in K::DECLARATION.properties {
+            ensure!(
+                properties.contains_key(*name),
+                "{} needs the property '{name}'",
+                K::DECLARATION.noun
+            );
+        }
+        Ok(Dynamic::from(Self {
+            label,
+            properties: Arc::new(properties),
+            kind: PhantomData,
+        }))
+    }
+}
+
+impl<K: Kind> Handle for ScriptedHandle<K> {
+    const DECLARATION: Declaration = K::DECLARATION;
+
+    fn label(&self) -> String {
+        self.label.to_string()
+    }
+
+    fn property(&self, name: &str) -> Result<Option<Dynamic>> {
+        Ok(self.properties.get(name).cloned())
+    }
+
+    fn is_same(&self, other: &Self) -> Result<bool> {
+        // A handle without properties, such as a cursor, equals only its copies.
+        let names = K::DECLARATION.properties;
+        if names.is_empty() {
+            return Ok(Arc::ptr_eq(&self.properties, &other.properties));
+        }
+        Ok(names
+            .iter()
+            .all(|name| is_same_value(&self.properties[*name], &other.properties[*name])))
+    }
+}
+
+/// Compares two properties, which are clusters, strings or integers.
+fn is_same_value(left: &Dynamic, right: &Dynamic) -> bool {
+    match (left.read_lock::<Cluster>(), right.read_lock::<Cluster>()) {
+        (Some(left), Some(right)) => *left == *right,
+        _ => left.to_string() == right.to_string(),
+    }
+}
+
+/// Adds `new_handle(type, label, properties)`. It is meant for the standard library, and is not in the reference.
+pub(super) fn register_constructor(module: &mut Module) {
+    module.set_native_fn(
+        "new_handle",
+        |ctx: Call, kind: &str, label: ImmutableString, properties: Map| {
+            call(&ctx, "new_handle", |_| match kind {
+                "Collection" => ScriptedHandle::<Collection>::create(label, properties),
+                "Cursor" => ScriptedHandle::<Cursor>::create(label, properties),
+                "Job" => ScriptedHandle::<Job>::create(label, properties),
+                "Log" => ScriptedHandle::<Log>::create(label, properties),
+                "Transaction" => ScriptedHandle::<Transaction>::create(label, properties),
+                _ => bail!("the standard library has no handles of the type '{kind}'"),
+            })
+        },
+    );
+}

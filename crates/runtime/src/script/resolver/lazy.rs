@@ -1,0 +1,58 @@
+//! Registers functions of the standard library as built-in functions, which load their module on the first call.
+
+use std::any::TypeId;
+use std::sync::{Arc, LazyLock};
+
+use rhai::{Engine, FuncRegistration, Module, Shared};
+
+use crate::dispatch::add_function;
+use crate::link::{File, LinkedFunction};
+use crate::prelude::*;
+use crate::script::stdlib;
+
+/// Makes the modules of [`stdlib::PRELUDE`] namespaces of an engine. An import with the same alias hides one.
+pub(crate) fn register_prelude(engine: &mut Engine) {
+    static MODULES: LazyLock<Vec<(&str, Shared<Module>)>> = LazyLock::new(|| {
+        let modules = stdlib::PRELUDE.map(|(name, path)| {
+            let mut module = Module::new();
+            add_library_functions(&mut module, path, None);
+            module.build_index();
+            (name, module.into())
+        });
+        modules.into()
+    });
+
+    for (name, module) in MODULES.iter() {
+        engine.register_static_module(name, Shared::clone(module));
+    }
+}
+
+/// Adds the public functions of the library module `path`. With a `receiver`, they become methods of that type.
+pub fn add_library_functions(module: &mut Module, path: &'static str, receiver: Option<TypeId>) {
+    for (name, parameters) in stdlib::public_functions(path) {
+        let any = std::iter::repeat_n(TypeId::of::<Dynamic>(), parameters);
+        let types: Vec<TypeId> = receiver.into_iter().chain(any).collect();
+
+        add_function(module, FuncRegistration::new(name), types, move |call, arguments| {
+            let call = call.ok_or("a function was called without a context")?;
+            let missing = || format!("the module '{path}' has no function '{name}'");
+            let pointer = load(&call, path)?
+                .and_then(|file| file.pointer_to(name))
+                .ok_or_else(missing)?;
+            let function = LinkedFunction::find_for_any_caller(&call, &pointer, parameters).ok_or_else(missing)?;
+
+            // Rhai passes a pure function copies of all its arguments, even the first.
+            let mut values = arguments.iter_mut().map(|argument| argument.take());
+            let mut this = receiver.and_then(|_| values.next()).unwrap_or_default();
+            function.call(&call, &mut this, values)
+        });
+    }
+}
+
+/// Returns a module of the standard library, which is loaded first if necessary.
+fn load(call: &Call, path: &str) -> EngineResult<Option<Arc<File>>> {
+    let position = call.call_position();
+    let resolver = Run::resolver_of(call).ok_or_else(|| Run::missing().into_engine_error(position))?;
+    let exports = resolver.exports(call.engine(), None, path, position)?;
+    Ok(exports.id().and_then(|name| resolver.linker.module(name)))
+}

@@ -1,0 +1,92 @@
+//! The methods of the jobs that `jobs` and `log.reconfigure` return.
+//!
+//! A job has the properties `id` and `cluster`. It moves from ToDo to Pending, and ends as Finished or Failed.
+//!
+//! ```rhai
+//! let job = jobs::resign_leadership("dbserver1");
+//! job.wait_until_finished();
+//! assert::equal(job.read().type, "resignLeadership");
+//! ```
+
+import "agency/support/readiness" as readiness;
+import "agency/support/store" as store;
+import "options" as options;
+import "wait" as wait;
+
+export const STATES = ["ToDo", "Pending", "Finished", "Failed"];
+
+/// Returns "ToDo", "Pending", "Finished" or "Failed".
+///
+/// `job.state() -> string`
+///
+/// Errors: as for `read`.
+fn state() { this.read().state }
+
+/// Returns the job's record in the agency, such as its `type` and the `reason` of a failure, together with its `state`.
+///
+/// `job.read() -> map`
+///
+/// Errors: `jobs.not_found` if the job does not exist, for example because the supervision has deleted it as old.
+fn read() {
+    // One request reads all four places, so that a job cannot be missed while it moves.
+    let target = this.cluster.agency().read(paths(this)).arango?.Target;
+    for state in global::STATES {
+        let record = target?[state]?[this.id];
+        if record != () {
+            return record + #{ state: state };
+        }
+    }
+    throw errors::of_kind("jobs.not_found", `${this} does not exist; jobs::all() lists the jobs`, #{ id: this.id });
+}
+
+/// Waits until the job has finished, and the Plan shows its result.
+///
+/// `job.wait_until_finished(options?: map) -> ()`
+///
+/// Option: `timeout` (120 s).
+/// Errors: `jobs.failed` as soon as it fails, with `reason` and the record `job` in the context; `wait.timeout`.
+fn wait_until_finished() { this.wait_until_finished(#{}) }
+fn wait_until_finished(options) {
+    let options = options::checked(options, #{ timeout: 120 });
+    let job = this;
+
+    let is_finished = || {
+        let record = job.read();
+        switch record.state {
+            "Finished" => outstanding_effect(job.cluster, record) ?? true,
+            "Failed" => throw failure(job, record),
+            _ => `${record.type} is in ${record.state}`,
+        }
+    };
+    let agency = job.cluster.agency();
+    wait::poll(is_finished, options + #{ label: `${job} to finish`, agency: agency, watch: paths(job) });
+}
+
+private fn paths(job) { global::STATES.map(|state| `Target/${state}/${job.id}`) }
+
+private fn failure(job, record) {
+    let message = `${job} (${record.type}) failed: ${record.reason ?? "the supervision gave no reason"}`;
+    errors::of_kind("jobs.failed", message, #{ id: job.id, job: record, reason: record.reason })
+}
+
+/// Returns which effect of a finished job is still missing, or `()` if none is.
+///
+/// With replication version 2, arangod can finish a job before a new participant has taken over, and it updates the
+/// shards' lists of servers seconds later.
+private fn outstanding_effect(cluster, record) {
+    if record.type in ["cleanOutServer", "resignLeadership"] {
+        return readiness::stale_shard(cluster, (), |shard| record.server in shard.planned);
+    }
+
+    let id = switch record.type {
+        "reconfigureReplicatedLog" => record.logId,
+        "moveShard" => store::log_id_of_shard(cluster, record.database, record.shard),
+    };
+    if id == () {
+        return;
+    }
+
+    let log = store::log_handle(cluster, record.database, id);
+    let state = store::read_parts(log);
+    if state.target != () { readiness::problem(log, state) }
+}
