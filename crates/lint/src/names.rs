@@ -3,12 +3,13 @@
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 
+use agencysh_natives::handle::HandleType;
 use agencysh_natives::reference::{constants, reference};
 use agencysh_runtime::DataHandle;
 use agencysh_runtime::script::stdlib;
 use agencysh_runtime::tree::{ArrayTree, MapTree};
 use agencysh_syntax::index::{Declaration, DeclarationKind, Target};
-use rhai::{Engine, FnNamespace, FuncInfo};
+use rhai::{Dynamic, Engine, FnNamespace, FuncInfo};
 
 use crate::Linter;
 use crate::diagnostic::Source;
@@ -69,6 +70,22 @@ impl Linter<'_> {
     /// Returns whether Rhai or the host has a function of this name.
     pub fn has_function(&self, name: &str) -> bool {
         KEYWORD_FUNCTIONS.contains(&name) || self.host_functions().contains_key(name)
+    }
+
+    /// Returns whether the engine has a function that a handle can call as its method, such as `to_string`.
+    pub(crate) fn has_method(&self, handle: &HandleType, name: &str, arguments: usize) -> bool {
+        let receivers = [handle.id, TypeId::of::<Dynamic>()];
+        let fitting = |info: FuncInfo<'_>| {
+            let metadata = info.metadata;
+            let is_global = info.namespace.is_empty() || metadata.namespace == FnNamespace::Global;
+            let takes_call = metadata.num_params == arguments + 1 && receivers.contains(metadata.param_types.first()?);
+            (is_global && metadata.name == name && takes_call).then_some(())
+        };
+        !self
+            .interpreter
+            .engine
+            .collect_fn_metadata(None, fitting, true)
+            .is_empty()
     }
 
     pub(crate) fn host_functions(&self) -> &HostFunctions {

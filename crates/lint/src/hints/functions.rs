@@ -3,13 +3,14 @@
 use std::ops::Range;
 
 use agencysh_natives::MAX_PRINT_ARGUMENTS;
+use agencysh_natives::handle::{method_names, type_named};
 use agencysh_natives::language_reference::language_reference;
-use agencysh_natives::reference::{Signature, reference};
+use agencysh_natives::reference::{Signature, functions_of, reference};
 use agencysh_runtime::link::{CLOSURE_PREFIX, written_name};
 use agencysh_runtime::nearest;
 use agencysh_syntax::index::ScriptIndex;
 
-use super::{javascript, values};
+use super::{handles, javascript, values};
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::names::Names;
 
@@ -23,7 +24,7 @@ pub(crate) struct FailedCall<'a> {
     pub(crate) is_method: bool,
     /// Number of arguments in parentheses.
     pub(crate) arguments: usize,
-    /// Types of the receiver and the arguments; empty in a check.
+    /// Types of the receiver and the arguments. A check knows only a receiver that is a handle.
     pub(crate) types: &'a [&'a str],
 }
 
@@ -63,12 +64,35 @@ pub(super) fn explain(signature: &str, offset: usize, names: &Names<'_>) -> Diag
 /// Returns the first hint that applies, from the most specific one to a guess at a misspelled name.
 pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     variable_hint(call, names)
+        .or_else(|| handle_hint(call, names))
         .or_else(|| scripted_hint(call, names))
         .or_else(|| object_hint(call))
         .or_else(|| assertion_hint(call, names))
         .or_else(|| built_in_hint(call, names))
         .or_else(|| javascript::construct_hint(&names.source.index, call.offset))
         .or_else(|| similar_name(call, names))
+}
+
+/// Returns the hint for a method of a handle, for one that is called like a function of a module, and for a handle
+/// in place of a key.
+fn handle_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+    let range = names.source.range_at(call.offset);
+    if let Some((module, name)) = call.name.split_once("::") {
+        // `servers::remove` is `server.remove`
+        let handle = type_named(module.strip_suffix('s').unwrap_or(module))?;
+        let is_method = names.arities(call.name, false)?.is_empty() && method_names(handle).contains(&name);
+        return is_method.then(|| handles::method_hint(handle, name, range));
+    }
+
+    match call.types {
+        ["map", key, ..] if ["get", "remove", "set"].contains(&call.name) => handles::key_hint(type_named(key)?),
+        [receiver, ..] if call.is_method => {
+            let handle = type_named(receiver)?;
+            let means_script = !names.scripted(call.name).is_empty() && !method_names(handle).contains(&call.name);
+            (!means_script).then(|| handles::method_hint(handle, call.name, range))
+        }
+        _ => None,
+    }
 }
 
 /// Returns the hint for a call on a `js` object. `null` has the same Rhai type as those objects.
@@ -163,6 +187,12 @@ fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         return Some(Hint::new(values::UNIT));
     }
     names.host_function(name)?;
+
+    if let Some((namespace, function)) = name.split_once("::")
+        && let Some(doc) = functions_of(namespace).find(|doc| doc.name == function)
+    {
+        return signature_hint(vec![doc.signature.to_string()]);
+    }
 
     let docs = reference().iter().chain(language_reference());
     let docs = docs.filter(|doc| {

@@ -4,6 +4,7 @@
 //! recognizes JavaScript habits. The rules of `check` give the same advice for what they find before a run.
 
 pub(crate) mod functions;
+pub(crate) mod handles;
 pub(crate) mod javascript;
 mod syntax;
 pub(crate) mod thrown;
@@ -11,6 +12,7 @@ mod values;
 pub(crate) mod variables;
 
 use agencysh_control::Stop;
+use agencysh_natives::handle::type_named;
 use agencysh_runtime::script::ScriptError;
 use rhai::{EvalAltResult, ParseErrorType, Position};
 
@@ -61,6 +63,15 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
             "'this' has no value here",
             "call the function as a method: value.function(); a closure does not get the `this` around it",
         ),
+        EvalAltResult::ErrorMismatchDataType(expected, actual, _)
+            if expected == "string"
+                && let Some(handle) = type_named(names.linter.interpreter.engine.map_type_name(actual)) =>
+        {
+            let message = format!("a key must be a string, not {}", handle.noun);
+            source
+                .diagnostic("script.failed", offset, message)
+                .with_hint(handles::key_hint(handle))
+        }
         other => {
             let hint = values::hint(other, offset, names);
             source

@@ -1,9 +1,10 @@
 //! Values of the wrong type, and values that are missing.
 
+use agencysh_natives::handle;
 use agencysh_runtime::nearest;
 use rhai::EvalAltResult;
 
-use super::javascript;
+use super::{handles, javascript};
 use crate::diagnostic::{Fix, Hint};
 use crate::names::Names;
 
@@ -32,6 +33,15 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
         EvalAltResult::ErrorIndexingType(types, _) if types.starts_with("() [") => {
             "the value before the brackets is (): maps return that for missing keys; \
              `?[` returns () for it, and m[\"key\"] = #{} creates the key"
+        }
+        // A handle has its own error for a property that is read, so this is an assignment.
+        EvalAltResult::ErrorDotExpr(message, _)
+            if let Some(handle) = handle::types()
+                .iter()
+                .find(|handle| message.contains(&format!("type '{}'", handle.name))) =>
+        {
+            let name = &names.source.index.text[names.source.range_at(offset)];
+            return Some(handles::assignment_hint(handle, name));
         }
         EvalAltResult::ErrorDotExpr(..) => return property_hint(offset, names),
         EvalAltResult::ErrorArrayBounds(..) => "list.get(index) returns () in place of an error",

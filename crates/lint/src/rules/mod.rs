@@ -7,7 +7,9 @@ mod comparison;
 pub(crate) mod data_race;
 mod escape;
 mod for_each_index;
+mod handle_as_string;
 mod hidden_variable;
+mod impossible_state;
 mod integer_division;
 mod loop_closure;
 mod lost_change;
@@ -21,6 +23,7 @@ mod type_name;
 mod unit_result;
 pub(crate) mod unknown_function;
 mod unknown_option;
+mod unknown_property;
 mod unknown_variable;
 
 use crate::Linter;
@@ -33,7 +36,9 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
     comparison::check,
     data_race::check,
     for_each_index::check,
+    handle_as_string::check,
     hidden_variable::check,
+    impossible_state::check,
     integer_division::check,
     loop_closure::check,
     lost_change::check,
@@ -63,6 +68,7 @@ pub(crate) fn unknown_names(script: &Script<'_>, names: &Names<'_>) -> Vec<Diagn
     for node in script.nodes() {
         diagnostics.extend(unknown_function::check(node, names));
         diagnostics.extend(unknown_option::check(node));
+        diagnostics.extend(unknown_property::check(node));
         diagnostics.extend(unknown_variable::check(node, names));
     }
     diagnostics

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use agencysh_natives::handle::{HandleType, method_names};
+
 use crate::diagnostic::Diagnostic;
 use crate::hints::functions::{self, FailedCall};
 use crate::names::Names;
@@ -9,6 +11,10 @@ use crate::semantic::{Kind, Node};
 
 pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let is_method = call.method().is_some();
+    if is_method && let Some(handle) = call.child(0).handle_type() {
+        return check_method(call, handle, names);
+    }
+
     let name = match call.kind() {
         Kind::Method(name) | Kind::Call { module: None, name } => name.to_string(),
         // Functions of unknown modules may come from an import with a computed path.
@@ -43,6 +49,35 @@ pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
         is_method,
         arguments,
         types: &[],
+    };
+    let hint = functions::hint(&failed, names);
+    Some(call.diagnostic("script.unknown_function", message).with_hint(hint))
+}
+
+fn check_method(call: Node<'_>, handle: &HandleType, names: &Names<'_>) -> Option<Diagnostic> {
+    let (name, arguments) = (call.method()?, call.arguments().len());
+    // Rhai's keywords, such as `type_of`, have no known arities.
+    names.arities(name, true)?;
+    let is_scripted = names
+        .scripted(name)
+        .iter()
+        .any(|parameters| parameters.len() == arguments);
+    if handle.accepts(name, arguments) || is_scripted || names.linter.has_method(handle, name, arguments) {
+        return None;
+    }
+
+    let message = if method_names(handle).contains(&name) {
+        let plural = if arguments == 1 { "" } else { "s" };
+        format!("'{name}' of {} does not take {arguments} argument{plural}", handle.noun)
+    } else {
+        format!("{} has no method '{name}'", handle.noun)
+    };
+    let failed = FailedCall {
+        name,
+        offset: call.offset(),
+        is_method: true,
+        arguments,
+        types: &[handle.name],
     };
     let hint = functions::hint(&failed, names);
     Some(call.diagnostic("script.unknown_function", message).with_hint(hint))
@@ -100,6 +135,25 @@ mod tests {
             "fn int.twice() { this * 2 } 4.twice();",
             "let path = \"wait\"; import path as other; other::anything();",
             "1 in [1]; 1 !in [1]; Fn(\"f\").curry(1).call(); print(); \"use js\";",
+        ]);
+    }
+
+    #[test]
+    fn a_handle_has_only_its_own_methods() {
+        assert_reported(
+            "script.unknown_function",
+            &[
+                "let log = logs::create(); log.wait_untl_ready()",
+                "logs::create().append()",
+                "logs::create().kill()",
+                r#"db::create("orders").len()"#,
+                "cluster::current().leader().id()",
+            ],
+        );
+        assert_silent(&[
+            "cluster::current().leader().reboot_id()",
+            "logs::create().to_string()",
+            "fn describe() { this.id } logs::create().describe()",
         ]);
     }
 }

@@ -4,6 +4,7 @@
 //! where they are written, and does not say which declaration a variable belongs to.
 
 mod changes;
+mod handles;
 mod lowering;
 mod origin;
 mod types;

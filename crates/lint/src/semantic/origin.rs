@@ -6,10 +6,10 @@
 use super::{Change, Kind, Node, Type, Variable};
 
 /// Maximum number of expressions through which a value is traced. The limit also breaks cycles.
-const MAX_STEPS: usize = 200;
+pub(super) const MAX_STEPS: usize = 200;
 
 /// Methods whose callback gets the elements of the receiver.
-const ITERATING_METHODS: &[&str] = &["all", "drain", "filter", "find", "find_map", "map", "retain", "some"];
+pub(super) const ITERATING_METHODS: &[&str] = &["all", "drain", "filter", "find", "find_map", "map", "retain", "some"];
 
 /// Methods whose result comes from a callback.
 const DELEGATING_METHODS: &[&str] = &["call", "find_map", "map", "reduce", "reduce_rev", "update", "zip"];

@@ -1,0 +1,82 @@
+//! Wrong uses of handles, such as servers and replicated logs.
+
+use std::ops::Range;
+
+use agencysh_natives::handle::{HandleType, intended_member, method_names};
+use agencysh_natives::reference::methods_of;
+
+use super::javascript;
+use crate::diagnostic::{Fix, Hint};
+
+/// Returns the hint for a call that matches no method of a handle. `range` is the location of the name.
+pub(crate) fn method_hint(handle: &HandleType, name: &str, range: Range<usize>) -> Hint {
+    if let Some(method) = methods_of(handle).find(|method| method.name == name) {
+        return Hint::new(format!("it is {}", method.signature));
+    }
+    if handle.properties.contains(&name) {
+        return Hint::new(format!(
+            "'{name}' of {} is a property: write it without parentheses",
+            handle.noun
+        ));
+    }
+
+    let methods = method_names(handle);
+    let intended = intended_member(handle, name).or_else(|| intended_member(handle, &javascript::member_name(name)));
+    let Some(intended) = intended else {
+        return Hint::new(format!("the methods of {} are {}", handle.noun, methods.join(", ")));
+    };
+
+    // Only another method can replace the name and keep the arguments.
+    let is_intended = |method: &&str| [format!("{method}()"), format!("{method}(…)")].contains(&intended);
+    let fix = methods
+        .into_iter()
+        .find(is_intended)
+        .map(|method| Fix::replace(range, method));
+    Hint::new(format!("did you mean '{intended}'?")).with_fix(fix)
+}
+
+/// Returns the hint for an assignment to a member of a handle.
+pub(crate) fn assignment_hint(handle: &HandleType, name: &str) -> Hint {
+    let (receiver, setter) = (handle.name.to_lowercase(), format!("set_{name}"));
+    Hint::new(if handle.accepts(&setter, 1) {
+        format!("write {receiver}.{setter}(…)")
+    } else {
+        format!(
+            "only its methods change {}: `agencysh doc {receiver}` lists them",
+            handle.noun
+        )
+    })
+}
+
+/// Returns the hint for a handle in a place that needs a string.
+pub(crate) fn key_hint(handle: &HandleType) -> Option<Hint> {
+    let (receiver, key) = (handle.name.to_lowercase(), handle.key_property?);
+    Some(Hint::new(format!("write {receiver}.{key}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::testing::assert_hints;
+
+    #[test]
+    fn the_errors_of_a_run_propose_the_right_call() {
+        let log = r#"let log = new_handle("Log", "log", #{ cluster: (), database: "shop", id: 1 }); let map = #{};"#;
+        for (mistake, hint) in [
+            ("log.wait_untl_ready()", "'wait_until_ready()'"),
+            ("log.waitUntilReady()", "'wait_until_ready()'"),
+            ("log.remove(1)", "'remove_participant(…)'"),
+            ("log.keys()", "the methods of a log are add_participant"),
+            ("log.append()", "it is log.append(payload"),
+            ("log.id()", "without parentheses"),
+            ("log.leader = 1", "log.set_leader(…)"),
+            ("log.id = 1", "agencysh doc log"),
+            ("map[log] = 1", "write log.id"),
+            ("map.remove(log)", "write log.id"),
+            ("logs::entry(log, 1)", "it is log.entry(index"),
+            ("servers::reboot_id(1)", "it is server.reboot_id("),
+            ("logs::of_shard()", "it is logs::of_shard(shard"),
+        ] {
+            assert_hints(&[(&format!("{log} {mistake}"), hint)]);
+        }
+    }
+}

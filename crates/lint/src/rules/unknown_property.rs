@@ -1,0 +1,70 @@
+//! `job.state`: a member of a handle that is no property, or a property that is assigned.
+
+use agencysh_natives::handle::unknown_property;
+
+use crate::diagnostic::{Diagnostic, Fix};
+use crate::hints::handles::assignment_hint;
+use crate::semantic::{Kind, Node};
+
+const KIND: &str = "script.unknown_property";
+
+pub(super) fn check(member: Node<'_>) -> Option<Diagnostic> {
+    let Kind::Member(name) = member.kind() else {
+        return None;
+    };
+    let handle = member.child(0).handle_type()?;
+
+    if member.is_first_child() && matches!(member.parent()?.kind(), Kind::Assignment { .. }) {
+        let message = format!("'{name}' of {} cannot be assigned", handle.noun);
+        return Some(
+            member
+                .diagnostic(KIND, message)
+                .with_hint(assignment_hint(handle, name)),
+        );
+    }
+    if handle.properties.contains(&name.as_str()) {
+        return None;
+    }
+
+    let mut diagnostic = member.diagnostic(KIND, unknown_property(handle, name));
+    diagnostic.fix = handle
+        .accepts(name, 0)
+        .then(|| Fix::replace(member.range(), format!("{name}()")));
+    Some(diagnostic)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::KIND;
+    use crate::testing::{assert_fixed, assert_reported, assert_silent};
+
+    #[test]
+    fn a_method_without_parentheses_is_fixed() {
+        assert_fixed(KIND, "jobs::get(1).state", "jobs::get(1).state()");
+    }
+
+    #[test]
+    fn handles_are_followed_through_variables_lists_and_functions() {
+        assert_reported(
+            KIND,
+            &[
+                "let log = logs::create(); log.id = 1;",
+                r#"import "agency/jobs" as j; for job in j::all() { job.type }"#,
+                "cluster::current().servers().filter(|server| server.pid > 1)",
+                r#"let orders = db::create("orders"); orders.remove("a"); orders.shards()[0].leader"#,
+                "fn leader() { agency::current().leader() } fn f(server) { server.nmae } f(leader())",
+            ],
+        );
+    }
+
+    #[test]
+    fn values_that_may_be_something_else_are_not_reported() {
+        assert_silent(&[
+            "let job = jobs::get(1); job = job.read(); job.state",
+            "fn f(job) { job.state } f(jobs::get(1)); f(#{})",
+            r#"fn f(job) { if type_of(job) == "map" { job.state } } f(jobs::get(1))"#,
+            "jobs::all().map(|job| job.read())[0].state",
+            "jobs::all().len",
+        ]);
+    }
+}

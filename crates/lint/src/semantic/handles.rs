@@ -1,0 +1,176 @@
+//! Infers which values are handles, such as servers, from the signatures in the reference.
+//!
+//! Unlike the types of Rhai, these are inferred on demand, because the reference takes some time to read.
+
+use agencysh_natives::handle::{HandleType, type_named};
+use agencysh_natives::reference::{NativeDoc, functions_of, methods_of, module_reference};
+
+use super::origin::{ITERATING_METHODS, MAX_STEPS};
+use super::{Kind, Node, Type, Variable};
+
+/// The functions that return an array of handles, with the type of its elements.
+const LISTS: &[(&str, &str)] = &[
+    ("agency.agents", "Server"),
+    ("cluster.servers", "Server"),
+    ("cluster.shards", "Shard"),
+    ("collection.shards", "Shard"),
+    ("jobs::all", "Job"),
+    ("log.followers", "Server"),
+    ("log.participants", "Server"),
+    ("logs::all", "Log"),
+    ("recovery::logs_of", "Log"),
+    ("servers::revive_all", "Server"),
+    ("servers::rolling_restart", "Server"),
+    ("shard.followers", "Server"),
+];
+
+/// The namespaces whose functions may return handles, besides the modules of the standard library.
+const NAMESPACES_WITH_HANDLES: &[&str] = &["agency", "cluster", "writer"];
+
+#[derive(Clone, Copy, PartialEq)]
+enum Shape {
+    Handle(&'static HandleType),
+    List(&'static HandleType),
+}
+
+impl Shape {
+    fn handle(self) -> Option<&'static HandleType> {
+        match self {
+            Self::Handle(handle) => Some(handle),
+            Self::List(_) => None,
+        }
+    }
+
+    fn element(self) -> Option<Self> {
+        match self {
+            Self::Handle(_) => None,
+            Self::List(handle) => Some(Self::Handle(handle)),
+        }
+    }
+
+    fn of_result(function: &NativeDoc) -> Option<Self> {
+        let signature = &function.signature;
+        match LISTS.iter().find(|(callee, _)| *callee == signature.callee) {
+            Some((_, element)) => type_named(element).map(Self::List),
+            None => type_named(signature.result.as_ref()?).map(Self::Handle),
+        }
+    }
+}
+
+impl Node<'_> {
+    /// Returns the type of a value that is certainly a handle.
+    pub(crate) fn handle_type(self) -> Option<&'static HandleType> {
+        Inference { steps_left: MAX_STEPS }.shape(self)?.handle()
+    }
+}
+
+struct Inference {
+    steps_left: usize,
+}
+
+impl Inference {
+    fn shape(&mut self, value: Node<'_>) -> Option<Shape> {
+        self.steps_left = self.steps_left.checked_sub(1)?;
+
+        match value.kind() {
+            Kind::Variable(_) => self.of_variable(value.variable()?),
+            Kind::Array => self.common(value.children())?.handle().map(Shape::List),
+            Kind::Operator(name) if name == "+" || name == "??" => self.common(value.children()),
+            Kind::Index if value.child(1).value_type() != Some(Type::Range) => self.shape(value.child(0))?.element(),
+            Kind::Member(name) if name == "cluster" => {
+                self.shape(value.child(0))?.handle()?;
+                type_named(name).map(Shape::Handle)
+            }
+            Kind::Method(name) => self.of_method(value, name),
+            Kind::Call { module: None, .. } => self.common(value.callee()?.results()),
+            Kind::Call {
+                module: Some(module),
+                name,
+            } => match value.built_in_call() {
+                Some((Some("random"), "choose")) => self.shape(value.arguments().next()?)?.element(),
+                Some((Some(namespace), _)) if !NAMESPACES_WITH_HANDLES.contains(&namespace) => None,
+                _ => Shape::of_result(documented_function(value, module, name)?),
+            },
+            _ => None,
+        }
+    }
+
+    /// Returns the shape that all values have, if there is at least one value.
+    fn common<'a>(&mut self, values: impl IntoIterator<Item = Node<'a>>) -> Option<Shape> {
+        let mut shapes = values.into_iter().map(|value| self.shape(value));
+        let first = shapes.next()??;
+        shapes.all(|shape| shape == Some(first)).then_some(first)
+    }
+
+    fn of_method(&mut self, call: Node<'_>, name: &str) -> Option<Shape> {
+        match (self.shape(call.child(0))?, name) {
+            (Shape::Handle(handle), _) => Shape::of_result(methods_of(handle).find(|method| method.name == name)?),
+            _ if call.callee().is_some() => None,
+            (list, "extract" | "filter" | "order_by" | "reversed") => Some(list),
+            (list, "find" | "get" | "pop" | "shift") => list.element(),
+            _ => None,
+        }
+    }
+
+    fn of_variable(&mut self, variable: Variable<'_>) -> Option<Shape> {
+        // Code that asks for the type is prepared for other values, too.
+        let mut users = variable.uses().filter_map(Node::parent);
+        if users.any(|user| user.built_in_call() == Some((None, "type_of"))) {
+            return None;
+        }
+
+        let declaration = variable.declaration();
+        let shape = match declaration.kind() {
+            Kind::Let => self.shape(declaration.child(0))?,
+            Kind::For if variable.place() == 0 => self.shape(declaration.child(0))?.element()?,
+            Kind::Function { .. } => self.of_parameter(declaration, variable.place())?,
+            _ => return None,
+        };
+
+        let keeps_shape = variable.changes().all(|change| match change.depth {
+            0 => self.shape(change.node.child(1)) == Some(shape),
+            // A method such as `insert` changes an array, but not a handle.
+            _ => shape.handle().is_some(),
+        });
+        keeps_shape.then_some(shape)
+    }
+
+    fn of_parameter(&mut self, function: Node<'_>, place: usize) -> Option<Shape> {
+        if let Some(call) = function.parent()
+            && call.method().is_some_and(|method| ITERATING_METHODS.contains(&method))
+        {
+            return self.shape(call.child(0))?.element().filter(|_| place == 0);
+        }
+
+        // `value.name(…)` may call the method of a handle instead of the function.
+        let callers = function
+            .callers()
+            .filter(|call| call.method().is_none_or(|name| name == "call"));
+        self.common(callers.filter_map(|call| call.arguments().nth(place)))
+    }
+}
+
+/// Finds `module::name` in the reference. arangosh's modules return objects of `js`, and no handles.
+fn documented_function(call: Node<'_>, module: &str, name: &str) -> Option<&'static NativeDoc> {
+    match call.script.source.index.import_path(module) {
+        Some(path) if path.starts_with("arangosh/") => None,
+        Some(path) => module_reference(path).iter().find(|function| function.name == name),
+        None => functions_of(module).find(|function| function.name == name),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use agencysh_natives::reference::{reference, stdlib_reference};
+
+    use super::*;
+
+    #[test]
+    fn the_listed_functions_return_arrays() {
+        let functions = [reference(), &stdlib_reference()].concat();
+        for (callee, _) in LISTS {
+            let function = functions.iter().find(|function| function.signature.callee == *callee);
+            assert_eq!(function.expect(callee).signature.result.as_deref(), Some("array"));
+        }
+    }
+}
