@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use agencysh_doctor::{explain, finding_ids};
 use agencysh_natives::arangosh_names::{self, UnmappedName};
+use agencysh_natives::handle::{self, HandleType};
 use agencysh_natives::language_reference::{LANGUAGE_NAMESPACE, language_reference};
 use agencysh_natives::reference::{self, NativeDoc};
 use agencysh_natives::{NAMESPACES, Permission, required_permissions};
@@ -24,6 +25,7 @@ const CORE: [&str; 7] = ["agency", "cluster", "server", "shard", "db", "wait", "
 
 const OVERVIEW_END: &str = "
 `agencysh doc NAMESPACE` and `agencysh doc NAMESPACE::NAME` show details.
+The modules in `agency/` and `db` need no import: `agency/logs` is `logs::` in scripts.
 Translated scripts also use `js` and `arangosh/*`: see `agencysh doc js` and `agencysh doc arangosh`.
 ";
 
@@ -73,13 +75,9 @@ pub(super) fn print_source(name: &str) -> ExitCode {
 /// The most similar function, namespace or arangosh name.
 fn nearest_name(name: &str) -> Option<String> {
     let docs = functions();
-    let mut known: Vec<String> = namespaces().iter().map(|&name| name.to_owned()).collect();
+    let mut known: Vec<String> = reference::namespaces().iter().map(|&name| name.to_owned()).collect();
     for doc in docs {
-        let mut full_name = doc.full_name();
-        if doc.is_method {
-            full_name = full_name.replacen("::", ".", 1);
-        }
-        known.push(full_name);
+        known.push(doc.signature.callee.clone());
         known.extend(arangosh_names::replaced_names(doc).into_iter().map(str::to_owned));
     }
 
@@ -136,9 +134,9 @@ pub(super) fn text(name: Option<&str>) -> Option<String> {
     }
 
     let all = docs.iter().chain(language_reference());
-    let members: Vec<&NativeDoc> = all.clone().filter(|doc| doc.namespace == name).collect();
+    let members: Vec<&NativeDoc> = all.clone().filter(|doc| is_member(doc, name)).collect();
     if !members.is_empty() {
-        return Some(summaries(&members));
+        return Some(summaries(&members) + properties(name).as_str());
     }
 
     // The bare name of one of Rhai's functions also finds the built-in functions of the same name.
@@ -166,6 +164,32 @@ pub(super) fn text(name: Option<&str>) -> Option<String> {
         }),
         [doc] => Some(details(doc)),
         several => Some(summaries(several)),
+    }
+}
+
+/// Returns whether a function belongs to the namespace, the module or the type of handles that is called `name`.
+fn is_member(doc: &NativeDoc, name: &str) -> bool {
+    doc.namespace == name
+        || stdlib::prelude_module(name) == Some(&doc.namespace)
+        || handle::type_named(name).is_some_and(|handle| handle_of(doc) == Some(handle))
+}
+
+/// The type of handles of which a function is a method.
+fn handle_of(doc: &NativeDoc) -> Option<&'static HandleType> {
+    handle::type_named(doc.signature.receiver()?).filter(|_| !doc.namespace.starts_with(ARANGOSH_PREFIX))
+}
+
+/// The paragraph about the properties of the type of handles that is called `name`; empty if there are none.
+fn properties(name: &str) -> String {
+    match handle::type_named(name) {
+        Some(handle) if !handle.properties.is_empty() => {
+            format!(
+                "\nThe properties of {}: {}\n",
+                handle.noun,
+                handle.properties.join(", ")
+            )
+        }
+        _ => String::new(),
     }
 }
 

@@ -22,6 +22,21 @@ fn functions_are_found_by_their_own_and_by_arangosh_names() {
 }
 
 #[test]
+fn the_standard_library_is_found_under_the_names_that_scripts_use() {
+    for (name, part) in [
+        ("log.bump_term", "log.bump_term("),
+        ("job.state()", "job.state("),
+        ("jobs", "jobs::all("),
+        ("collection", "collection.insert("),
+        ("server", "server.kill("),
+        ("server", "server.reboot_id("),
+        ("Shard", "The properties of a shard: cluster, "),
+    ] {
+        assert_contains(&agencysh(&["doc", name]).stdout, part);
+    }
+}
+
+#[test]
 fn the_declared_options_are_listed() {
     let text = agencysh(&["doc", "process::run"]).stdout;
     let names = "env, cwd, stdin, stdout, stderr, new_group, timeout, capture, input";

@@ -100,6 +100,17 @@ fn tab_completes_the_names_that_the_cluster_has() {
 }
 
 #[test]
+fn tab_completes_the_manager_and_all_members_of_a_handle() {
+    let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
+    repl.run("let server = cluster.find(\"dbserver1\");");
+
+    assert!(repl.run("server.rebo\t) + 1000").contains("1001"));
+    assert!(repl.run("server.short_\t").contains("DBServer0001"));
+    assert!(repl.run("jobs::al\t).len() + 1000 * 2").contains("2000"));
+    leave(repl);
+}
+
+#[test]
 fn a_failed_lookup_keeps_the_names_and_takes_little_simulated_time() {
     let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
     repl.run("db._create(\"orders\")");

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use agencysh_natives::reference::{NativeDoc, Signature, constants};
+use agencysh_natives::handle;
+use agencysh_natives::reference::{NativeDoc, Signature, constants, functions_of, namespaces};
 use agencysh_runtime::script::stdlib;
 use agencysh_syntax::cursor::{self, CursorContext, Receiver};
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex, Target};
@@ -92,9 +93,7 @@ impl Workspace {
                 .collect();
         }
 
-        let functions = REFERENCE
-            .namespace(module)
-            .map(|doc| native(doc, CompletionItemKind::Function));
+        let functions = functions_of(module).map(|doc| native(doc, CompletionItemKind::Function));
         let constants = constants(module).into_iter().flatten();
         functions
             .chain(constants.map(|name| plain(name, CompletionItemKind::Constant)))
@@ -159,6 +158,10 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Ca
         }
     }
 
+    if let Some(handle) = receiver_type.as_deref().and_then(handle::type_named) {
+        keys.extend(handle.properties);
+    }
+
     // editors order by `sort_text`: keys come first, the functions of the script last
     let keys = keys.into_iter().map(|key| Candidate {
         sort_text: Some(format!("0{key}")),
@@ -190,7 +193,7 @@ fn names(index: &ScriptIndex, offset: usize) -> Vec<Candidate> {
     let native_functions = REFERENCE
         .global_functions()
         .map(|doc| native(doc, CompletionItemKind::Function));
-    let namespaces = REFERENCE.namespaces().into_iter();
+    let namespaces = namespaces().iter().copied();
     let keywords = KEYWORDS.iter().map(|word| plain(*word, CompletionItemKind::Keyword));
     variables
         .chain(functions)

@@ -1,6 +1,6 @@
 //! Documentation on hover, and signatures while a call is typed.
 
-use agencysh_natives::reference::{NativeDoc, constants};
+use agencysh_natives::reference::{NativeDoc, constants, functions_of};
 use agencysh_syntax::index::{Declaration, DeclarationKind, NameUse, Target};
 use lsp_types::{ActiveParameter, Hover, ParameterInformation, SignatureHelp, SignatureInformation};
 
@@ -35,10 +35,7 @@ impl Workspace {
                 constants(module)?.contains(name).then(|| format!("`{module}::{name}`"))
             }
             Target::Namespace(namespace) => {
-                let names: Vec<String> = REFERENCE
-                    .namespace(namespace)
-                    .map(|doc| format!("`{}`", doc.name))
-                    .collect();
+                let names: Vec<String> = functions_of(namespace).map(|doc| format!("`{}`", doc.name)).collect();
                 (!names.is_empty()).then(|| format!("`{namespace}`: {}", names.join(" ")))
             }
             Target::ModulePath(path) => self.module_header(document, path),
@@ -59,11 +56,7 @@ impl Workspace {
                     let overloads = imported.index.functions_named(name);
                     overloads.map(|overload| function_doc(overload, module)).collect()
                 }
-                None => REFERENCE
-                    .namespace(module)
-                    .filter(|doc| doc.name == *name)
-                    .cloned()
-                    .collect(),
+                None => functions_of(module).filter(|doc| doc.name == *name).cloned().collect(),
             },
             Target::Unknown(function) => {
                 let at = index.code.partition_point(|token| token.end <= name.range.start);

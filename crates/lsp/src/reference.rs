@@ -3,23 +3,28 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use agencysh_natives::NAMESPACES;
+use agencysh_natives::handle;
 use agencysh_natives::language_reference::{language_reference, methods_by_type};
-use agencysh_natives::reference::{NativeDoc, Signature, reference};
+use agencysh_natives::reference::{NativeDoc, Signature, module_reference, reference};
 use agencysh_syntax::index::{Declaration, DeclarationKind};
 
 pub(crate) static REFERENCE: LazyLock<Reference> = LazyLock::new(|| Reference {
-    functions: reference(),
-    library: agencysh_natives::reference::stdlib_reference(),
+    functions: reference()
+        .iter()
+        .chain(
+            handle::types()
+                .iter()
+                .filter_map(|handle| handle.module)
+                .flat_map(module_reference),
+        )
+        .collect(),
     language: language_reference(),
     methods: methods_by_type(),
 });
 
 pub(crate) struct Reference {
-    /// Built-in functions, and methods of their values.
-    functions: &'static [NativeDoc],
-    /// Functions of the standard library.
-    library: Vec<NativeDoc>,
+    /// Built-in functions, and the methods of their values and of all handles.
+    functions: Vec<&'static NativeDoc>,
     /// Rhai's own functions.
     language: &'static [NativeDoc],
     /// The names of Rhai's own functions that are methods, grouped by type.
@@ -27,25 +32,6 @@ pub(crate) struct Reference {
 }
 
 impl Reference {
-    /// Namespaces that need no import.
-    pub(crate) fn namespaces(&self) -> BTreeSet<&'static str> {
-        NAMESPACES.iter().map(|(name, _)| *name).collect()
-    }
-
-    /// Functions of a namespace.
-    pub(crate) fn namespace<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a NativeDoc> {
-        self.functions
-            .iter()
-            .filter(move |doc| doc.namespace == name && !doc.is_method)
-    }
-
-    /// Looks up a function in a standard library module.
-    pub(crate) fn library_function(&self, module: &str, name: &str) -> Option<&NativeDoc> {
-        self.library
-            .iter()
-            .find(|doc| doc.namespace == module && doc.name == name)
-    }
-
     /// Rhai's own functions that are called by their name.
     pub(crate) fn global_functions(&self) -> impl Iterator<Item = &NativeDoc> {
         self.language.iter().filter(|doc| doc.signature.receiver().is_none())
@@ -68,6 +54,7 @@ impl Reference {
         let of_natives = self
             .functions
             .iter()
+            .copied()
             .filter(|doc| doc.is_method && value_type.is_none_or(|value_type| has_receiver(doc, value_type)));
 
         // Among methods with the same name, the one for exactly this type sorts first and is kept.

@@ -1,5 +1,6 @@
 //! Types of expressions, where they are evident from the source.
 
+use agencysh_natives::reference::{functions_of, module_reference};
 use agencysh_syntax::index::{Declaration, ScriptIndex, Target};
 use agencysh_syntax::tokens::TokenKind;
 
@@ -95,8 +96,8 @@ fn call_type(index: &ScriptIndex, open: usize, steps: usize) -> Option<String> {
         Target::Function(function) => function_doc(index.functions_named(function).next()?, "").signature,
         Target::ModuleItem { module, name } => {
             let doc = match index.import_path(module) {
-                Some(path) => REFERENCE.library_function(path, name),
-                None => REFERENCE.namespace(module).find(|doc| doc.name == *name),
+                Some(path) => module_reference(path).iter().find(|doc| doc.name == *name),
+                None => functions_of(module).find(|doc| doc.name == *name),
             };
             doc?.signature.clone()
         }
@@ -154,6 +155,7 @@ mod tests {
             ("let t = 1 + f(2); t", None),
             ("\"a\".len()", Some("integer")),
             ("f(1)", None),
+            ("logs::create().leader()", Some("Server")),
             ("import \"db\" as d; d::databases()", Some("array")),
         ] {
             let index = ScriptIndex::new(text.to_owned());

@@ -117,7 +117,11 @@ impl Workspace {
 
     /// The module behind an alias in a document.
     pub(crate) fn imported(&self, document: &Document, alias: &str) -> Option<Module> {
-        self.module(&document.path, document.index.import_path(alias)?)
+        let path = document
+            .index
+            .import_path(alias)
+            .or_else(|| stdlib::prelude_module(alias))?;
+        self.module(&document.path, path)
     }
 
     /// Returns the URI of a module. Standard library modules are written to the user's cache, so editors can open them.

@@ -75,10 +75,10 @@ fn merge_overloads(docs: &mut Vec<NativeDoc>) {
 
 /// Finds functions by name. Falls back to the replacements of an arangosh name, then to any that mention the text.
 pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
-    let query = text.trim().to_lowercase();
+    let query = text.trim().trim_end_matches("()").to_lowercase();
     let named: Vec<&NativeDoc> = docs
         .iter()
-        .filter(|doc| doc.full_name() == query || doc.name == query)
+        .filter(|doc| doc.full_name() == query || doc.name == query || doc.signature.callee == query)
         .collect();
     if !named.is_empty() {
         return named;
@@ -87,12 +87,6 @@ pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
     let replacements = arangosh_names::replacements(docs, text);
     if !replacements.is_empty() || arangosh_names::find_unmapped_name(text).is_some() {
         return replacements;
-    }
-
-    // a method written as a call
-    let called = query.replacen('.', "::", 1);
-    if let Some(method) = docs.iter().find(|doc| doc.is_method && doc.full_name() == called) {
-        return vec![method];
     }
 
     docs.iter()
