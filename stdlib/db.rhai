@@ -81,8 +81,10 @@ fn collections() { send("db", "_collections", []).map(|collection| collection._n
 
 /// Drops a collection; a missing one is no error.
 ///
-/// `db::drop(collection: string) -> ()`
-fn drop(name) { send("db", "_drop", [name]) }
+/// `db::drop(collection: Collection | string) -> ()`
+fn drop(collection) {
+    if type_of(collection) == "Collection" { collection.drop() } else { send("db", "_drop", [collection]) }
+}
 
 /// Returns the document with an id, `NAME/KEY`.
 ///

@@ -99,7 +99,7 @@ fn a_forwarded_leader_is_the_way_in() {
         assert_output(&run(&port.url, command), 0, "", "");
     }
     assert_output(&run(&port.url, "servers"), 0, "DBServer0002", "");
-    assert_output(&run(&port.url, "eval agency::current().leader()"), 0, &leader, "");
+    assert_output(&run(&port.url, "eval agency::current().leader().id"), 0, &leader, "");
     assert_output(&run(&port.url, "set Note second"), 0, "", "");
     assert_output(
         &run(&port.url, &format!("can-restart {leader}")),

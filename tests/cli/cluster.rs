@@ -96,7 +96,7 @@ fn writes_survive_the_kill_of_all_agents() {
 fn a_leader_can_be_suspended_and_resumed() {
     let cluster = RunningCluster::start(&[]);
     cluster.eval("agency::current().set(\"x\", 1); ()");
-    let leader = cluster.eval("agency::current().leader()");
+    let leader = cluster.eval("agency::current().leader().id");
     let leader = leader.trim();
     assert_eq!(cluster.control(&["suspend", leader]).code, Some(0));
 
@@ -243,7 +243,7 @@ fn an_agent_persists_the_endpoints_of_the_others() {
 
     wait_until("the new endpoint on all agents", || {
         // sent each time, as an agent that is no longer the leader ignores it
-        let leader = cluster.eval("agency::current().leader()");
+        let leader = cluster.eval("agency::current().leader().id");
         let leader = agents.iter().find(|agent| agent["id"] == leader.trim()).unwrap();
         let to = format!("{}/_api/agency/config", leader["url"].as_str().unwrap());
         let is_accepted = ureq::post(to)

@@ -604,7 +604,7 @@ fn size_and_supervision_times_of_a_cluster_are_validated() {
 fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     let cluster = RunningCluster::start(&["--agents", "3"]);
     cluster.eval("agency::current().set(\"/kept\", 1); 0");
-    let leader = cluster.eval("agency::current().leader()");
+    let leader = cluster.eval("agency::current().leader().id");
     let agents = cluster.agents();
     let is_leader = |agent: &&Value| leader.contains(agent["id"].as_str().unwrap());
     let lost = agents.iter().find(|agent| !is_leader(agent)).unwrap().clone();

@@ -110,7 +110,7 @@ fn the_same_seed_gives_the_same_output_and_agency_log() {
 #[test]
 fn a_failed_run_names_the_seed_that_repeats_it() {
     let folder = Folder::new();
-    let script = folder.file("a.rhai", "throw agency::current().leader();");
+    let script = folder.file("a.rhai", "throw agency::current().leader().id;");
     let first = agencysh(&["run", "--simulated", &script]);
     assert_eq!(first.code, Some(1), "{first:?}");
 
@@ -150,7 +150,7 @@ fn tests_are_simulated_unless_file_or_option_choose_another_backend() {
 fn the_command_after_a_failed_test_fails_in_the_same_way() {
     let folder = Folder::new();
     let script = "fn test_before() { time::sleep(1); }
-        fn test_a() { throw `${agency::current().leader()} leads at ${time::now()}`; }";
+        fn test_a() { throw `${agency::current().leader().id} leads at ${time::now()}`; }";
     folder.file("my tests/a_test.rhai", script);
     folder.file("my tests/b_test.rhai", format!("{AGENT}fn test_b() {{}}"));
     let first = test(&folder, &["my tests", "--no-dump"]);

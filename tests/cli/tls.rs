@@ -144,7 +144,7 @@ fn the_topology_of_a_tls_cluster_is_sufficient_for_clients() {
     }
 
     assert_eq!(cluster.eval("agency::current().set(\"x\", 41); ()"), "");
-    let leader = cluster.eval("agency::current().leader()");
+    let leader = cluster.eval("agency::current().leader().id");
     assert_eq!(cluster.control(&["kill", leader.trim()]).code, Some(0));
     assert_eq!(cluster.eval("agency::current().increment(\"x\"); ()"), "");
     assert_eq!(cluster.control(&["restart", leader.trim()]).code, Some(0));

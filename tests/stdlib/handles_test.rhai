@@ -48,8 +48,8 @@ fn test_a_handle_is_not_a_map() {
         assert::throws(|| handle.id = 1);
         assert::contains(assert::throws(|| handle.colour).message, "has no property 'colour'");
     }
-    assert::contains(assert::throws(|| job.state).message, "write state()");
-    assert::contains(assert::throws(|| job.type).message, "read().type");
+    assert::contains(assert::throws(|| handles.Job.state).message, "write state()");
+    assert::contains(assert::throws(|| handles.Job.type).message, "read().type");
     assert::contains(assert::throws(|| handles.Server.state).message, "write state()");
     assert::contains(assert::throws(|| handles.Server.pid).message, "status().pid");
 }
@@ -69,8 +69,30 @@ fn test_a_server_equals_each_of_its_names() {
         map[name] = [name];
         let tree = json::tree(json::stringify(map));
         assert(server in map && server in tree && server in tree[name], name);
+        assert::contains(map, server);
+        assert::throws(|| assert::contains(map, all[0]), "assert.contains");
         assert(all[0] !in map && all[0] !in tree, name);
     }
+}
+
+fn test_an_agency_returns_servers() {
+    let agent = servers("agent")[0];
+
+    for agency in [agency::current(), agency::connect(#{ endpoints: [agent.endpoint] })] {
+        assert::equal([type_of(agency.leader()), agency.leader().cluster], ["Server", cluster::current()]);
+        assert::equal(agency.agents(), [agent]);
+        assert::equal(agency.config("agent1").configuration.id, agent);
+    }
+}
+
+fn test_a_comparison_that_needs_the_agency_fails_without_it() {
+    let other = cluster::launch(#{ agents: 1, dbservers: 1 });
+    let server = other.find("dbserver1");
+    other.agency().leader().kill();
+
+    assert(server == server.id && server != "dbserver2" && server != servers("dbserver")[0]);
+    assert::throws(|| time::with_deadline(0.2, || server == "DBServer0001"));
+    assert::throws(|| time::with_deadline(0.2, || server in ["DBServer0001"]));
 }
 
 fn test_a_handle_stands_for_its_name_or_id() {
@@ -79,6 +101,8 @@ fn test_a_handle_stands_for_its_name_or_id() {
 
     assert(shard == shard.name && shard.name == shard && shard != "s0");
     assert(shard in orders.count(true));
+    assert(js::identical(shard, shard.name) && js::text(orders) == "collection orders");
+    assert::equal(#{ collection: orders }.to_json(), `{"collection":"orders"}`);
     assert(orders in db::collections() && orders == db::collection("orders"));
     assert::equal(json::stringify([shard, shard.leader()]), json::stringify([shard.name, shard.leader().id]));
 }

@@ -82,7 +82,7 @@ pub struct Cluster {
     hosts: Option<Arc<AllowedHosts>>,
     /// Created on first use.
     agency: Arc<Mutex<Option<AgencyClient>>>,
-    /// The short names that have been read so far, by server id. They outlast an outage and the removal of a server.
+    /// The short names that have been read so far, by server id. They outlast the removal of a server.
     short_names: Arc<Mutex<BTreeMap<String, String>>>,
 }
 
@@ -355,13 +355,14 @@ impl Cluster {
     /// The short name of a server, such as `DBServer0001`; `None` unless it is a registered DB-server or coordinator.
     ///
     /// # Errors
-    /// The name has not been read before, and the agency does not respond.
+    /// The agency does not respond. It is not asked for the name of a DB-server that has been read before.
     pub fn short_name(&self, server: &Server) -> Result<Option<String>> {
         let (Some(id), Role::DbServer | Role::Coordinator) = (&server.id, server.role) else {
             return Ok(None);
         };
 
-        if !lock(&self.short_names).contains_key(id) {
+        // A real coordinator takes a new short name at each start.
+        if server.role == Role::Coordinator || !lock(&self.short_names).contains_key(id) {
             let names = self.agency()?.get(paths::SHORT_IDS)?.unwrap_or_default();
             let entries = names.as_object().into_iter().flatten();
             let names = entries.filter_map(|(id, entry)| Some((id.clone(), entry["ShortName"].as_str()?.to_owned())));

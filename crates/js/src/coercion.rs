@@ -1,5 +1,6 @@
 //! Type coercion: truthiness, `typeof`, conversion to numbers, strings and primitive values.
 
+use agencysh_runtime::handle;
 use agencysh_runtime::link::written_name;
 use rhai::{Dynamic, FnPtr, INT, ImmutableString};
 
@@ -169,7 +170,7 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
 
     match value.read_lock::<FnPtr>() {
         Some(function) => format!("function {}() {{ … }}", function_name(&function)).into(),
-        None => value.to_string().into(),
+        None => handle::label(value).unwrap_or_else(|| value.to_string()).into(),
     }
 }
 

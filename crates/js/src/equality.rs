@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use agencysh_runtime::DataHandle;
+use agencysh_runtime::{DataHandle, handle};
 use rhai::{Dynamic, FnPtr, ImmutableString};
 
 use crate::coercion::{as_number, to_number, to_primitive, type_of};
@@ -31,6 +31,9 @@ pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
     match (a.as_bool(), b.as_bool()) {
         (Ok(a), Ok(b)) => a == b,
         _ if is_text(a) && is_text(b) => a.to_string() == b.to_string(),
+        // A handle, such as a server, stands for its id or name.
+        _ if let Some(key) = handle::key(a) => is_strictly_equal(&key, b),
+        _ if let Some(key) = handle::key(b) => is_strictly_equal(a, &key),
         _ => a.is_unit() && b.is_unit(),
     }
 }

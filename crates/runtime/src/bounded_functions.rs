@@ -10,6 +10,7 @@ use rhai::{FuncRegistration, ImmutableString as Text, Module, Variant};
 
 use super::argument::as_float;
 use super::call;
+use crate::handle::HandleType;
 use crate::prelude::*;
 
 /// Size limit of one value in runs without limits.
@@ -275,6 +276,14 @@ fn sort(run: &Run, array: &mut Array, descending: bool) -> Result<()> {
         id if id == TypeId::of::<bool>() => |a, b| a.as_bool().cmp(&b.as_bool()),
         id if id == TypeId::of::<()>() => return Ok(()),
         id if id == TypeId::of::<Text>() => compare_strings,
+        id if let Some(handle) = HandleType::with_id(id) => {
+            let property = handle.key_property.unwrap_or("to_string()");
+            let message = format!(
+                "{} has no order: pass a key, such as |item| item.{property}",
+                handle.noun
+            );
+            return Err(NativeError::wrong_type(message));
+        }
         _ => return Err(not_sortable(&format!("elements of type {}", first.type_name()))),
     };
     let compare = |a: &Dynamic, b: &Dynamic| if descending { compare(b, a) } else { compare(a, b) };

@@ -68,7 +68,7 @@ impl HandleType {
 }
 
 /// Returns the text with which a handle is printed; `None` for other values.
-pub(crate) fn label(value: &Dynamic) -> Option<String> {
+pub fn label(value: &Dynamic) -> Option<String> {
     (HandleType::of(value)?.label)(value)
 }
 

@@ -10,6 +10,7 @@ use agencysh_agency::{Object, Value, equal};
 use rhai::{EvalAltResult, FnPtr, FuncRegistration, Module, Position, format_map_as_json};
 
 use crate::dispatch::add_function;
+use crate::handle::HandleType;
 use crate::large_integer::{LargeInteger, from_unsigned};
 use crate::link::written_name;
 use crate::prelude::*;
@@ -228,12 +229,12 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("to_json", |map: Map| map_to_json(map.into()));
 }
 
-/// Replaces Rhai's `to_json`, which would write only the type name when it meets a tree or a large integer.
+/// Replaces Rhai's `to_json`, which would write only the type name when it meets a tree, a handle or a large integer.
 fn map_to_json(map: Dynamic) -> EngineResult<String> {
     let mut map = expand_trees(map);
-    let mut has_large_integer = false;
+    let mut has_custom_type = false;
     map.deep_scan(|part| {
-        has_large_integer |= part.is::<LargeInteger>();
+        has_custom_type |= part.is::<LargeInteger>() || HandleType::of(part).is_some();
 
         // A function is written as its name, which must not have the linker's suffix.
         let function = part.read_lock::<FnPtr>().map(|function| function.clone());
@@ -245,7 +246,7 @@ fn map_to_json(map: Dynamic) -> EngineResult<String> {
         }
     });
 
-    if has_large_integer {
+    if has_custom_type {
         let json = to_json(&map).map_err(|error| error.into_engine_error(Position::NONE))?;
         return Ok(json.to_string());
     }

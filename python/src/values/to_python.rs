@@ -1,6 +1,6 @@
 //! Conversion to Python objects.
 
-use agencysh_natives::{DataHandle, LargeInteger, of_tree, to_plain};
+use agencysh_natives::{DataHandle, LargeInteger, handle, of_tree, to_plain};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString};
@@ -40,7 +40,7 @@ pub(crate) fn from_json<'py>(py: Python<'py>, value: &Value) -> PyResult<Bound<'
 /// Converts a value of a script.
 ///
 /// # Errors
-/// The value contains a function or a handle, such as an agency.
+/// The value contains a function or a handle without an id or a name, such as an agency.
 pub(crate) fn from_dynamic<'py>(py: Python<'py>, value: &Dynamic) -> PyResult<Bound<'py, PyAny>> {
     convert(py, value, MAX_DEPTH)
 }
@@ -95,6 +95,9 @@ fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bou
     }
     if value.is::<DataHandle>() || of_tree(value).is_some() {
         return convert(py, &to_plain(value), below);
+    }
+    if let Some(key) = handle::key(value) {
+        return convert(py, &key, below);
     }
 
     let problem = format!(

@@ -80,7 +80,7 @@ def test_a_failure_in_a_script_is_repeated_with_its_file(suite):
     suite.script(
         """
         fn test_before() { agency::current().set("x", 1); }
-        fn test_a() { throw `seen ${agency::current().leader()} ${agency::current().get("x")}`; }
+        fn test_a() { throw `seen ${agency::current().leader().id} ${agency::current().get("x")}`; }
         """
     )
     assert_is_repeated(suite)

@@ -86,7 +86,8 @@ fn handle_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 
     match call.types {
         ["map", key, ..] if ["get", "remove", "set"].contains(&call.name) => handles::key_hint(type_named(key)?),
-        [receiver, ..] if call.is_method => {
+        // `item in handle` calls `contains`
+        [receiver, ..] if call.is_method || call.name == "contains" => {
             let handle = type_named(receiver)?;
             let means_script = !names.scripted(call.name).is_empty() && !method_names(handle).contains(&call.name);
             (!means_script).then(|| handles::method_hint(handle, call.name, range))

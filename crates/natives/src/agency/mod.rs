@@ -17,7 +17,8 @@ use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
 use serde_json::Value;
 
-use crate::cluster::{Clusters, identifier};
+use crate::cluster::{Clusters, ServerHandle, identifier};
+use crate::handle::Handle;
 use crate::http::{MESSAGE_OPTIONS, new_request, set_body};
 use crate::response::text_response;
 
@@ -43,18 +44,25 @@ impl<T, E: Into<NativeError>> During<T> for Result<T, E> {
     }
 }
 
-/// Resolves a `Server`, or a name in the run's cluster, to an agent id. Other strings are left to the client to check.
-fn agent_id(ctx: &Call, agent: &Dynamic) -> Result<String> {
+/// Resolves a `Server`, or one of its names, to an agent id. Other strings are left to the client to check.
+fn agent_id(ctx: &Call, agency: &AgencyClient, agent: &Dynamic) -> Result<String> {
     let name = identifier(agent)?;
     if name.starts_with("AGNT-") || name.contains("://") {
         return Ok(name);
     }
 
-    let own = Run::of(ctx)?.extension::<Clusters>().current().ok().cloned();
-    let cluster = own.or_else(|| discovered_cluster(ctx).ok()?);
-    // Listing the servers of an unused cluster would start it.
-    let started = cluster.filter(|cluster| cluster.backend().is_started());
-    Ok(started.and_then(|cluster| cluster.find(&name).ok()?.id).unwrap_or(name))
+    let ids: Vec<String> = agency.agents()?.into_iter().map(|agent| agent.id).collect();
+    for (agent, id) in Run::of(ctx)?
+        .extension::<Clusters>()
+        .agents(agency, &ids)?
+        .iter()
+        .zip(ids)
+    {
+        if agent.has_any_name(&[&name])? {
+            return Ok(id);
+        }
+    }
+    Ok(name)
 }
 
 /// Runs an operation within the option `timeout`, which may also be longer than the client's own.
@@ -157,7 +165,7 @@ pub mod natives {
     fn config(ctx: &Call, agency: &mut Agency, agent: Option<Dynamic>, options: CallOptions) -> Result<Dynamic> {
         let (agent, options) = without_agent(agent, options)?;
         within_timeout(agency, &options, |agency| {
-            let agent = agent.map(|agent| agent_id(ctx, &agent)).transpose()?;
+            let agent = agent.map(|agent| agent_id(ctx, agency, &agent)).transpose()?;
             Ok(from_json(agency.config(agent.as_deref())?))
         })
     }
@@ -186,14 +194,14 @@ pub mod natives {
     ) -> Result<Dynamic> {
         let (agent, options) = without_agent(agent, options)?;
         within_timeout(agency, &options, |agency| {
-            let agent = agent.map(|agent| agent_id(ctx, &agent)).transpose()?;
+            let agent = agent.map(|agent| agent_id(ctx, agency, &agent)).transpose()?;
             Ok(agency.state_into(agent.as_deref(), &response_parser(run))?)
         })
     }
 
-    /// Returns the id of the leader; waits for an election if there is none.
+    /// Returns the leading agent; waits for an election if there is none.
     ///
-    /// `agency.leader(options?: map) -> string`
+    /// `agency.leader(options?: map) -> Server`
     ///
     /// Option: `timeout`.
     /// Errors: as for `get`.
@@ -203,11 +211,14 @@ pub mod natives {
     /// print(`the leader is ${agency::current().leader()}`);
     /// ```
     #[options("timeout")]
-    fn leader(agency: &mut Agency, options: CallOptions) -> Result<String> {
-        within_timeout(agency, &options, |agency| Ok(agency.leader()?.id))
+    fn leader(run: &Run, agency: &mut Agency, options: CallOptions) -> Result<ServerHandle> {
+        within_timeout(agency, &options, |agency| {
+            let id = agency.leader()?.id;
+            Ok(run.extension::<Clusters>().agents(agency, &[id])?.remove(0))
+        })
     }
 
-    /// Lists the agents by id, as maps of `id`, `endpoint` and `leading`.
+    /// Lists the agents, each as a `Server`, in the order of their ids.
     ///
     /// `agency.agents(options?: map) -> array`
     ///
@@ -221,9 +232,11 @@ pub mod natives {
     /// }
     /// ```
     #[options("timeout")]
-    fn agents(agency: &mut Agency, options: CallOptions) -> Result<Dynamic> {
+    fn agents(run: &Run, agency: &mut Agency, options: CallOptions) -> Result<Array> {
         within_timeout(agency, &options, |agency| {
-            Ok(rhai::serde::to_dynamic(agency.agents()?)?)
+            let ids: Vec<String> = agency.agents()?.into_iter().map(|agent| agent.id).collect();
+            let agents = run.extension::<Clusters>().agents(agency, &ids)?;
+            Ok(agents.into_iter().map(Dynamic::from).collect())
         })
     }
 
@@ -289,7 +302,7 @@ pub mod natives {
 
         within_timeout(agency, &options, |agency| {
             let response = match options.value("agent")? {
-                Some(agent) => agency.send_to_agent(&agent_id(ctx, agent)?, &request),
+                Some(agent) => agency.send_to_agent(&agent_id(ctx, agency, agent)?, &request),
                 None => agency.send(&request),
             };
             response

@@ -8,6 +8,7 @@ use rhai::EvalAltResult;
 
 use super::Failure;
 use crate::errors::natives::normalize;
+use crate::handle::HandleType;
 use crate::regex::cached_regex;
 
 /// Formats a value that is shown on a line of its own.
@@ -154,6 +155,10 @@ pub(super) fn contains(ctx: &Call, container: &Dynamic, item: &Dynamic) -> Resul
         }
     } else if let Some(text) = container.read_lock::<ImmutableString>() {
         if text.contains(&searched_text(item)?) {
+            return Ok(None);
+        }
+    } else if container.is_map() && HandleType::of(item).is_some() {
+        if ctx.call_native_fn("contains", (container.clone(), item.clone()))? {
             return Ok(None);
         }
     } else if let Some(map) = container.read_lock::<Map>() {

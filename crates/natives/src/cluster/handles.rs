@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
+use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, Crash, Server};
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::prelude::*;
@@ -108,6 +109,7 @@ pub struct Clusters {
     has_left_current: AtomicBool,
     launcher: Option<Arc<dyn ClusterLauncher>>,
     launched: Mutex<Vec<Cluster>>,
+    adopted: Mutex<Vec<Cluster>>,
     /// The time of the last call of [`Self::take_unsupported`]; `None` in a run that cannot have clusters.
     unsupported_taken: Mutex<Option<SystemTime>>,
 }
@@ -120,6 +122,7 @@ impl Clusters {
             has_left_current: AtomicBool::new(false),
             launcher: Some(launcher),
             launched: Mutex::default(),
+            adopted: Mutex::default(),
             unsupported_taken: Mutex::new(Some(SystemTime::now())),
         }
     }
@@ -150,7 +153,30 @@ impl Clusters {
 
     #[doc(hidden)]
     pub fn adopt(&self, run: &Run, source: &ClusterSource) -> Result<Cluster> {
-        self.launcher()?.adopt(run, source)
+        let cluster = self.launcher()?.adopt(run, source)?;
+        lock(&self.adopted).push(cluster.clone());
+        Ok(cluster)
+    }
+
+    /// Returns the handles of the agents with these ids. They belong to a cluster of this run if it has them all, so
+    /// that scripts can control them, and otherwise to one that is known only through `agency`.
+    pub(crate) fn agents(&self, agency: &AgencyClient, ids: &[String]) -> Result<Vec<ServerHandle>> {
+        let mut clusters = self.started_clusters();
+        // Listing the servers of an unused cluster would start it.
+        clusters.retain(|cluster| cluster.backend().is_started());
+        clusters.extend(lock(&self.adopted).iter().rev().cloned());
+        if let Some(agents) = clusters
+            .iter()
+            .find_map(|cluster| handles_of(cluster, &cluster.servers().ok()?, ids))
+        {
+            return Ok(agents);
+        }
+
+        let (cluster, agents) = Cluster::discover_agents(agency.clone())?;
+        handles_of(&cluster, &agents, ids).ok_or_else(|| {
+            let message = format!("the agency no longer lists all of {}; try again", ids.join(", "));
+            NativeError::arango("agency.unknown_agent", ErrorCode::BadParameter, message)
+        })
     }
 
     /// All clusters that end with the run.
@@ -189,4 +215,12 @@ impl Clusters {
             NativeError::arango("cluster.unsupported", ErrorCode::NotImplemented, message)
         })
     }
+}
+
+/// Returns a handle for each id; `None` if one is not among `servers`.
+fn handles_of(cluster: &Cluster, servers: &[Server], ids: &[String]) -> Option<Vec<ServerHandle>> {
+    let found = ids
+        .iter()
+        .map(|id| servers.iter().find(|server| server.id.as_ref() == Some(id)));
+    found.map(|server| Some(ServerHandle::new(cluster, server?))).collect()
 }

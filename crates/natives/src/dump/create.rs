@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::cluster::Clusters;
 use agencysh_client::AgencyClient;
+use agencysh_client::http::Endpoint;
 use agencysh_cluster::Cluster;
 use agencysh_control::{RunControl, Stop};
 use agencysh_dump::{
@@ -36,7 +37,8 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
     let (client, mut agents) = source.agents(&run.control)?;
     if let Some(agent) = agent {
         let known = agents.iter().map(|known| &*known.name).collect::<Vec<_>>().join(", ");
-        agents.retain(|known| known.name == agent || known.id.as_deref() == Some(&*agent) || known.url == agent);
+        let url = Endpoint::parse(&agent).map_or_else(|_| agent.clone(), |endpoint| endpoint.url());
+        agents.retain(|known| known.name == agent || known.id.as_deref() == Some(&*agent) || known.url == url);
         if agents.is_empty() {
             return Err(DumpError::UnknownAgent { agent, known }.into());
         }

@@ -15,6 +15,7 @@ use agencysh_runtime::tree::{script_value, to_tree};
 use agencysh_runtime::{argument, resolve, stop_error};
 use rhai::serde::to_dynamic;
 
+use crate::cluster::identifier;
 use create::COMMON_OPTIONS;
 pub(super) use create::before_shutdown;
 
@@ -178,7 +179,7 @@ pub mod natives {
     /// ```
     #[options("agent")]
     fn diff(run: &Run, before: Dynamic, after: Dynamic, options: CallOptions) -> Result<Array> {
-        let agent = options.string("agent")?;
+        let agent = options.value("agent")?.map(identifier).transpose()?;
         let before = tree_of(run, &before, "the first dump", agent.as_deref())?;
         let after = tree_of(run, &after, "the second dump", agent.as_deref())?;
 
@@ -217,7 +218,7 @@ pub mod natives {
 
     /// Returns the tree of an agent, read-only.
     ///
-    /// `dump.tree(agent?: string) -> Tree`
+    /// `dump.tree(agent?: Server | string) -> Tree`
     ///
     /// A `Tree` is read like a map and passed in constant time, see `json::tree`; `to_map()` returns a copy to change.
     /// `agent` is an id, name, process or URL; by default the leader, or the agent with the most complete dump.
@@ -228,13 +229,14 @@ pub mod natives {
     /// let taken = dump::agency(agency::current(), #{ output: fs::temp_dir() });
     /// assert::equal(dump::open(taken.archive).tree("agent1").arango.Test.tree, 7);
     /// ```
-    fn tree(run: &Run, dump: &mut Dump, agent: Option<&str>) -> Result<Dynamic> {
-        Ok(to_tree(&read_part(run, |check| dump.tree(agent, check))?))
+    fn tree(run: &Run, dump: &mut Dump, agent: Option<Dynamic>) -> Result<Dynamic> {
+        let agent = agent.as_ref().map(identifier).transpose()?;
+        Ok(to_tree(&read_part(run, |check| dump.tree(agent.as_deref(), check))?))
     }
 
     /// Returns the configuration of an agent.
     ///
-    /// `dump.config(agent?: string) -> map`
+    /// `dump.config(agent?: Server | string) -> map`
     ///
     /// `agent` as for `tree`.
     /// Errors: those of `tree`.
@@ -244,13 +246,14 @@ pub mod natives {
     /// let config = dump::open(taken.archive).config();
     /// assert::equal(config.leaderId, agency::current().leader());
     /// ```
-    fn config(run: &Run, dump: &mut Dump, agent: Option<&str>) -> Result<Dynamic> {
-        script_value(run, &read_part(run, |check| dump.config(agent, check))?)
+    fn config(run: &Run, dump: &mut Dump, agent: Option<Dynamic>) -> Result<Dynamic> {
+        let agent = agent.as_ref().map(identifier).transpose()?;
+        script_value(run, &read_part(run, |check| dump.config(agent.as_deref(), check))?)
     }
 
     /// Returns the raft log of an agent.
     ///
-    /// `dump.log(agent?: string) -> array`
+    /// `dump.log(agent?: Server | string) -> array`
     ///
     /// `agent` as for `tree`. Entries are as the agent returned them: `_key`, `term`, `request`, `clientId`,
     /// `timestamp` …
@@ -262,7 +265,8 @@ pub mod natives {
     /// let log = dump::open(taken.archive).log();
     /// assert("/arango/Test/log" in log[-1].request);
     /// ```
-    fn log(run: &Run, dump: &mut Dump, agent: Option<&str>) -> Result<Dynamic> {
-        script_value(run, &read_part(run, |check| dump.log(agent, check))?)
+    fn log(run: &Run, dump: &mut Dump, agent: Option<Dynamic>) -> Result<Dynamic> {
+        let agent = agent.as_ref().map(identifier).transpose()?;
+        script_value(run, &read_part(run, |check| dump.log(agent.as_deref(), check))?)
     }
 }

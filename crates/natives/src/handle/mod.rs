@@ -25,7 +25,7 @@ use crate::cluster::{ServerHandle, Shard};
 use crate::writer::SharedWriter;
 use scripted::ScriptedHandle;
 
-pub use agencysh_runtime::handle::HandleType;
+pub use agencysh_runtime::handle::{HandleType, key};
 
 /// The members of a type of handles, apart from its methods. [`HandleType`] explains the fields.
 #[derive(Clone, Copy)]

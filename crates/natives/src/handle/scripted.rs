@@ -79,6 +79,7 @@ impl Kind for Log {
         key_property: Some("id"),
         alternatives: &[
             ("add", "add_participant(…)"),
+            ("contains", "participants().contains(…)"),
             ("current", "read().current"),
             ("get", "entry(…)"),
             ("insert", "append(…)"),
