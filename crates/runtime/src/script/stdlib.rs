@@ -48,17 +48,13 @@ pub fn prelude_module(name: &str) -> Option<&'static str> {
     PRELUDE.iter().find(|(known, _)| *known == name).map(|(_, path)| *path)
 }
 
-/// Returns the name and the number of parameters of each public function of a module.
-///
-/// Every start of a host needs these, and parsing the modules would take longer than all the rest of it. So this reads
-/// only the lines that begin with `fn`. A test compares the result with the parser's.
+/// The modules that `build.rs` has read, each with its [`public_functions`].
+static PUBLIC_FUNCTIONS: &[(&str, &[(&str, usize)])] = include!(concat!(env!("OUT_DIR"), "/public_functions.rs"));
+
+/// Returns the name and the number of parameters of each public function of a module of the prelude or of a handle.
 pub fn public_functions(module: &str) -> impl Iterator<Item = (&'static str, usize)> + use<> {
-    let declarations = module_source(module).unwrap_or_default().split("\nfn ").skip(1);
-    declarations.filter_map(|declaration| {
-        let (name, rest) = declaration.split_once('(')?;
-        let (parameters, _) = rest.split_once(')')?;
-        Some((name, parameters.split_terminator(',').count()))
-    })
+    let found = PUBLIC_FUNCTIONS.iter().find(|(name, _)| *name == module);
+    found.map_or(&[][..], |(_, functions)| functions).iter().copied()
 }
 
 /// Returns the names of all modules, sorted.
@@ -144,7 +140,7 @@ mod tests {
         let mut engine = rhai::Engine::new_raw();
         engine.set_max_expr_depths(0, 0);
 
-        for module in module_names().iter().filter(|name| !name.starts_with("arangosh/")) {
+        for (module, _) in PUBLIC_FUNCTIONS {
             let ast = engine.compile(module_source(module).unwrap()).unwrap();
             let parsed: BTreeSet<_> = ast
                 .iter_functions()

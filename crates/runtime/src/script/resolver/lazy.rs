@@ -53,6 +53,9 @@ pub fn add_library_functions(module: &mut Module, path: &'static str, receiver: 
 fn load(call: &Call, path: &str) -> EngineResult<Option<Arc<File>>> {
     let position = call.call_position();
     let resolver = Run::resolver_of(call).ok_or_else(|| Run::missing().into_engine_error(position))?;
-    let exports = resolver.exports(call.engine(), None, path, position)?;
-    Ok(exports.id().and_then(|name| resolver.linker.module(name)))
+    let name = format!("{}{path}.rhai", stdlib::SOURCE_PREFIX);
+    if !lock(&resolver.loaded).contains_key(&name) {
+        resolver.exports(call.engine(), None, path, position)?;
+    }
+    Ok(resolver.linker.module(&name))
 }
