@@ -8,7 +8,7 @@ use std::time::Duration;
 use agencysh_client::http::{Endpoint, LostResponse};
 use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientOptions};
-use agencysh_control::RunControl;
+use agencysh_control::{RunControl, Stop};
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
 use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
@@ -195,6 +195,18 @@ impl Running {
             .map_err(ClusterError::Resources)
     }
 
+    /// Runs a task that may wait for other servers, and cancels it at the earliest deadline or timeout of `control`.
+    fn run_until_deadline<T: Send + 'static>(
+        &self,
+        task: impl Future<Output = T> + Send + 'static,
+        control: &RunControl,
+    ) -> Result<T, Stop> {
+        let limit = control.clamp(Duration::MAX);
+        let limited = async move { tokio::time::timeout(limit, task).await };
+        let result = self.driver.run(limited, control)?;
+        result.map_err(|_| control.check().err().unwrap_or(Stop::Timeout))
+    }
+
     /// Starts a server, which replaces an earlier one with its role and number.
     fn start(&self, key: (Role, usize), address: Address, config: ServerConfig, control: &RunControl) -> Result<()> {
         let environment = self.driver.environment().clone();
@@ -209,7 +221,7 @@ impl Running {
                 started = InProcessServer::start(&environment, &own_address, own_config) => started,
             }
         };
-        let server = self.driver.run(starting, control)??;
+        let server = self.run_until_deadline(starting, control)??;
 
         let mut slots = lock(&self.slots);
         let next_pid = slots.values().map(|slot| slot.pid + 1).max();
@@ -577,7 +589,15 @@ impl Backend for InProcess {
                 Action::Stop | Action::Restart(_) => server.stop().await,
             }
         };
-        running.driver.run(acting, control)?;
+        let acted = running.run_until_deadline(acting, control);
+        if acted.is_err() && matches!(action, Action::Stop | Action::Restart(_)) {
+            // Otherwise a cleanup would find the server running, although it is about to end.
+            let server = running.slot(name)?.1.server;
+            running
+                .driver
+                .run(async move { server.kill().await }, &running.unlimited)?;
+        }
+        acted?;
 
         if matches!(action, Action::Restart(_)) {
             self.record_crashes();

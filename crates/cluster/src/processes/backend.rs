@@ -134,6 +134,11 @@ fn crashes(running: &WatchedCluster) -> Vec<Crash> {
         .collect()
 }
 
+/// Returns the deadline, timeout or interrupt that has ended a start, or else its own error.
+fn stop_or(error: super::ProcessClusterError, control: &RunControl) -> ClusterError {
+    control.check().map_or_else(Into::into, |()| error.into())
+}
+
 impl Backend for Processes {
     fn kind(&self) -> BackendKind {
         BackendKind::Processes
@@ -216,7 +221,8 @@ impl Backend for Processes {
             return cluster.act(server, action);
         };
 
-        Ok(cluster.restart(server, arguments, &|| control.check().is_err())?)
+        let restarted = cluster.restart(server, arguments, &|| control.check().is_err());
+        restarted.map_err(|error| stop_or(error, control))
     }
 
     fn add_dbserver(&self, control: &RunControl) -> Result<String> {
@@ -228,7 +234,7 @@ impl Backend for Processes {
 
         let running = self.start(control)?;
         let added = running.cluster().add_dbserver(&|| control.check().is_err());
-        Ok(added?)
+        added.map_err(|error| stop_or(error, control))
     }
 
     fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {

@@ -1,6 +1,7 @@
 //! Functions that wait for changes in the agency.
 
 use std::ops::ControlFlow;
+use std::time::Duration;
 
 use agencysh_agency::absolute_path;
 use agencysh_client::{AgencyClient, PollResult};
@@ -8,6 +9,9 @@ use agencysh_runtime::prelude::*;
 
 use super::{During, call_with, to_int};
 use crate::wait::{Attempt, DEFAULT_TIMEOUT, Wait};
+
+/// An agent responds to a poll only when its timeout is over, and that response needs time, too.
+const POLL_RESPONSE_TIME: Duration = Duration::from_secs(1);
 
 #[natives("agency")]
 pub mod natives {
@@ -35,7 +39,11 @@ pub mod natives {
             first_index,
             snapshot,
             log,
-        } = agency.clone().with_timeout(timeout).poll(index, timeout)?;
+        } = agency
+            .control()
+            .with_timeout(timeout.saturating_add(POLL_RESPONSE_TIME), || {
+                agency.poll(index, timeout)
+            })?;
 
         // not `json!`, which copies values: a snapshot can be large
         let log = log.into_iter().map(|entry| {

@@ -156,7 +156,7 @@ impl Wait {
 
         let (label, seen, seconds) = (&self.label, obstacle.text(), pause.as_secs_f64());
         let line = format!("waiting for {label}: attempt {number} saw {seen}; pausing for {seconds:.3} s");
-        log(run, LogLevel::Debug, "agency", &line.into())?;
+        log(run, LogLevel::Debug, "agencycomm", &line.into())?;
 
         let paused = match &mut self.changes {
             Some(changes) => changes.wait(pause).map(drop),
