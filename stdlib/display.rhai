@@ -2,8 +2,6 @@
 //!
 //! A `kind` is the type of a handle, such as `Server`, or the module of an arangosh object, such as `arangosh/cursor`.
 
-import "agency/support/readiness" as readiness;
-import "agency/support/specs" as specs;
 import "agency/support/store" as store;
 
 // Showing a value must not hang on a server that is down, nor take long for a list of thousands.
@@ -138,13 +136,11 @@ private fn shard_state(shard) {
 }
 
 private fn log_state(log) {
-    let parts = store::read_parts(log);
-    if parts.target == () && parts.plan == () {
+    let status = store::status_of(log);
+    if status == () {
         return #{ state: "dropped" };
     }
-
-    let state = #{ state: readiness::problem(log, parts) ?? "ready", term: parts.plan?.currentTerm?.term };
-    state + replicas(log, specs::leader_of(parts.plan), specs::participants_of(parts.plan).keys())
+    #{ state: status.problem ?? "ready", term: status.term } + replicas(log, status.leader, status.participants ?? [])
 }
 
 /// Returns the names of the leader and of the other servers of a shard or log.

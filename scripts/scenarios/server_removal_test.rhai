@@ -23,7 +23,7 @@ fn test_a_failed_leader_is_replaced_and_removed() {
     let index = log.append(#{ coins: 3 });
 
     leader.kill();
-    log.wait_for_failover();
+    log.wait_for_failover(leader);
     log.add_participant("dbserver3");
     log.remove_participant(leader);
     leader.remove();

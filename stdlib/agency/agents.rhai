@@ -1,15 +1,14 @@
 //! The agents as a group: their readiness, elections and credentials.
 //!
-//!     import "agency/agents" as agents;
 //!     let leader = agents::wait_until_ready();
 //!     assert(agents::elect_new_leader() != leader);
 //!
 //! A single agent is a `Server`, from `cluster.leader()` or `cluster.servers("agent")`. To hand the agents over to
 //! another process, pass `cluster.snapshot()` to `cluster::adopt`.
 
+import "agency/support/operation" as operation;
 import "agency/support/requests" as requests;
 import "options" as options;
-import "wait" as wait;
 
 // A suspended agent never responds, and must not hold up a wait for long.
 const PROBE_TIMEOUT_SECONDS = 2;
@@ -19,55 +18,49 @@ const PROBE_TIMEOUT_SECONDS = 2;
 /// `agents::wait_until_ready(options?: map) -> Server`
 ///
 /// Options: `timeout` (120 s); `cluster` (the current one).
-/// Errors: `wait.timeout`; `agency.agent_died`, with `exit_status`, as soon as an agent has stopped or crashed.
+/// Errors: those of `wait::poll`; `agency.agent_died`, with `exit_status`, as soon as an agent has stopped or crashed.
 /// arangosh equivalent: `agencyMgr.detectAgencyAlive(auth)`.
 ///
 /// ```rhai
-/// import "agency/agents" as agents;
 /// cluster::current().leader().restart();
 /// print(`the leader is now ${agents::wait_until_ready().name}`);
 /// ```
 fn wait_until_ready() { wait_until_ready(#{}) }
 fn wait_until_ready(options) {
-    let options = options::checked(options, #{ timeout: 120, cluster: () });
-    let cluster = options.cluster ?? cluster::current();
-
-    wait_for_common_leader(cluster.servers("agent"), options.timeout)
+    let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
+    wait_for_common_leader(options, ())
 }
 
 /// Forces an election, and returns the new leader once all agents follow it.
 ///
 /// `agents::elect_new_leader(options?: map) -> Server`
 ///
-/// The leader is suspended until the others have replaced it. It is resumed afterwards, even if the election fails,
-/// unless the script's deadline has passed. If it then wins another election, this is repeated until `timeout`.
-/// Options: `timeout` (120 s for each step); `cluster` (the current one).
+/// The leader is suspended until the others have replaced it. It is resumed however the call ends. If it then wins
+/// another election, this is repeated.
+/// Options: `timeout` (120 s); `cluster` (the current one).
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.
 ///
 /// ```rhai
-/// import "agency/agents" as agents;
 /// let old_leader = cluster::current().leader();
 /// assert(agents::elect_new_leader() != old_leader);
 /// ```
 fn elect_new_leader() { elect_new_leader(#{}) }
 fn elect_new_leader(options) {
-    let options = options::checked(options, #{ timeout: 120, cluster: () });
-    let cluster = options.cluster ?? cluster::current();
+    let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
+    let find_leader = || {
+        if operation::cluster_in(options).servers("agent").len() < 3 {
+            throw errors::of_kind("cluster.not_enough_servers", "an election needs at least three agents");
+        }
+        wait_until_ready(options)
+    };
 
-    let leader = wait_until_ready(options);
-    let followers = cluster.servers("agent").filter(|agent| agent != leader);
-    if followers.len() < 2 {
-        throw errors::of_kind("cluster.not_enough_servers", "an election needs a cluster with at least three agents");
-    }
-
-    let successor = ();
-    wait::poll(|| {
-        suspend_until_replaced(leader, followers, options.timeout);
-        successor = wait_until_ready(options);
-        if successor == leader { `${leader.name} was elected again` } else { true }
-    }, #{ label: "a new leader of the agency", timeout: options.timeout });
-
-    successor
+    operation::changing("the election", options, find_leader, |leader| loop {
+        suspend_until_replaced(leader, options);
+        let successor = wait_until_ready(options);
+        if successor != leader {
+            return successor;
+        }
+    })
 }
 
 /// Finds the credentials of a server in its command line, such as `server.status().arguments`.
@@ -79,7 +72,6 @@ fn elect_new_leader(options) {
 /// arangosh equivalent: the headers in `agencyMgr.getAnyAgent`.
 ///
 /// ```rhai
-/// import "agency/agents" as agents;
 /// let credentials = agents::credentials_in(["--server.jwt-secret-keyfile", "/secrets/jwt"]);
 /// assert::equal(credentials, #{ jwt_secret_file: "/secrets/jwt" });
 /// ```
@@ -98,22 +90,22 @@ fn credentials_in(arguments) {
     #{ username: "root", password: "" }
 }
 
-private fn suspend_until_replaced(leader, followers, timeout) {
-    leader.suspend();
-    try {
-        wait_for_common_leader(followers, timeout);
-    } catch {
-        leader.resume();
-        throw;
-    }
-    leader.resume();
+private fn suspend_until_replaced(leader, options) {
+    let replace = || {
+        leader.suspend();
+        wait_for_common_leader(options, leader);
+    };
+    errors::finally(replace, || if leader.state() == "suspended" { leader.resume() }, #{
+        left_behind: `${leader} may still be suspended; servers::revive_all() resumes it`,
+    });
 }
 
-/// Waits until exactly one of these agents leads and all of them agree on that, and returns the leader.
-private fn wait_for_common_leader(agents, timeout) {
+/// Waits until exactly one of the agents other than `absent` leads and all of them agree on that, and returns it.
+private fn wait_for_common_leader(options, absent) {
     let leader = ();
 
     wait::poll(|| {
+        let agents = operation::cluster_in(options).servers("agent").filter(|agent| agent.name != absent?.name);
         for agent in agents {
             expect_alive(agent);
         }
@@ -126,7 +118,7 @@ private fn wait_for_common_leader(agents, timeout) {
 
         leader = leading[0].agent;
         true
-    }, #{ label: "the agents to agree on a leader", timeout: timeout });
+    }, #{ label: "the agents to agree on a leader", timeout: options.timeout });
 
     leader
 }

@@ -8,29 +8,29 @@
 //! assert::equal(job.read().type, "resignLeadership");
 //! ```
 
-import "agency/support/readiness" as readiness;
+import "agency/support/operation" as operation;
 import "agency/support/store" as store;
 import "options" as options;
-import "wait" as wait;
-
-export const STATES = ["ToDo", "Pending", "Finished", "Failed"];
 
 /// Returns "ToDo", "Pending", "Finished" or "Failed".
 ///
-/// `job.state() -> string`
+/// `job.state(options?: map) -> string`
 ///
-/// Errors: as for `read`.
-fn state() { this.read().state }
+/// Options and errors: as for `read`.
+fn state() { this.state(#{}) }
+fn state(options) { this.read(options).state }
 
 /// Returns the job's record in the agency, such as its `type` and the `reason` of a failure, together with its `state`.
 ///
-/// `job.read() -> map`
+/// `job.read(options?: map) -> map`
 ///
+/// Option: `timeout`.
 /// Errors: `jobs.not_found` if the job does not exist, for example because the supervision has deleted it as old.
-fn read() {
+fn read() { this.read(#{}) }
+fn read(options) {
     // One request reads all four places, so that a job cannot be missed while it moves.
-    let target = this.cluster.agency().read(paths(this)).arango?.Target;
-    for state in global::STATES {
+    let target = this.cluster.agency().read(paths(this), options).arango?.Target;
+    for state in store::JOB_STATES {
         let record = target?[state]?[this.id];
         if record != () {
             return record + #{ state: state };
@@ -44,10 +44,11 @@ fn read() {
 /// `job.wait_until_finished(options?: map) -> ()`
 ///
 /// Option: `timeout` (120 s).
-/// Errors: `jobs.failed` as soon as it fails, with `reason` and the record `job` in the context; `wait.timeout`.
+/// Errors: `jobs.failed` as soon as it fails, with `reason` and the record `job` in the context; those of
+/// `wait::poll`.
 fn wait_until_finished() { this.wait_until_finished(#{}) }
 fn wait_until_finished(options) {
-    let options = options::checked(options, #{ timeout: 120 });
+    let options = options::checked(options, operation::WAIT_OPTIONS);
     let job = this;
 
     let is_finished = || {
@@ -62,7 +63,7 @@ fn wait_until_finished(options) {
     wait::poll(is_finished, options + #{ label: `${job} to finish`, agency: agency, watch: paths(job) });
 }
 
-private fn paths(job) { global::STATES.map(|state| `Target/${state}/${job.id}`) }
+private fn paths(job) { store::JOB_STATES.map(|state| `Target/${state}/${job.id}`) }
 
 private fn failure(job, record) {
     let message = `${job} (${record.type}) failed: ${record.reason ?? "the supervision gave no reason"}`;
@@ -75,7 +76,9 @@ private fn failure(job, record) {
 /// shards' lists of servers seconds later.
 private fn outstanding_effect(cluster, record) {
     if record.type in ["cleanOutServer", "resignLeadership"] {
-        return readiness::stale_shard(cluster, (), |shard| record.server in shard.planned);
+        let stale = store::planned_shards(cluster, ()).filter(|shard| shard.lags_behind_log);
+        let shard = stale.find(|shard| record.server in shard.planned);
+        return if shard != () { `shard ${shard.name} does not list the servers of its log yet` };
     }
 
     let id = switch record.type {
@@ -87,6 +90,12 @@ private fn outstanding_effect(cluster, record) {
     }
 
     let log = store::log_handle(cluster, record.database, id);
-    let state = store::read_parts(log);
-    if state.target != () { readiness::problem(log, state) }
+    let status = store::status_of(log);
+
+    // A log counts as ready while its requested leader is down. The job is not, unless a later change has overruled it.
+    let leader = record.operations?.find(|step| step.operation == "set-leader")?.participant;
+    if leader != () && leader != status?.leader && leader == store::read_parts(log).target?.leader {
+        return `${store::server_name(log, leader)} is not the leader of ${log}`;
+    }
+    status?.problem
 }

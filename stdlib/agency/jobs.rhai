@@ -2,9 +2,10 @@
 //!
 //! A server is given as a `Server` or by any of its names. `agencysh doc job` lists the methods of a job.
 //!
+//! A job is started exactly once, also during an election, or else the `outcome` of the error is "unchanged" or
+//! "unknown". The option `timeout` (120 s) limits the start, not the job.
+//!
 //! ```rhai
-//! import "agency/jobs" as jobs;
-//! import "db" as db;
 //! let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
 //! let follower = shard.followers()[0];
 //!
@@ -14,103 +15,137 @@
 //! assert(shard.leader() == follower);
 //! ```
 
-import "agency/job" as job;
-import "agency/support/readiness" as readiness;
-import "agency/support/requests" as requests;
+import "agency/support/operation" as operation;
 import "agency/support/store" as store;
 import "options" as options;
-import "wait" as wait;
 
-/// Starts to move a replica of a shard to another DB-server, and returns the job.
+/// Starts to move a replica of a shard `from` one DB-server `to` another, and returns the job.
 ///
 /// `jobs::move_shard(shard: Shard, options: map) -> Job`
 ///
-/// Options: `to`, which is required; `from`, the leader by default.
-/// Errors: `argument.invalid`; `cluster.unknown_server`; `cluster.no_coordinator`; a refusal by the coordinator.
+/// Options: `to`, which is required; `from`, the leader by default; `timeout`.
+/// Errors: `argument.invalid` for a move that is impossible; `cluster.unknown_server`; `cluster.unknown_shard`.
 fn move_shard(shard, options) {
     store::check_shard(shard);
-    let options = options::checked(options, #{ from: (), to: () });
+    let options = options::checked(options, operation::WAIT_OPTIONS + #{ from: (), to: () });
     if options.to == () {
         throw errors::of_kind("argument.invalid", `the option 'to' must say where to move shard ${shard.name}`);
     }
 
-    // The coordinator looks for `from` in the shard's server list, which lags behind changes of the log.
-    let cluster = shard.cluster;
-    let is_listed = || readiness::stale_shard(cluster, shard.database, |planned| planned.name == shard.name) ?? true;
-    wait::poll(is_listed, #{ label: `shard ${shard.name} to follow its log` });
+    operation::changing(`the move of shard ${shard}`, options, || {
+        let planned = settled_plan(shard, options.timeout);
+        let source = store::dbserver_id(shard.cluster, options.from ?? planned.leader);
+        let destination = store::dbserver_id(shard.cluster, options.to);
+        check_move(shard, planned, source, destination);
 
-    // The coordinator would accept a move from a server to itself, and that job would never end.
-    let source = store::dbserver_id(cluster, options.from ?? shard.leader());
-    let destination = store::dbserver_id(cluster, options.to);
-    if source == destination {
-        let message = `shard ${shard.name} cannot move from ${source} to itself; name another server in 'to'`;
-        throw errors::of_kind("argument.invalid", message);
-    }
-
-    start(cluster, "moveShard", #{
-        database: shard.database,
-        collection: shard.collection,
-        shard: shard.name,
-        fromServer: source,
-        toServer: destination,
+        start(shard.cluster, #{
+            type: "moveShard",
+            database: shard.database,
+            collection: planned.collection_id,
+            shard: shard.name,
+            fromServer: source,
+            toServer: destination,
+            isLeader: source == planned.leader,
+            remainsFollower: source == planned.leader,
+            tryUndo: false,
+        })
     })
 }
 
 /// Starts to move all shards away from a DB-server, which gets no new ones afterwards, and returns the job.
 ///
-/// `jobs::clean_out(server: Server | string) -> Job`
+/// `jobs::clean_out(server: Server | string, options?: map) -> Job`
 ///
-/// Errors: as for `move_shard`.
-fn clean_out(server) {
-    let cluster = cluster_of(server);
-    start(cluster, "cleanOutServer", #{ server: store::dbserver_id(cluster, server) })
+/// Option: `timeout`.
+/// Errors: `argument.invalid` unless it is a DB-server; `cluster.unknown_server`.
+fn clean_out(server) { clean_out(server, #{}) }
+fn clean_out(server, options) {
+    start_for(server, options::checked(options, operation::WAIT_OPTIONS), #{ type: "cleanOutServer" })
 }
 
 /// Starts to hand over all shards and logs that a DB-server leads to their followers, and returns the job.
 ///
 /// `jobs::resign_leadership(server: Server | string, options?: map) -> Job`
 ///
-/// With the option `undo_moves`, the server becomes their leader again after its next restart.
-/// Errors: as for `move_shard`.
+/// Options: `undo_moves` (false), to make the server their leader again after its next restart; `timeout`.
+/// Errors: as for `clean_out`.
 /// arangosh equivalent: `instanceManager.resignLeaderShip`.
 fn resign_leadership(server) { resign_leadership(server, #{}) }
 fn resign_leadership(server, options) {
-    let options = options::checked(options, #{ undo_moves: false });
-    let cluster = cluster_of(server);
-    start(cluster, "resignLeadership", #{ server: store::dbserver_id(cluster, server), undoMoves: options.undo_moves })
+    let options = options::checked(options, operation::WAIT_OPTIONS + #{ undo_moves: false });
+    start_for(server, options, #{ type: "resignLeadership", undoMoves: options.undo_moves })
 }
 
 /// Returns the job with an id.
 ///
 /// `jobs::get(id: string | integer, options?: map) -> Job`
 ///
-/// Option: `cluster`.
+/// Options: `cluster`, `timeout`.
 /// Errors: `jobs.not_found`.
 fn get(id) { get(id, #{}) }
 fn get(id, options) {
-    let options = options::checked(options, #{ cluster: () });
-    let job = handle(options.cluster ?? cluster::current(), id);
-    // This throws if there is no such job.
-    job.read();
+    let job = all(options::checked(options, #{ cluster: (), timeout: () })).find(|job| job.id == `${id}`);
+    if job == () {
+        throw errors::of_kind("jobs.not_found", `job ${id} does not exist; jobs::all() lists the jobs`, #{ id: id });
+    }
     job
 }
 
-/// Lists the jobs in all states, including those that the supervision has started itself.
+/// Lists all jobs, or those in one `state`, including those that the supervision has started itself.
 ///
 /// `jobs::all(options?: map) -> array`
 ///
-/// Option: `cluster`.
+/// Options: `state`, which is "ToDo", "Pending", "Finished" or "Failed", or an array of these; `cluster`; `timeout`.
+/// Errors: `argument.invalid` for another state.
 fn all() { all(#{}) }
 fn all(options) {
-    let cluster = options::checked(options, #{ cluster: () }).cluster ?? cluster::current();
-    let target = cluster.agency().read_tree(job::STATES.map(|state| `Target/${state}`)).arango?.Target;
-    job::STATES.map(|state| target?[state]?.keys() ?? []).flat().map(|id| handle(cluster, id))
+    let options = options::checked(options, #{ state: (), cluster: (), timeout: () });
+    let states = [options.state ?? store::JOB_STATES].flat();
+    if states.is_empty() || states.some(|state| state !in store::JOB_STATES) {
+        throw errors::of_kind("argument.invalid", `state must be among ${store::JOB_STATES}, not ${options.state}`);
+    }
+
+    operation::reading("the jobs", #{ timeout: options.timeout }, || {
+        let cluster = operation::cluster_in(options);
+        let target = cluster.agency().read_tree(states.map(|state| `Target/${state}`)).arango?.Target;
+        states.map(|state| target?[state]?.keys() ?? []).flat().map(|id| store::job_handle(cluster, id))
+    })
 }
 
-private fn handle(cluster, id) { new_handle("Job", `job ${id}`, #{ cluster: cluster, id: `${id}` }) }
-
-private fn start(cluster, route, body) {
-    handle(cluster, requests::to_coordinator(cluster, "POST", `/_admin/cluster/${route}`, #{ json: body }).id)
+private fn start(cluster, record) {
+    store::add_job(cluster, record + #{ creator: "agencysh script", timeCreated: store::timestamp_in(0) })
 }
 
-private fn cluster_of(server) { if type_of(server) == "Server" { server.cluster } else { cluster::current() } }
+private fn start_for(server, options, record) {
+    operation::changing(`the start of ${record.type} for ${server}`, options, || {
+        let cluster = if type_of(server) == "Server" { server.cluster } else { cluster::current() };
+        start(cluster, record + #{ server: store::dbserver_id(cluster, server) })
+    })
+}
+
+/// Returns a shard as `model.shards` describes it, once its list of servers has caught up with its log.
+private fn settled_plan(shard, timeout) {
+    let planned = ();
+    wait::poll(|| {
+        planned = store::planned_shards(shard.cluster, shard.database).find(|row| row.name == shard.name);
+        if planned == () {
+            throw errors::of_kind("cluster.unknown_shard", `shard ${shard} has been dropped`);
+        }
+        !planned.lags_behind_log
+    }, #{ label: `shard ${shard} to follow its log`, timeout: timeout });
+    planned
+}
+
+private fn check_move(shard, planned, source, destination) {
+    let replicas = planned.planned.map(|id| store::server_name(shard, id)).join(", ");
+    let problem = if planned.prototype != shard.name {
+        `it is distributed like shard ${planned.prototype}; move that one`
+    } else if source !in planned.planned {
+        `'from' must be one of its servers, ${replicas}`
+    } else if destination in planned.planned && (source != planned.leader || source == destination) {
+        `it is on ${replicas} already; name another server in 'to'`
+    };
+    if problem != () {
+        throw errors::of_kind("argument.invalid", `shard ${shard} cannot move: ${problem}`);
+    }
+}

@@ -4,11 +4,10 @@
 //! requested, Plan what the supervision has decided, and Current what the servers report.
 //!
 //! A server is given as a `Server` or by any of its names. A change returns when it has taken effect and the log is
-//! ready again; its options are `wait` (true) and `timeout` (120 s). A dropped log raises `log.not_found`.
+//! ready again; its options are `wait` (true) and `timeout` (120 s). Every other method takes `timeout`, too.
+//! A timeout has the errors of `wait::poll`, and a dropped log raises `log.not_found`.
 //!
 //! ```rhai
-//! import "agency/logs" as logs;
-//! import "db" as db;
 //! db::create_database("shop", #{ replicationVersion: "2" });
 //! db::use_database("shop");
 //!
@@ -18,71 +17,71 @@
 //! assert::equal(log.entry(index).coins, 3);
 //! ```
 
-import "agency/support/readiness" as readiness;
+import "agency/support/operation" as operation;
 import "agency/support/requests" as requests;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
 import "options" as options;
-import "wait" as wait;
-
-const WAIT_OPTIONS = #{ timeout: 120 };
-const CHANGE_OPTIONS = WAIT_OPTIONS + #{ wait: true };
-
-// The leader that the script last saw, by log. It cannot be in the handle, which Rhai copies whenever it is passed.
-const KNOWN_LEADERS = js::object();
 
 /// Returns `target`, `plan` and `current` as the agency has them at one moment; a missing part is `()`.
 ///
-/// `log.read() -> map`
+/// `log.read(options?: map) -> map`
 ///
 /// arangosh equivalent: `agencyMgr.readReplicatedLogAgency`, `getReplicatedLogLeaderTarget`.
-fn read() { store::read_parts(this) }
+fn read() { this.read(#{}) }
+fn read(options) { reading(this, options, |log| store::read_parts(log)) }
 
 /// Returns the number of the planned term.
 ///
-/// `log.term() -> integer`
-fn term() { store::read_part(this, "Plan").currentTerm?.term ?? 0 }
+/// `log.term(options?: map) -> integer`
+fn term() { this.term(#{}) }
+fn term(options) { reading(this, options, |log| store::read_part(log, "Plan").currentTerm?.term ?? 0) }
 
 /// Returns the planned leader. A leader that has just failed is still returned until the failover.
 ///
-/// `log.leader() -> Server`
+/// `log.leader(options?: map) -> Server`
 ///
 /// Errors: `cluster.no_leader` during an election.
 /// arangosh equivalent: `agencyMgr.getReplicatedLogLeaderPlan`.
-fn leader() {
-    let leader = planned_leader(this);
-    remember_leader(this, leader.id);
-    leader
-}
+fn leader() { this.leader(#{}) }
+fn leader(options) { reading(this, options, |log| find_leader(log, status_of(log).leader)) }
 
 /// Lists the planned participants other than the leader.
 ///
-/// `log.followers() -> array`
-fn followers() {
-    let plan = store::read_part(this, "Plan");
-    find_servers(this, specs::participants_of(plan).keys().filter(|id| id != specs::leader_of(plan)))
+/// `log.followers(options?: map) -> array`
+fn followers() { this.followers(#{}) }
+fn followers(options) {
+    reading(this, options, |log| {
+        let plan = store::read_part(log, "Plan");
+        find_servers(log, specs::participants_of(plan).keys().filter(|id| id != specs::leader_of(plan)))
+    })
 }
 
 /// Lists the planned participants, including the leader.
 ///
-/// `log.participants() -> array`
-fn participants() { find_servers(this, specs::participants_of(store::read_part(this, "Plan")).keys()) }
+/// `log.participants(options?: map) -> array`
+fn participants() { this.participants(#{}) }
+fn participants(options) { reading(this, options, |log| find_servers(log, planned_flags(log).keys())) }
 
 /// Returns the planned flags of a participant: `allowedAsLeader`, `allowedInQuorum` and `forced`.
 ///
-/// `log.flags(server: Server | string) -> map`
+/// `log.flags(server: Server | string, options?: map) -> map`
 ///
 /// Errors: `log.not_a_participant`.
-fn flags(server) {
-    let participants = specs::participants_of(store::read_part(this, "Plan"));
-    specs::DEFAULT_FLAGS + participants[participant_id(this, participants, server)]
+fn flags(server) { this.flags(server, #{}) }
+fn flags(server, options) {
+    reading(this, options, |log| {
+        let participants = planned_flags(log);
+        specs::DEFAULT_FLAGS + participants[participant_id(log, participants, server)]
+    })
 }
 
 /// Returns why the leader cannot commit, such as "QuorumSizeNotReached"; `()` if it reports no obstacle.
 ///
-/// `log.commit_failure() -> string | ()`
-fn commit_failure() {
-    let reason = store::read_part(this, "Current").leader?.commitStatus?.reason;
+/// `log.commit_failure(options?: map) -> string | ()`
+fn commit_failure() { this.commit_failure(#{}) }
+fn commit_failure(options) {
+    let reason = reading(this, options, |log| store::read_part(log, "Current")).leader?.commitStatus?.reason;
     if reason != "NothingToCommit" { reason }
 }
 
@@ -90,21 +89,30 @@ fn commit_failure() {
 ///
 /// `log.append(payload: any, options?: map) -> integer`
 ///
-/// Options: `wait`, `timeout`.
+/// This waits for a leader, but never sends the entry twice.
 /// Errors: `cluster.no_leader`; `agency.forbidden` for the log of a shard; those of `server.request`.
 fn append(payload) { this.append(payload, #{}) }
 fn append(payload, options) {
-    let options = options::checked(options, global::CHANGE_OPTIONS);
-    let request = #{ json: payload, timeout: options.timeout };
-    ask_leader(this, "POST", `insert?dontWaitForCommit=${!options.wait}`, request).index
+    let options = options::checked(options, operation::CHANGE_OPTIONS);
+    let log = this;
+
+    operation::changing(`the write to ${log}`, options, || {
+        let leader = established_leader(log);
+        let path = route(log, `insert?dontWaitForCommit=${!options.wait}`);
+        requests::once(leader, "POST", path, #{ json: payload, timeout: options.timeout }).result.index
+    })
 }
 
 /// Returns the payload of an entry; `()` for those that the log writes itself, such as the first of a term.
 ///
-/// `log.entry(index: integer) -> any`
+/// `log.entry(index: integer, options?: map) -> any`
 ///
 /// Errors: `cluster.no_leader`; `agency.bad_response` if there is no such entry; those of `server.request`.
-fn entry(index) { ask_leader(this, "GET", `entry/${index}`, #{}).payload }
+fn entry(index) { this.entry(index, #{}) }
+fn entry(index, options) {
+    let fetch = |log| requests::to_server(established_leader(log), "GET", route(log, `entry/${index}`), #{});
+    reading(this, options, fetch).result.payload
+}
 
 /// Adds a DB-server as a follower.
 ///
@@ -112,39 +120,39 @@ fn entry(index) { ask_leader(this, "GET", `entry/${index}`, #{}).payload }
 ///
 /// Options: `flags`, as for `set_flags`; `wait`; `timeout`. The supervision keeps the log of a shard at the replication
 /// factor of its collection, so use `jobs::move_shard` there.
-/// Errors: `cluster.unknown_server`; `log.already_a_participant`; `wait.timeout`.
+/// Errors: `cluster.unknown_server`; `log.already_a_participant`.
 /// arangosh equivalent: `agencyMgr.replicatedLogUpdateTargetParticipants`.
 fn add_participant(server) { this.add_participant(server, #{}) }
 fn add_participant(server, options) {
-    let options = options::checked(options, global::CHANGE_OPTIONS + #{ flags: #{} });
-    let log = this;
+    let options = options::checked(options, operation::CHANGE_OPTIONS + #{ flags: #{} });
+    let requested = specs::checked_flags(options.remove("flags"));
 
-    this.update_target(|target| {
-        target.participants[newcomer_id(log, target.participants, server)] = specs::checked_flags(options.flags);
+    change_part(this, "Target", options, |log, target| {
+        target.participants[newcomer_id(log, target.participants, server)] = requested;
         target
-    });
-    settle(this, options);
+    })
 }
 
 /// Removes a participant. If it is the leader, another one takes over first.
 ///
 /// `log.remove_participant(server: Server | string, options?: map) -> ()`
 ///
-/// Errors: `log.not_a_participant`; `wait.timeout`, for example if the write concern still needs this server.
+/// Errors: `log.not_a_participant`; `cluster.not_enough_servers` if the wait could not end, because the write concern
+/// needs this server.
 fn remove_participant(server) { this.remove_participant(server, #{}) }
 fn remove_participant(server, options) {
-    let options = options::checked(options, global::CHANGE_OPTIONS);
-    let log = this;
-
-    this.update_target(|target| {
+    change_part(this, "Target", options, |log, target| {
         let id = participant_id(log, target.participants, server);
         target.participants.remove(id);
         if target.leader == id {
             target.remove("leader");
         }
+        if options.wait != false && target.participants.len() < target.config.writeConcern {
+            let message = `the write concern of ${log} needs ${server}; add another participant first`;
+            throw errors::of_kind("cluster.not_enough_servers", message);
+        }
         target
-    });
-    settle(this, options);
+    })
 }
 
 /// Changes some flags of a participant, and keeps its other ones.
@@ -153,46 +161,31 @@ fn remove_participant(server, options) {
 ///
 /// `allowedAsLeader` lets the participant be elected, and `allowedInQuorum` makes it count towards the write concern.
 /// With `forced`, nothing is committed without this participant.
-/// Errors: `log.not_a_participant`; `argument.invalid` for an unknown flag; `wait.timeout`.
+/// Errors: `log.not_a_participant`; `argument.invalid` for an unknown flag.
 fn set_flags(server, changes) { this.set_flags(server, changes, #{}) }
 fn set_flags(server, changes, options) {
-    let options = options::checked(options, global::CHANGE_OPTIONS);
-    let log = this;
-
-    this.update_target(|target| {
+    change_part(this, "Target", options, |log, target| {
         let id = participant_id(log, target.participants, server);
         target.participants[id] = specs::checked_flags(target.participants[id] + changes);
         target
-    });
-    settle(this, options);
+    })
 }
 
 /// Makes a participant the leader, now and whenever it comes back from a failure; `()` withdraws this request.
 ///
 /// `log.set_leader(server: Server | string | (), options?: map) -> ()`
 ///
-/// Errors: `log.not_a_participant`; `wait.timeout`.
+/// Errors: `log.not_a_participant`.
 /// arangosh equivalent: `instanceManager.setLeader`, `unsetLeader`.
 fn set_leader(server) { this.set_leader(server, #{}) }
 fn set_leader(server, options) {
-    let options = options::checked(options, global::CHANGE_OPTIONS);
-    let log = this;
-
-    let target = this.update_target(|target| {
-        if server == () {
-            target.remove("leader");
-        } else {
+    change_part(this, "Target", options, server, |log, target| {
+        target.remove("leader");
+        if server != () {
             target.leader = participant_id(log, target.participants, server);
         }
         target
-    });
-
-    if options.wait && server != () {
-        wait_for(this, `${server} to lead ${this}`, options, |state| {
-            readiness::other_leader(log, state, target.leader) ?? readiness::problem(log, state) ?? true
-        });
-        remember_leader(this, target.leader);
-    }
+    })
 }
 
 /// Starts a new term with an election, which the same leader may win.
@@ -200,169 +193,177 @@ fn set_leader(server, options) {
 /// `log.bump_term(options?: map) -> ()`
 ///
 /// The election uses up one term. A log without a Target keeps its leader, as the supervision would not elect another.
-/// Errors: `wait.timeout`.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
 fn bump_term() { this.bump_term(#{}) }
 fn bump_term(options) {
-    let options = options::checked(options, global::CHANGE_OPTIONS);
-    let is_supervised = this.read().target != ();
-
-    this.update_plan(|plan| {
+    change_part(this, "Plan", options, |log, plan| {
         plan.currentTerm.term += 1;
-        if is_supervised {
+        if store::read_parts(log).target != () {
             plan.currentTerm.remove("leader");
         }
         plan
-    });
-    settle(this, options);
+    })
 }
 
-/// Starts a job of the supervision that changes participants and leader together, and returns the job.
+/// Starts one job of the supervision to `add` and `remove` participants and to set the `leader`, and returns it.
 ///
-/// `log.reconfigure(changes: map) -> Job`
+/// `log.reconfigure(options: map) -> Job`
 ///
-/// `changes` may have `add` and `remove`, which are arrays of servers, and a `leader`, which may be a server in `add`.
+/// Options: `add` and `remove`, which are arrays of servers; `leader`, which may be a server in `add`; `timeout`.
 /// Errors: `log.already_a_participant`, `log.not_a_participant` and `argument.invalid`, before the job is started.
 /// arangosh equivalent: `agencyMgr.createReconfigureJob`.
-fn reconfigure(changes) {
-    let changes = options::checked(changes, #{ add: [], remove: [], leader: () });
-
-    // The supervision accepts any id, so each operation is checked here against the result of those before it.
-    let participants = store::read_part(this, "Target").participants;
-    let operations = [];
-    for server in changes.add {
-        let id = newcomer_id(this, participants, server);
-        participants[id] = #{};
-        operations.push(#{ operation: "add-participant", participant: id });
-    }
-    for server in changes.remove {
-        let id = participant_id(this, participants, server);
-        participants.remove(id);
-        operations.push(#{ operation: "remove-participant", participant: id });
-    }
-    if changes.leader != () {
-        operations.push(#{ operation: "set-leader", participant: participant_id(this, participants, changes.leader) });
-    }
-
-    forget_leader(this);
-    jobs::get(store::add_job(this, operations), #{ cluster: this.cluster })
+fn reconfigure(options) {
+    let options = options::checked(options, operation::WAIT_OPTIONS + #{ add: [], remove: [], leader: () });
+    let log = this;
+    operation::changing(`the start of a job for ${log}`, options, || store::add_log_job(log, job_steps(log, options)))
 }
 
 /// Edits the Target directly, and returns what was written without waiting for its effect.
 ///
-/// `log.update_target(change: function) -> map`
+/// `log.update_target(change: function, options?: map) -> map`
 ///
 /// `change` gets the Target and returns the new one. It is called again if somebody else has written meanwhile.
-/// Errors: `log.bad_spec` for a result that servers could not read; `wait.timeout` after 30 s of conflicts.
+/// Errors: `log.bad_spec` for a result that servers could not read.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetTarget`, `replicatedLogSetTargetParticipantsConfig`.
-fn update_target(change) { update_part(this, "Target", change) }
+fn update_target(change) { this.update_target(change, #{}) }
+fn update_target(change, options) { edit_part(this, "Target", change, options) }
 
 /// Edits the Plan directly, as `update_target` edits the Target.
 ///
-/// `log.update_plan(change: function) -> map`
+/// `log.update_plan(change: function, options?: map) -> map`
 ///
 /// Servers take notice of new participants and flags only if `participantsConfig.generation` grows, and of a new leader
 /// only in a new term. The supervision reverts what contradicts the Target, unless the log was created `plan_only`.
 /// Errors: as for `update_target`.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetPlan`, `replicatedLogSetPlanTerm`, `replicatedLogSetPlanTermConfig`,
 /// `replicatedLogSetPlanParticipantsConfig`, `replicatedLogUpdatePlanParticipantsConfigParticipants`.
-fn update_plan(change) { update_part(this, "Plan", change) }
+fn update_plan(change) { this.update_plan(change, #{}) }
+fn update_plan(change, options) { edit_part(this, "Plan", change, options) }
 
 /// Removes the log from the agency, whereupon the servers delete its entries. A missing log is no error.
 ///
-/// `log.drop() -> ()`
+/// `log.drop(options?: map) -> ()`
 ///
 /// Errors: `log.unsupported` for the log of a shard.
 /// arangosh equivalent: `agencyMgr.replicatedLogDeleteTarget`, `replicatedLogDeletePlan`.
-fn drop() {
-    if !store::shards_of(this).is_empty() {
-        throw errors::of_kind("log.unsupported", `${this} replicates a shard; drop the collection instead`);
-    }
-    store::remove_parts(this, ["Target", "Plan", "Current"]);
+fn drop() { this.drop(#{}) }
+fn drop(options) {
+    let log = this;
+    operation::changing(`the removal of ${log}`, options::checked(options, operation::WAIT_OPTIONS), || {
+        if store::planned_shards(log.cluster, log.database).some(|shard| shard.log == `${log.id}`) {
+            throw errors::of_kind("log.unsupported", `${log} replicates a shard; drop the collection instead`);
+        }
+        store::remove_parts(log, ["Target", "Plan", "Current"])
+    })
 }
 
-/// Waits until the log has a healthy leader, all requested changes are committed, and all healthy followers work.
+/// Waits until the log has a leader and a quorum, all of its Target is committed, and all healthy followers work.
 ///
 /// `log.wait_until_ready(options?: map) -> ()`
 ///
-/// Option: `timeout`.
-/// Errors: `wait.timeout`, which says what was missing.
 /// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `replicatedLogLeaderEstablished`.
 fn wait_until_ready() { this.wait_until_ready(#{}) }
-fn wait_until_ready(options) { settle(this, options::checked(options, global::WAIT_OPTIONS) + #{ wait: true }); }
+fn wait_until_ready(options) { wait_for(this, `${this} to be ready`, options, |log| status_of(log).problem ?? true) }
 
-/// Waits until the log is ready under another leader, and returns that server.
+/// Waits until the log is ready under another leader than `former`, and returns that server.
 ///
-/// `log.wait_for_failover(options?: map) -> Server`
-///
-/// "Another" means other than the server last returned by `leader` or this function, or appointed by `set_leader`. If
-/// there is none, it means other than the currently planned leader. Option: `timeout`.
-/// Errors: `wait.timeout`.
-fn wait_for_failover() { this.wait_for_failover(#{}) }
-fn wait_for_failover(options) {
-    let options = options::checked(options, global::WAIT_OPTIONS);
-    let log = this;
-    let known = global::KNOWN_LEADERS;
-    let former = known[identity(this)] ?? specs::leader_of(store::read_part(this, "Plan"));
-
-    wait_for(this, `a failover of ${this}`, options, |state| {
-        if former != () && specs::leader_of(state.plan) == former {
-            return `${store::server_name(log, former)} is still the leader`;
+/// `log.wait_for_failover(former: Server | string, options?: map) -> Server`
+fn wait_for_failover(former) { this.wait_for_failover(former, #{}) }
+fn wait_for_failover(former, options) {
+    let successor = ();
+    wait_for(this, `a failover of ${this}`, options, |log| {
+        let status = status_of(log);
+        if status.leader == store::dbserver_id(log.cluster, former) {
+            return `${former} is still the leader`;
         }
-        readiness::problem(log, state) ?? true
+        successor = if status.problem == () { find_leader(log, status.leader) };
+        status.problem ?? true
     });
-    this.leader()
+    successor
 }
 
-/// Waits until a function accepts the state of the log.
+/// Waits until a function returns true for the result of `read`. Until then, it returns what it saw.
 ///
 /// `log.wait_until(check: function, options?: map) -> ()`
-///
-/// `check` gets the result of `read`. It returns true to end the wait, or else what it saw. Option: `timeout`.
-/// Errors: `wait.timeout`.
 fn wait_until(check) { this.wait_until(check, #{}) }
 fn wait_until(check, options) {
-    wait_for(this, `a state of ${this}`, options::checked(options, global::WAIT_OPTIONS), check);
+    wait_for(this, `a state of ${this}`, options, |log| {
+        let state = store::read_parts(log);
+        if state.target == () && state.plan == () { dropped(log) } else { check.call(state) }
+    })
 }
+
+private fn reading(log, options, action) { operation::reading(log, options, || action.call(log)) }
 
 private fn wait_for(log, goal, options, check) {
-    let agency = log.cluster.agency();
-    let polling = #{ label: goal, timeout: options.timeout, agency: agency, watch: store::paths(log) };
-    wait::poll(|| check.call(store::read_parts(log)), polling);
+    let watching = #{ label: goal, agency: log.cluster.agency(), watch: store::paths(log) };
+    wait::poll(|| check.call(log), options::checked(options, operation::WAIT_OPTIONS) + watching)
 }
 
-/// Waits until the log is ready, unless the option `wait` is false.
-private fn settle(log, options) {
-    if options.wait {
-        wait_for(log, `${log} to be ready`, options, |state| readiness::problem(log, state) ?? true);
+/// Writes `change(log, part)`, and waits until the log is ready, under `appointed` if that is given.
+private fn change_part(log, part, options, change) { change_part(log, part, options, (), change) }
+private fn change_part(log, part, options, appointed, change) {
+    let options = options::checked(options, operation::CHANGE_OPTIONS);
+    let write = || store::update_part(log, part, |old| specs::checked(log, part, change.call(log, old)));
+
+    operation::changing(`the change of ${log}`, options, write, |written| if options.wait {
+        wait_for(log, `${log} to be ready`, #{ timeout: options.timeout }, |log| {
+            let status = status_of(log);
+            let is_led = appointed == () || status.leader == written.leader;
+            status.problem ?? if is_led { true } else { `${appointed} is not healthy, or not allowed as leader` }
+        })
+    })
+}
+
+private fn edit_part(log, part, change, options) {
+    let write = || store::update_part(log, part, |old| specs::checked(log, part, change.call(old)));
+    operation::changing(`the change of ${log}`, options::checked(options, operation::WAIT_OPTIONS), write)
+}
+
+/// Returns the operations of a job. The supervision accepts any id, so each is checked against those before it.
+private fn job_steps(log, changes) {
+    let participants = store::read_part(log, "Target").participants;
+    let operations = [];
+    for server in changes.add {
+        let id = newcomer_id(log, participants, server);
+        participants[id] = #{};
+        operations.push(#{ operation: "add-participant", participant: id });
     }
+    for server in changes.remove {
+        let id = participant_id(log, participants, server);
+        participants.remove(id);
+        operations.push(#{ operation: "remove-participant", participant: id });
+    }
+    if changes.leader != () {
+        operations.push(#{ operation: "set-leader", participant: participant_id(log, participants, changes.leader) });
+    }
+    operations
 }
 
-private fn update_part(log, part, change) {
-    forget_leader(log);
-    store::update_part(log, part, |old| specs::checked(log, part, change.call(old)))
+private fn status_of(log) { store::status_of(log) ?? dropped(log) }
+
+private fn dropped(log) {
+    throw errors::of_kind("log.not_found", `${log} has been dropped`, #{ database: log.database, log_id: log.id });
 }
+
+private fn planned_flags(log) { specs::participants_of(store::read_part(log, "Plan")) }
 
 private fn find_servers(log, ids) { ids.map(|id| log.cluster.find(id)) }
 
-private fn planned_leader(log) {
-    let id = specs::leader_of(store::read_part(log, "Plan"));
+private fn find_leader(log, id) {
     if id == () {
         throw errors::of_kind("cluster.no_leader", `${log} has no leader now; wait_until_ready() waits for one`);
     }
     log.cluster.find(id)
 }
 
-/// A change by the script may bring another leader, which a later `wait_for_failover` must not take for a failover.
-private fn forget_leader(log) { remember_leader(log, ()); }
-
-private fn remember_leader(log, id) {
-    let known = global::KNOWN_LEADERS;
-    known[identity(log)] = id;
+/// Requests go to the leader itself, because a coordinator may not know of a new log or leader yet.
+private fn established_leader(log) {
+    let status = status_of(log);
+    find_leader(log, if status.readable == true { status.leader })
 }
 
-/// Logs of different clusters can have the same id.
-private fn identity(log) { `${log} at ${log.cluster.servers("agent")[0].url}` }
+private fn route(log, end) { `/_db/${js::encode_uri_component(log.database)}/_api/log/${log.id}/${end}` }
 
 /// Returns the id of a server that must be one of `participants`.
 private fn participant_id(log, participants, server) {
@@ -381,10 +382,4 @@ private fn newcomer_id(log, participants, server) {
         throw errors::of_kind("log.already_a_participant", `${server} is a participant of ${log} already`);
     }
     id
-}
-
-/// Sends a request to the leader itself, because a coordinator may not know of a new log or leader yet.
-private fn ask_leader(log, method, route, options) {
-    let path = `/_db/${js::encode_uri_component(log.database)}/_api/log/${log.id}/${route}`;
-    requests::to_server(planned_leader(log), method, path, options).result
 }

@@ -2,149 +2,173 @@
 //!
 //! Whatever concerns one server is its method; `agencysh doc server` lists those.
 
-import "agency/agents" as agents;
-import "agency/jobs" as jobs;
-import "agency/support/requests" as requests;
+import "agency/support/operation" as operation;
+import "agency/support/store" as store;
 import "options" as options;
 
 const ROLES_IN_START_ORDER = ["agent", "dbserver", "coordinator"];
-
-// A coordinator responds only when the supervision has changed its mode, which takes a while after an election.
-const MAINTENANCE_TIMEOUT_SECONDS = 120;
+const MAINTENANCE = "Supervision/Maintenance";
+const MAINTENANCE_SECONDS = 3600;
+const ROLLING_RESTART_SECONDS = 3600;
 
 /// Switches maintenance mode on or off. While it is on, the supervision neither fails servers over nor runs jobs.
 ///
 /// `servers::set_maintenance(on: boolean, options?: map) -> ()`
 ///
-/// The mode ends by itself after an hour. Option: `cluster` (the current one).
-/// Errors: `cluster.no_coordinator`; `agency.unauthorized` and `agency.forbidden`.
+/// The mode ends by itself after an hour. Options: `wait` (true), until the supervision has changed its mode; `timeout`
+/// (120 s); `cluster` (the current one).
+/// Errors: those of `agency.set` and `wait::poll`.
 /// arangosh equivalent: PUT `/_admin/cluster/maintenance`.
 ///
 /// ```rhai
-/// import "agency/servers" as servers;
 /// servers::set_maintenance(true);
 /// cluster::current().find("dbserver1").restart();
 /// servers::set_maintenance(false);
 /// ```
 fn set_maintenance(on) { set_maintenance(on, #{}) }
 fn set_maintenance(on, options) {
-    let cluster = options::checked(options, #{ cluster: () }).cluster ?? cluster::current();
-    let request = #{ json: if on { "on" } else { "off" }, timeout: global::MAINTENANCE_TIMEOUT_SECONDS };
-    requests::to_coordinator(cluster, "PUT", "/_admin/cluster/maintenance", request);
-    ()
+    let options = options::checked(options, operation::CHANGE_OPTIONS + #{ cluster: () });
+    let mode = if on { "Maintenance" } else { "Normal" };
+    let write = || {
+        let agency = operation::cluster_in(options).agency();
+        let end = store::timestamp_in(global::MAINTENANCE_SECONDS);
+        if on { agency.set(global::MAINTENANCE, end) } else { agency.remove(global::MAINTENANCE) }
+        agency
+    };
+
+    operation::changing("the switch of maintenance mode", options, write, |agency| {
+        if options.wait && operation::cluster_in(options).capabilities().supervision {
+            agency.wait_until("Supervision/State/Mode", |seen| (seen ?? mode) == mode, #{ timeout: options.timeout });
+        }
+        ()
+    })
 }
 
 /// Restarts the servers of a healthy cluster one by one, and lets the cluster recover after each. Returns them.
 ///
 /// `servers::rolling_restart(options?: map) -> array`
 ///
-/// A DB-server resigns its leaderships first, and maintenance mode is on while an agent or a DB-server is down. Both
-/// steps are left out if there is no coordinator, or if the mode is on already. Afterwards the mode is what it was
-/// before, even if a restart fails.
+/// A DB-server first resigns its leaderships if another one can take them, and maintenance mode is on while an agent or
+/// a DB-server is down. Both steps are left out if the mode is on already. However the call ends, the mode is put back,
+/// and a server that it has stopped is started.
 /// Options: `roles` (`["agent", "dbserver", "coordinator"]`); `upgrade` (false), to run a real arangod with
-/// `--database.auto-upgrade` before it starts again; `timeout` (120 s for each step); `cluster` (the current one).
-/// Errors: `wait.timeout`; `cluster.upgrade_failed`; those of `server.restart` and `job.wait_until_finished`.
+/// `--database.auto-upgrade` before it starts again; `timeout`, without which each wait may take 120 s and the whole
+/// call an hour; `cluster` (the current one).
+/// Errors: `cluster.not_ours`, before anything is changed; `cluster.upgrade_failed`; those of `server.restart` and
+/// `job.wait_until_finished`.
 /// arangosh equivalent: `instanceManager.upgradeCycleInstance()`.
 ///
 /// ```rhai
-/// import "agency/servers" as servers;
 /// servers::rolling_restart(#{ roles: ["coordinator"] });
 /// assert(cluster::current().find("coordinator1").reboot_id() > 1);
 /// ```
 fn rolling_restart() { rolling_restart(#{}) }
 fn rolling_restart(options) {
-    let defaults = #{ roles: global::ROLES_IN_START_ORDER, upgrade: false, timeout: 120, cluster: () };
+    let defaults = #{ roles: global::ROLES_IN_START_ORDER, upgrade: false, timeout: (), cluster: () };
     let options = options::checked(options, defaults);
-    let cluster = options.cluster ?? cluster::current();
     let limit = #{ timeout: options.timeout };
 
-    let servers = [];
-    for role in options.roles {
-        servers += cluster.servers(role);
-    }
-
-    cluster.wait_until_healthy(limit);
-    for server in servers {
-        if server.role == "coordinator" || !can_enter_maintenance(cluster) {
-            restart_one(server, options);
-        } else {
-            if server.role == "dbserver" {
-                jobs::resign_leadership(server).wait_until_finished(limit);
-            }
-            during_maintenance(cluster, || restart_one(server, options));
+    let check = || {
+        let cluster = operation::cluster_in(options);
+        if !cluster.capabilities().control {
+            let needs = "their topology file, and the permission to start programs";
+            throw errors::of_kind("cluster.not_ours", `this run cannot restart these servers: it needs ${needs}`);
         }
+        let servers = options.roles.map(|role| cluster.servers(role)).flat();
         cluster.wait_until_healthy(limit);
-    }
-    servers
+        servers
+    };
+
+    let total = limit + #{ total: options.timeout ?? global::ROLLING_RESTART_SECONDS };
+    operation::changing("the rolling restart", total, check, |servers| {
+        for server in servers {
+            restart_without_failover(server, options.upgrade, limit);
+            server.cluster.wait_until_healthy(limit);
+        }
+        servers
+    })
 }
 
 /// Resumes all suspended servers and restarts all that have ended. Returns them once they are healthy.
 ///
 /// `servers::revive_all(options?: map) -> array`
 ///
-/// Options: `timeout` (120 s for each server); `cluster` (the current one).
-/// Errors: `wait.timeout`; those of `server.resume` and `server.restart`.
+/// Options: `timeout` (120 s); `cluster` (the current one).
+/// Errors: those of `wait::poll`, `server.resume` and `server.restart`.
 /// arangosh equivalent: `instanceManager.reStartInstance()`, `instanceManager.continueServerWaitOk()`.
 ///
 /// ```rhai
-/// import "agency/servers" as servers;
 /// let server = cluster::current().find("dbserver1");
 /// server.kill();
 /// assert::equal(servers::revive_all(), [server]);
 /// ```
 fn revive_all() { revive_all(#{}) }
 fn revive_all(options) {
-    let options = options::checked(options, #{ timeout: 120, cluster: () });
-    let cluster = options.cluster ?? cluster::current();
+    let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
 
     // Role by role, because no agent is healthy without a quorum, and no other server starts without the agency.
-    let revived = [];
-    for role in global::ROLES_IN_START_ORDER {
-        let down = cluster.servers(role).filter(|server| server.state() != "running");
-        for server in down {
-            if server.state() == "suspended" { server.resume() } else { server.restart() }
-        }
-        for server in down {
-            server.wait_until_healthy(#{ timeout: options.timeout });
-        }
-        revived += down;
-    }
-    revived
+    operation::changing("the revival", options, || operation::cluster_in(options), |cluster| {
+        global::ROLES_IN_START_ORDER.map(|role| revive(cluster.servers(role), options.timeout)).flat()
+    })
 }
 
-private fn can_enter_maintenance(cluster) {
-    !cluster.servers("coordinator").is_empty() && !cluster.agency().exists("Supervision/Maintenance")
+private fn revive(servers, timeout) {
+    let down = servers.filter(|server| server.state() != "running");
+    for server in down {
+        if server.state() == "suspended" { server.resume() } else { server.restart() }
+    }
+    for server in down {
+        server.wait_until_healthy(#{ timeout: timeout });
+    }
+    down
 }
 
-/// Calls a function in maintenance mode, and ends the mode even if the function throws.
-private fn during_maintenance(cluster, action) {
-    try {
-        set_maintenance(true, #{ cluster: cluster });
-        action.call();
-    } catch (error) {
-        // The first error is the cause, and a second one must not hide it.
-        try {
-            set_maintenance(false, #{ cluster: cluster });
-        } catch (second_error) {
-            log::warn(`maintenance mode may still be on: ${errors::text(second_error)}`);
+private fn restart_without_failover(server, upgrade, limit) {
+    let cluster = server.cluster;
+    let location = limit + #{ cluster: cluster };
+    let restart = || {
+        if upgrade {
+            upgrade_data(server);
         }
-        throw error;
-    }
-    set_maintenance(false, #{ cluster: cluster });
-}
+        server.restart();
+        if server.role == "agent" {
+            agents::wait_until_ready(location);
+        }
+    };
+    let start_again = || if server.state() == "stopped" { server.restart() };
+    let down = #{ left_behind: `${server} may still be down; servers::revive_all() starts it` };
 
-private fn restart_one(server, options) {
-    if options.upgrade {
-        upgrade_data(server, options.timeout);
+    // Timestamps sort by time, and a value without an end, such as "on", sorts after them.
+    let end = wait::retry(|| cluster.agency().get(global::MAINTENANCE), limit);
+    if server.role == "coordinator" || `${end}` > store::timestamp_in(0) {
+        return errors::finally(restart, start_again, down);
     }
-    server.restart();
+
+    let eligible = wait::retry(|| store::eligible_servers(cluster), limit);
+    if server.id in eligible && eligible.len() > 1 {
+        jobs::resign_leadership(server, limit).wait_until_finished(limit);
+    }
+
+    // The end of the mode is the more urgent cleanup, but it may need the agent.
     if server.role == "agent" {
-        agents::wait_until_ready(#{ cluster: server.cluster, timeout: options.timeout });
+        during_maintenance(location, || errors::finally(restart, start_again, down));
+    } else {
+        errors::finally(|| during_maintenance(location, restart), start_again, down);
     }
+}
+
+private fn during_maintenance(location, action) {
+    let work = || {
+        set_maintenance(true, location);
+        action.call();
+    };
+    errors::finally(work, || set_maintenance(false, location + #{ wait: false }), #{
+        left_behind: "maintenance mode may prevent failovers for an hour; servers::set_maintenance(false) ends it",
+    });
 }
 
 /// Stops a real arangod and lets it upgrade its data. The emulator's servers have nothing to upgrade.
-private fn upgrade_data(server, timeout) {
+private fn upgrade_data(server) {
     let arangod = server.cluster.snapshot().options.arangod;
     if arangod == () {
         return;
@@ -152,7 +176,7 @@ private fn upgrade_data(server, timeout) {
 
     server.stop();
     let arguments = server.status().arguments + ["--database.auto-upgrade", "true"];
-    let status = process::run(arangod, arguments, #{ timeout: timeout });
+    let status = process::run(arangod, arguments);
     if status.status != "TERMINATED" || status.exit != 0 {
         let message = `the upgrade of ${server.name} failed: ${term::compact(status)}`;
         throw errors::of_kind("cluster.upgrade_failed", message, #{ server: server.name, exit_status: status });

@@ -333,11 +333,15 @@ fn getCollectionShardsAndLogs(db, collection) {
 ///
 /// `agency_mgr::bumpTermOfLogsAndWaitForConfirmation(database: string, collection: collection) -> ()`
 ///
-/// Errors: those of `recovery::recover`.
+/// Errors: those of `recovery::recover`. Unlike that function, this one also removes the leaders from the Target.
 fn bumpTermOfLogsAndWaitForConfirmation(database, collection) {
     let location = #{ cluster: cluster::current(), database: database };
-    recovery::recover(collection._name, location + #{ wait: false });
-    for log in recovery::logs_of(collection._name, location) {
+    let affected = recovery::logs_of(collection._name, location);
+    for log in affected {
+        log.set_leader((), #{ wait: false });
+        log.bump_term(#{ wait: false });
+    }
+    for log in affected {
         logs::wait_for_leader(log, || logs::not_established(log, (), []));
     }
 }
@@ -521,7 +525,7 @@ fn triggerLeaderElection(database, logId) {
 ///
 /// `agency_mgr::createReconfigureJob(database: string, logId: any, operations: List) -> integer`
 fn createReconfigureJob(database, logId, operations) {
-    store::add_job(logs::at(database, logId), values::data(operations))
+    parse_int(store::add_log_job(logs::at(database, logId), values::data(operations)).id)
 }
 
 /// Returns the default flags by server.

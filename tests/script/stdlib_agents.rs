@@ -65,7 +65,7 @@ fn md41_a_write_that_was_not_applied_is_an_error_even_with_status_200() {
 
     for action in [
         r#"operations::post(cluster.agency(), "write", [[#{ "/arango/x": 1 }]])"#,
-        "state::try_update(#{ x: 1 }, #{ cluster: cluster })",
+        "state::update(#{ x: 1 }, #{ cluster: cluster })",
     ] {
         let script = format!(
             r#"let cluster = cluster::adopt(#{{ agents: ["{}"] }});

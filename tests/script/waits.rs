@@ -171,8 +171,11 @@ fn m74_agents_with_different_leaders_or_without_a_response_are_not_ready() {
         ],
     ];
 
-    for (index, case) in cases.iter().enumerate() {
+    let kinds = ["wait.timeout"; 4]
+        .into_iter()
+        .chain(["http.timeout", "agency.bad_response"]);
+    for (case, kind) in cases.iter().zip(kinds) {
         let error = readiness_error(&network, case);
-        assert_eq!(error["kind"], "wait.timeout", "case {index}: {error}");
+        assert_eq!(error["kind"], kind, "{error}");
     }
 }

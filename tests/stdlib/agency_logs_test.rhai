@@ -62,6 +62,9 @@ fn test_m42_a_log_is_a_handle() {
     log.drop();
     assert::throws(|| logs::get(log.id), "log.not_found");
     assert::throws(|| log.leader(), "log.not_found");
+    assert::throws(|| log.wait_until_ready(), "log.not_found");
+    assert::throws(|| log.wait_for_failover("dbserver4"), "log.not_found");
+    assert::throws(|| log.wait_until(|state| state.plan.currentTerm.term > 1), "log.not_found");
 }
 
 fn test_m42_a_log_without_a_target_is_edited_in_the_plan() {
@@ -112,6 +115,11 @@ fn test_m52_md76_a_log_that_cannot_work_is_not_written() {
     assert::throws(|| logs::create(#{ replicationFactor: 4 }), "cluster.not_enough_servers");
     suspended.resume();
 
+    agency::current().push("Target/CleanedServers", suspended.id);
+    assert::throws(|| logs::create(#{ replicationFactor: 4 }), "cluster.not_enough_servers");
+    agency::current().pop("Target/CleanedServers");
+
+    assert::contains(assert::throws(|| logs::create(#{ database: "shop" })).message, "second map");
     assert::throws(|| logs::create(#{}, #{ database: "_system" }), "log.unsupported");
     assert::throws(|| logs::create(#{ writeConcern: 4 }), "argument.invalid");
     for options in [
@@ -158,7 +166,9 @@ fn test_md94_a_shard_moves_and_its_leader_resigns() {
     let joining = spare([shard.leader(), follower]);
     let list = `Plan/Collections/shop/${orders.id}/shards/${shard.name}`;
 
-    assert::throws(|| jobs::move_shard(shard, #{ to: shard.leader() }), "argument.invalid");
+    for options in [#{ to: shard.leader() }, #{ from: joining, to: follower }, #{ from: follower, to: follower }] {
+        assert::throws(|| jobs::move_shard(shard, options), "argument.invalid");
+    }
     jobs::move_shard(shard, #{ to: joining }).wait_until_finished();
     assert::equal(agency::current().get(list), [joining.id, follower.id]);
 
@@ -175,11 +185,12 @@ fn test_m62_m63_z1_all_logs_of_a_collection_get_a_new_term() {
     assert::equal(logs.map(|log| log.id), sheaves.map(|sheaf| sheaf.replicatedLog));
     assert::throws(|| logs[0].drop(), "log.unsupported");
     let terms = logs.map(|log| log.term());
+    let targets = logs.map(|log| log.read().target);
 
     recovery::recover(orders);
 
     for (log, index) in logs {
-        assert::equal(log.read().target.leader, ());
+        assert::equal(log.read().target, targets[index]);
         assert(log.read().current.leader.term > terms[index]);
     }
     orders.drop();
@@ -190,10 +201,10 @@ fn test_z2_a_failed_leader_is_replaced_and_stays_removed() {
     let log = logs::create(#{}, #{ leader: cluster::current().add_dbserver() });
     let leader = log.leader();
 
-    // The failover is over before the wait for it begins, and another handle has seen the former leader.
+    // The failover is over before the wait for it begins.
     leader.suspend();
     log.wait_until_ready();
-    assert(logs::get(log.id).wait_for_failover() != leader);
+    assert(logs::get(log.id).wait_for_failover(leader) != leader);
 
     log.remove_participant(leader);
     leader.remove();
@@ -206,15 +217,21 @@ fn test_z2_a_failed_leader_is_replaced_and_stays_removed() {
         assert(!agency.exists(`${path}/${leader.id}`), path);
     }
     leader.kill();
+    assert::throws(|| leader.wait_until_healthy(), "cluster.unknown_server");
     log.drop();
 }
 
-fn test_a_requested_change_of_the_leader_is_no_failover() {
+fn test_a_job_is_not_finished_while_its_leader_cannot_take_over() {
     let log = logs::create();
-    let former = log.leader();
-    log.reconfigure(#{ leader: log.participants().find(|server| server != former) }).wait_until_finished();
+    let follower = log.followers()[0];
+    log.set_flags(follower, #{ allowedAsLeader: false });
 
-    assert::throws(|| log.wait_for_failover(#{ timeout: 1 }), "wait.timeout");
+    let job = log.reconfigure(#{ leader: follower });
+    assert::throws(|| job.wait_until_finished(#{ timeout: 5 }), "wait.timeout");
+
+    log.set_flags(follower, #{ allowedAsLeader: true });
+    job.wait_until_finished();
+    assert(job in jobs::all(#{ state: "Finished" }) && job !in jobs::all(#{ state: ["ToDo", "Failed"] }));
     log.drop();
 }
 

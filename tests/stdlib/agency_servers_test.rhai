@@ -21,7 +21,6 @@ fn test_m61_suspended_and_stopped_servers_are_revived() {
     coordinator.stop();
     dbserver.suspend();
     dbserver.wait_until_failed();
-    assert::throws(|| servers::set_maintenance(true), "cluster.no_coordinator");
 
     assert::equal(servers::revive_all(), [dbserver, coordinator]);
     assert::equal([dbserver.health(), coordinator.health()], ["GOOD", "GOOD"]);
@@ -38,7 +37,7 @@ fn test_m68_a_rolling_restart_leaves_maintenance_mode_as_it_was() {
     }
 }
 
-fn test_m68_a_failed_restart_ends_maintenance_mode() {
+fn test_m68_a_restart_that_cannot_work_is_refused() {
     // Servers that are known only by their endpoints cannot be restarted.
     let endpoints = |role| cluster::current().servers(role).map(|server| server.endpoint);
     let foreign = cluster::adopt(#{ agents: endpoints.call("agent"), coordinators: endpoints.call("coordinator") });

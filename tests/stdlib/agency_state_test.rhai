@@ -23,7 +23,6 @@ fn test_m34_exactly_the_failed_preconditions_are_named() {
     let options = #{ preconditions: #{ a: #{ old: 1 }, b: #{ "in": 7 }, c: #{ oldNot: 2 } } };
     let failed = ["/arango/b", "/arango/c"];
 
-    assert::equal(state::try_update(#{ a: 2 }, options), #{ applied: false, index: (), failed: failed });
     let error = assert::throws(|| state::update(#{ a: 2 }, options), "agency.precondition_failed");
     assert::equal(error.context.failed, failed);
     assert::equal(agency::current().get("a"), 1);

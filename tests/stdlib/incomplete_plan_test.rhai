@@ -69,7 +69,7 @@ fn test_m43_m46_md65_the_first_missing_thing_is_reported() {
 
 fn test_m43_a_timeout_says_what_was_awaited_and_seen() {
     let error = assert::throws(|| the_log().wait_until_ready(#{ timeout: 0.2 }), "wait.timeout");
-    assert::matches(error.message, "log shop/7 to be ready.*it is not in Current");
+    assert::matches(error.message, "log shop/7 to be ready.*the leader A is not healthy");
 }
 
 fn test_m44_md64_participants_only_connect_during_an_election() {

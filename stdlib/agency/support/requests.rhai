@@ -2,8 +2,6 @@
 
 /// Sends a request to a server, and returns the parsed body of the response; `()` if it is empty.
 ///
-/// `requests::to_server(server: Server, method: string, path: string, options: map) -> any`
-///
 /// Errors: those of `server.request`; unless the status is 2xx, `agency.unauthorized`, `agency.forbidden`,
 /// `agency.precondition_failed` or `agency.bad_response`, with the status as `code`.
 fn to_server(server, method, path, options) {
@@ -18,13 +16,28 @@ fn to_server(server, method, path, options) {
         412 => "agency.precondition_failed",
         _ => "agency.bad_response",
     };
-    let message = `${method} ${path} failed on ${server.name} with status ${response.code}: ${response.body}`;
+    let reason = response.body;
+    try { reason = json::parse(reason).errorMessage ?? reason; } catch { }
+
+    let message = `${method} ${path} failed on ${server.name} with status ${response.code}: ${reason}`;
     throw errors::of_kind(kind, message, #{ op: method, path: path, body: response.body }) + #{ code: response.code };
 }
 
+/// Like `to_server`, for a request that must not be repeated: unless it was refused, the `outcome` of its error is
+/// "unknown".
+fn once(server, method, path, options) {
+    try {
+        return to_server(server, method, path, options);
+    } catch (error) {
+        let is_lost = error.kind != "http.unreachable" && error.context.server != ();
+        if is_lost || (error.code ?? 0) >= 500 {
+            error.context.outcome = "unknown";
+        }
+        throw error;
+    }
+}
+
 /// Like `to_server`, for the first coordinator that can be reached.
-///
-/// `requests::to_coordinator(cluster: Cluster, method: string, path: string, options: map) -> any`
 ///
 /// Errors: `cluster.no_coordinator` if none is running; those of `to_server`.
 fn to_coordinator(cluster, method, path, options) {

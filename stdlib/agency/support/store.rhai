@@ -1,10 +1,12 @@
-//! Reads and writes the agency keys that describe replicated logs.
+//! Reads and writes the agency keys that describe replicated logs and jobs.
 //!
 //! A `part` is "Target", "Plan" or "Current". Each write raises the version of its part in the same transaction, which
 //! makes the servers read it.
 
-import "agency/state" as state;
-import "wait" as wait;
+export const JOB_STATES = ["ToDo", "Pending", "Finished", "Failed"];
+
+/// Returns the handle of a job, whether it exists or not.
+fn job_handle(cluster, id) { new_handle("Job", `job ${id}`, #{ cluster: cluster, id: `${id}` }) }
 
 /// Returns the handle of a log, whether it exists or not.
 fn log_handle(cluster, database, id) {
@@ -36,52 +38,79 @@ fn read_part(log, part) {
     value
 }
 
+/// Returns the `problem`, `leader` and so on that `model.logs` gives for a log, or `()` if it has been dropped.
+fn status_of(log) {
+    let model = model::read(log.cluster, paths(log) + shard_paths(`/${log.database}`));
+    if model.get(`Plan/Databases/${log.database}`) != () {
+        model.logs().get(0) ?? if model.get(path(log, "Target")) != () { #{ problem: "it is not in the Plan" } }
+    }
+}
+
+/// Sends one transaction that also increments `versions`, and returns its log index. It throws as `state::update` does.
+fn commit(agency, changes, versions, preconditions) {
+    let context = #{ op: "update", key: changes.keys().join(", ") };
+    for version in versions {
+        changes[version] = #{ op: "increment" };
+    }
+
+    let response = agency.write([[changes, preconditions]]);
+    if response.applied {
+        return response.results[0];
+    }
+    if response.code != 412 {
+        let message = `the agency did not apply the change of ${context.key} (status ${response.code})`;
+        throw errors::of_kind("agency.not_applied", message, context);
+    }
+
+    // The response does not say which preconditions have failed, so evaluate them on the current tree.
+    context.failed = agency.preview([[changes, preconditions]]).failed.to_array();
+    let paths = if context.failed.is_empty() { "a value that has changed since" } else { context.failed.join(", ") };
+    throw errors::of_kind("agency.precondition_failed", `precondition failed for ${paths}`, context);
+}
+
 /// Creates or replaces a part.
-fn set_part(log, part, value) { state::update(assignment(log, part, value), bumping(log, [part])); () }
+fn set_part(log, part, value) { write_parts(log, [part], #{ op: "set", "new": value }, #{}) }
+
+/// Removes parts in one transaction.
+fn remove_parts(log, parts) { write_parts(log, parts, #{ op: "delete" }, #{}) }
 
 /// Replaces a part with the result of calling `change` on it, and returns the new value. No concurrent write is lost.
 fn update_part(log, part, change) {
-    let value = ();
-    let compare_and_swap = || {
+    wait::retry(|| {
         let old = read_part(log, part);
-        value = change.call(old);
+        let value = change.call(old);
 
-        let options = bumping(log, [part]) + #{ preconditions: #{} };
-        options.preconditions[path(log, part)] = #{ old: old };
-        if state::try_update(assignment(log, part, value), options).applied { true } else { "another write came first" }
-    };
-
-    wait::poll(compare_and_swap, #{ label: `a change of the ${part} of ${log}`, timeout: 30 });
-    value
+        let unchanged = #{};
+        unchanged[path(log, part)] = #{ old: old };
+        write_parts(log, [part], #{ op: "set", "new": value }, unchanged);
+        value
+    }, #{ label: `a write to the ${part} of ${log}`, kinds: ["agency.precondition_failed"] })
 }
 
-/// Removes parts in one transaction.
-fn remove_parts(log, parts) {
-    let operations = #{};
-    for part in parts {
-        operations[path(log, part)] = #{ op: "delete" };
-    }
-    state::update(operations, bumping(log, parts));
-    ()
+/// Reserves an id. An id that is reserved and never used does no harm, so this is repeated after any lost response.
+fn new_id(cluster) {
+    wait::retry(|| cluster.agency().unique_id(), #{ label: "a new id", kinds: ["agency.unknown_outcome"] })
 }
 
-/// Writes a job that reconfigures a log, and returns its id.
-fn add_job(log, operations) {
+/// Writes a job, and returns it. A coordinator could do that, too, but only the agency client can tell whether a write
+/// without a response was applied.
+fn add_job(cluster, record) {
+    let job = job_handle(cluster, new_id(cluster));
+    cluster.agency().set(`Target/ToDo/${job.id}`, record + #{ jobId: job.id });
+    job
+}
+
+/// Writes a job that reconfigures a log, and returns it.
+fn add_log_job(log, operations) {
     if type_of(operations) != "array" || operations.is_empty() {
         throw errors::of_kind("argument.invalid", `a job needs at least one change of ${log}`);
     }
-
-    let agency = log.cluster.agency();
-    let id = agency.unique_id();
-    agency.set(`Target/ToDo/${id}`, #{
-        type: "reconfigureReplicatedLog",
-        jobId: `${id}`,
-        database: log.database,
-        logId: log.id,
-        operations: operations,
-    });
-    id
+    let record = #{ type: "reconfigureReplicatedLog", database: log.database, logId: log.id, operations: operations };
+    add_job(log.cluster, record)
 }
+
+/// Returns the time some seconds from now as the supervision writes it, without fractions.
+fn timestamp_in(seconds) { `${time::iso8601(time::now() + seconds).split(".")[0]}Z` }
 
 /// Lists the ids of the logs that are in Target or Plan, in ascending order.
 fn log_ids(cluster, database) {
@@ -92,21 +121,32 @@ fn log_ids(cluster, database) {
     ids
 }
 
-/// Reads the shards and logs in the Plan of one database, or of all databases if it is `()`, as a `Model`.
-fn plan_model(cluster, database) {
-    let sections = ["Databases", "Collections", "CollectionGroups", "ReplicatedLogs"];
+/// Lists the shards of one database, or of all databases if it is `()`, as `model.shards` describes them.
+fn planned_shards(cluster, database) {
     let suffix = if database == () { "" } else { `/${database}` };
-    model::read(cluster.agency(), sections.map(|section| `Plan/${section}${suffix}`))
+    model::read(cluster, shard_paths(suffix) + [`Plan/ReplicatedLogs${suffix}`]).shards()
 }
 
 /// Returns the id of the log that replicates the named shard, or `()`.
 fn log_id_of_shard(cluster, database, name) {
-    let id = plan_model(cluster, database).shards().find(|shard| shard.name == name)?.log;
+    let id = planned_shards(cluster, database).find(|shard| shard.name == name)?.log;
     if id != () { parse_int(id) }
 }
 
-/// Lists the shards that a log replicates, as `model.shards` describes them.
-fn shards_of(log) { plan_model(log.cluster, log.database).shards().filter(|shard| shard.log == `${log.id}`) }
+/// Lists the ids of the DB-servers that may get new shards and logs.
+fn eligible_servers(cluster) {
+    model::read(cluster, ["Plan/DBServers"]).servers().filter(|server| server.accepts_shards).map(|server| server.id)
+}
+
+/// Returns `count` of the eligible servers at random.
+fn random_servers(cluster, count) {
+    let ids = eligible_servers(cluster);
+    if ids.len() < count {
+        let message = `the log needs ${count} DB-servers, but only ${ids.len()} are healthy and accept new replicas`;
+        throw errors::of_kind("cluster.not_enough_servers", message, #{ wanted: count, available: ids });
+    }
+    random::shuffle(ids).extract(0, count)
+}
 
 /// Throws unless an argument is a `Shard`.
 fn check_shard(shard) {
@@ -130,10 +170,13 @@ fn server_name(log, id) { `${log.cluster.servers("dbserver").find(|server| serve
 
 private fn path(log, part) { `${part}/ReplicatedLogs/${log.database}/${log.id}` }
 
-private fn assignment(log, part, value) {
-    let operations = #{};
-    operations[path(log, part)] = #{ op: "set", "new": value };
-    operations
-}
+private fn shard_paths(suffix) { ["Databases", "Collections", "CollectionGroups"].map(|name| `Plan/${name}${suffix}`) }
 
-private fn bumping(log, parts) { #{ cluster: log.cluster, bump: parts.map(|part| `${part}/Version`) } }
+private fn write_parts(log, parts, operation, preconditions) {
+    let changes = #{};
+    for part in parts {
+        changes[path(log, part)] = operation;
+    }
+    commit(log.cluster.agency(), changes, parts.map(|part| `${part}/Version`), preconditions);
+    ()
+}

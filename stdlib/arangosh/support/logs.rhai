@@ -6,7 +6,6 @@
 //! assert::equal(logs::at("shop", "7").id, 7);
 //! ```
 
-import "agency/support/readiness" as readiness;
 import "agency/support/requests" as requests;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
@@ -26,7 +25,7 @@ fn at(database, id) {
 }
 
 /// Returns the ids of the given number of random DB-servers, 3 if the number is `()`.
-fn pick(count) { readiness::random_servers(cluster::current(), count ?? 3) }
+fn pick(count) { store::random_servers(cluster::current(), count ?? 3) }
 
 /// Creates a log in Target, and waits for its leader and for a report of each server in `awaited`.
 fn create(database, config, participants, state_type, awaited) {
@@ -41,7 +40,7 @@ fn create_in_plan(database, config, participants) {
     store::set_part(log, "Plan", specs::plan(log, config, participants, participants[0], "black-hole"));
 
     let summary = summary_when(log, participants, || not_ready(log, 1, participants, participants[0]));
-    summary + #{ remaining: readiness::healthy_servers(log.cluster).filter(|id| id !in participants) }
+    summary + #{ remaining: store::eligible_servers(log.cluster).filter(|id| id !in participants) }
 }
 
 /// Returns why the participants do not work in a term under `leader`, or `()` if they do. `leader` may be `()`.
@@ -50,24 +49,24 @@ fn not_ready(log, term, participants, leader) {
     let is_election = specs::leader_of(state.plan) == ();
     let local_states = if is_election { ["Connecting", "ServiceOperational"] } else { ["ServiceOperational"] };
 
-    let problem = readiness::missing_part(state)
-        ?? readiness::late_participant(log, state, participants, term, local_states);
+    let problem = missing_part(state)
+        ?? late_participant(log, state, participants, term, local_states);
     if problem != () || leader == () {
         return problem;
     }
     if state.current.leader?.serverId != leader {
         return `${leader} is not the leader in Current`;
     }
-    readiness::unestablished_leader(state, term)
+    unestablished_leader(state, term)
 }
 
 /// Returns why no leader is established in a term, or `()` if one is. A term of `()` means the planned term.
 fn not_established(log, term, participants) {
     let state = store::read_parts(log);
-    readiness::missing_part(state)
-        ?? readiness::late_participant(log, state, participants, term, ())
+    missing_part(state)
+        ?? late_participant(log, state, participants, term, ())
         ?? if term == () && specs::leader_of(state.plan) == () { "the planned term has no leader" }
-        ?? readiness::unestablished_leader(state, term ?? state.plan.currentTerm.term)
+        ?? unestablished_leader(state, term ?? state.plan.currentTerm.term)
 }
 
 /// Creates or replaces the Target or the Plan.
@@ -102,7 +101,7 @@ fn request_leader(log, method, suffix) {
 
 /// Returns the `shards` of the collection with a name or an id, and the ids of their logs as `shardsToLogs`.
 fn of_collection(database, collection) {
-    let shards = store::plan_model(cluster::current(), database).shards();
+    let shards = store::planned_shards(cluster::current(), database);
     shards.retain(|shard| collection in [shard.collection, shard.collection_id]);
     if shards.is_empty() && !servers::agency().exists(`Plan/Collections/${database}/${collection}`) {
         throw errors::of_kind("recovery.collection_not_found", `database ${database} has no collection ${collection}`);
@@ -129,3 +128,41 @@ private fn summary_when(log, participants, problem) {
     let followers = participants.filter(|id| id != leader);
     #{ logId: log.id, servers: participants, leader: leader, term: plan.currentTerm.term, followers: followers }
 }
+
+/// Checks that the log is in Plan and Current.
+private fn missing_part(state) {
+    if state.plan == () {
+        "it is not in the Plan"
+    } else if state.current == () {
+        "it is not in Current"
+    } else if state.plan.currentTerm?.term == () {
+        "the Plan has no term"
+    }
+}
+
+/// Checks that a leader has committed an entry in `term` or later. Current keeps the report of a former leader.
+private fn unestablished_leader(state, term) {
+    let leader = state.current.leader;
+    if !is_at_least(leader?.term, term) || leader.leadershipEstablished != true {
+        `no leader is established in term ${term}`
+    }
+}
+
+/// Checks that servers have reached a term and are in one of the given local states; `()` accepts any term or state.
+private fn late_participant(log, state, servers, term, local_states) {
+    for id in servers {
+        let local = state.current.localStatus?[id];
+        let problem = if local == () {
+            "has not reported yet"
+        } else if term != () && !is_at_least(local.term, term) {
+            `has not reached term ${term}`
+        } else if local_states != () && local.state !in local_states {
+            `is ${local.state}, not ${local_states[0]}`
+        };
+        if problem != () {
+            return `${store::server_name(log, id)} ${problem}`;
+        }
+    }
+}
+
+private fn is_at_least(number, minimum) { type_of(number) == "i64" && number >= minimum }

@@ -417,15 +417,17 @@ pub mod natives {
     /// `cluster.capabilities() -> map`
     ///
     /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals`
-    /// (servers are processes), `control` (servers can be suspended, stopped and started) and `faults`
+    /// (servers are processes), `control` (this run can suspend, stop and start servers) and `faults`
     /// (`partition`, `cut`, `delay`, `lose_responses`, `power_off`); each value is a boolean.
     ///
     /// ```rhai
     /// let can = cluster::current().capabilities();
     /// assert(can.control && can.coordinator_api && !can.collections);
     /// ```
-    fn capabilities(cluster: &mut Cluster) -> Result<Dynamic> {
-        Ok(rhai::serde::to_dynamic(cluster.backend().capabilities())?)
+    fn capabilities(run: &Run, cluster: &mut Cluster) -> Result<Dynamic> {
+        let mut capabilities = cluster.backend().capabilities();
+        capabilities.control &= require_control(run, cluster).is_ok();
+        Ok(rhai::serde::to_dynamic(capabilities)?)
     }
 
     /// Starts another DB-server, and returns it once it is GOOD.
