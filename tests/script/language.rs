@@ -234,3 +234,22 @@ fn an_endless_recursion_is_an_error() {
     let fits = r#"fn fits(n) { if n > 0 { fits(n - 1) } else { "fits" } } print(fits(250));"#;
     assert_eq!(printed(fits).unwrap(), "fits\n");
 }
+
+#[test]
+fn a_caught_error_has_the_kind_of_an_uncaught_one() {
+    let host = agencysh::Host::builder().build().unwrap();
+    for code in [
+        "1 / 0",
+        "[1][2]",
+        "nothing()",
+        "this.x",
+        "import `nowhere` as m;",
+        "throw #{ error: true, message: `no` }",
+    ] {
+        let uncaught = host.eval(&format!("fn f() {{ {code} }} f()")).unwrap_err();
+        let caught = host
+            .eval(&format!("fn f() {{ {code} }} assert::throws(|| f()).kind"))
+            .unwrap();
+        assert_eq!(caught.value.to_string(), uncaught.kind(), "{code}");
+    }
+}

@@ -18,7 +18,13 @@ impl CaughtError {
         let map = match error.script_error().map(EvalAltResult::unwrap_inner) {
             Some(EvalAltResult::ErrorRuntime(thrown, _)) => normalize(into_plain(thrown.clone())),
             Some(other) if other.is_catchable() => {
-                NativeError::without_number("script.engine", ErrorName::Error, other.to_string()).to_map()
+                let message = other.to_string();
+                NativeError::without_number(
+                    agencysh_runtime::EngineError::kind_of(&message),
+                    ErrorName::Error,
+                    message,
+                )
+                .to_map()
             }
             None if error.stop().is_none_or(|stop| !stop.ends_run()) => error.to_map(),
             _ => return Err(error),

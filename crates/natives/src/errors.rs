@@ -93,8 +93,12 @@ pub(super) mod natives {
         let message = map.get("message").and_then(|text| text.clone().into_string().ok());
         // This is the map that `catch` produces for one of Rhai's own errors.
         if map.contains_key("error") && map.contains_key("message") {
-            let message = EngineError::from_caught(&error).map(|error| error.message).or(message);
-            return plain("script.engine", message.unwrap_or_default())
+            let engine_error = EngineError::from_caught(&error);
+            let kind = engine_error
+                .as_ref()
+                .map_or("script.thrown", |error| EngineError::kind_of(&error.message));
+            let message = engine_error.map(|error| error.message).or(message);
+            return plain(kind, message.unwrap_or_default())
                 .with_context("engine", map)
                 .to_map();
         }

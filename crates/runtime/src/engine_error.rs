@@ -57,6 +57,20 @@ impl EngineError {
         })
     }
 
+    /// The kind under which an uncaught error with this message is reported. Only the message tells it, because Rhai
+    /// names every error inside of a function `ErrorInFunctionCall`.
+    pub fn kind_of(message: &str) -> &'static str {
+        const KINDS: [(&str, &str); 5] = [
+            ("Function not found", "script.unknown_function"),
+            ("Variable not found", "script.unknown_variable"),
+            ("Module not found", "script.unknown_module"),
+            ("Data race", "script.data_race"),
+            ("'this' not bound", "script.unbound_this"),
+        ];
+        let known = KINDS.into_iter().find(|(start, _)| message.starts_with(start));
+        known.map_or("script.failed", |(_, kind)| kind)
+    }
+
     /// Line and column, as the engine has them.
     pub fn position(&self) -> Position {
         match (u16::try_from(self.line), u16::try_from(self.column)) {
