@@ -119,6 +119,8 @@ impl HttpClient {
             .clamp(control.request_timeout(request.timeout.unwrap_or(self.options.timeout)))
             .min(MAX_TIMEOUT);
         if timeout.is_zero() {
+            // The deadline may have passed since the caller checked it.
+            control.check().map_err(HttpError::Stopped)?;
             return Err(HttpError::NoTimeLeft { url: request.url });
         }
 
