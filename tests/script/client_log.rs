@@ -69,6 +69,7 @@ fn secrets_are_not_logged() {
         http::post("{url}/a?token=SECRET", "SECRET", #{{ headers: #{{ cookie: "SECRET" }} }});
         let agency = agency::connect(#{{ endpoints: "{url}", jwt_token: "SECRET", timeout: 1 }});
         assert::throws(|| agency.get("SECRET"));
+        assert::throws(|| wait::poll(|| "SECRET", #{{ attempts: 2 }}));
         assert::throws(|| agency.request("GET", "/_api/agency/config?token=SECRET"));
         "#
     );
@@ -80,6 +81,7 @@ fn secrets_are_not_logged() {
         "{log}"
     );
     assert!(log.contains("retrying GET /_api/agency/config,"), "{log}");
+    assert!(log.contains("{agencycomm} waiting for the condition"), "{log}");
     assert!(!log.contains("SECRET"), "{log}");
 }
 

@@ -154,8 +154,13 @@ impl Wait {
         let pause = self.backoff.pause(number - 1, control.environment().random());
         let pause = control.operation_remaining().map_or(pause, |left| left.min(pause));
 
-        let (label, seen, seconds) = (&self.label, obstacle.text(), pause.as_secs_f64());
-        let line = format!("waiting for {label}: attempt {number} saw {seen}; pausing for {seconds:.3} s");
+        // What was seen may be a secret, and the message of an error may quote one.
+        let outcome = match obstacle {
+            Obstacle::Seen(_) => "not yet".to_owned(),
+            Obstacle::Error(error) => error.kind(),
+        };
+        let (label, seconds) = (&self.label, pause.as_secs_f64());
+        let line = format!("waiting for {label}, attempt {number}: {outcome}; pausing for {seconds:.3} s");
         log(run, LogLevel::Debug, "agencycomm", &line.into())?;
 
         let paused = match &mut self.changes {
