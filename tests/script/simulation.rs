@@ -241,3 +241,27 @@ fn a_loop_notices_the_deadline_of_its_script_at_the_same_virtual_time() {
     assert!((0.26..0.27).contains(&seconds.as_f64().unwrap()), "{seconds}");
     assert_eq!(run(script), seconds);
 }
+
+#[test]
+fn inspecting_a_silent_agency_ends_by_the_timeout() {
+    run(r#"
+        let agency = agency::current();
+        for agent in cluster::current().servers("agent") { cluster::current().delay(agent, 1000); }
+        let options = #{ timeout: 2 };
+        let output = #{ output: fs::temp_dir() };
+        for (action, number) in [
+            || model::read(agency, options),
+            || model::read(cluster::current(), ["Plan"], options),
+            || model::read_paths(["Plan"], options),
+            || doctor::events(agency, options),
+            || dump::agency(agency, options + output),
+            || dump::if_not_yet(agency, "forced", options + output),
+        ] {
+            let start = time::monotonic();
+            try { action.call(); } catch {}
+            let seconds = time::monotonic() - start;
+            assert(seconds >= 1.0 && seconds < 3.0, `action ${number} took ${seconds} s`);
+        }
+        fs::remove_dir_all(output.output, true);
+    "#);
+}

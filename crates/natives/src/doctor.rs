@@ -34,6 +34,15 @@ pub fn check_finding_id(id: &str) -> Result<(), UnknownFinding> {
     })
 }
 
+fn events_of(source: &Source) -> Result<Dynamic> {
+    let mut recorder = EventRecorder::default();
+    if let Some(gap) = source.history(&mut |revision| recorder.observe(revision))? {
+        let message = gap.to_string();
+        return Err(NativeError::without_number("doctor.no_log", ErrorName::Error, message));
+    }
+    Ok(from_json(json!(recorder.events())))
+}
+
 #[natives("doctor")]
 pub mod natives {
     /// Finds the problems of a cluster, the worst first, as `agencysh doctor --format json` prints them.
@@ -70,11 +79,11 @@ pub mod natives {
 
     /// Tells what has happened to a cluster, the oldest first, as `agencysh events --format json` prints it.
     ///
-    /// `doctor::events(source: Agency | Dump) -> array`
+    /// `doctor::events(source: Agency | Dump, options?: map) -> array`
     ///
     /// Each event is a map of `index` and `last_index` in the agency's log; `time`; `kind`, such as `server-failed` or
     /// `leader-changed`; `severity` (`error`, `warning`, `notice`); `text`; and the arrays `servers` (ids),
-    /// `collections` (such as `shop/orders`) and `jobs`.
+    /// `collections` (such as `shop/orders`) and `jobs`. Option for an agency: `timeout`.
     /// Errors: `argument.type` (number 10); `doctor.no_log` if the leader's log cannot be read to its end; those of
     /// `agency.read` and `dump.log`.
     ///
@@ -84,20 +93,14 @@ pub mod natives {
     /// let event = doctor::events(agency).find(|event| event.kind == "lock-stale");
     /// assert::equal(event.text, "shard s17 is locked by job 9001, which is not running");
     /// ```
-    fn events(run: &Run, source: Dynamic) -> Result<Dynamic> {
-        let source = if let Some(agency) = source.read_lock::<AgencyClient>() {
-            Source::Live(agency.clone())
+    #[options("timeout")]
+    fn events(run: &Run, source: Dynamic, options: CallOptions) -> Result<Dynamic> {
+        if let Some(agency) = source.read_lock::<AgencyClient>() {
+            crate::agency::within_timeout(&agency, &options, |agency| events_of(&Source::Live(agency.clone())))
         } else if let Some(dump) = source.read_lock::<Dump>() {
-            Source::of_dump(dump.clone(), None, run.control.clone())
+            events_of(&Source::of_dump(dump.clone(), None, run.control.clone()))
         } else {
-            return Err(NativeError::wrong_type("the source must be an Agency or a Dump"));
-        };
-
-        let mut recorder = EventRecorder::default();
-        if let Some(gap) = source.history(&mut |revision| recorder.observe(revision))? {
-            let message = gap.to_string();
-            return Err(NativeError::without_number("doctor.no_log", ErrorName::Error, message));
+            Err(NativeError::wrong_type("the source must be an Agency or a Dump"))
         }
-        Ok(from_json(json!(recorder.events())))
     }
 }

@@ -14,7 +14,7 @@ use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
 use serde_json::{Value as Json, json};
 
-use crate::agency::current_client;
+use crate::agency::{current_client, strings, within_timeout};
 use crate::dump::{open_dump_with, read_part};
 
 /// A cluster at one moment.
@@ -169,7 +169,7 @@ fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
 }
 
 /// Reads these paths, or else the whole tree, and adds what the backend knows about the servers.
-fn snapshot_of_cluster(cluster: &Cluster, wanted: &[ImmutableString]) -> Result<Snapshot> {
+fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[ImmutableString]) -> Result<Snapshot> {
     let wanted: Vec<&str> = match wanted {
         [] => vec![paths::ROOT],
         _ => wanted
@@ -178,7 +178,7 @@ fn snapshot_of_cluster(cluster: &Cluster, wanted: &[ImmutableString]) -> Result<
             .chain(paths::SERVER_STATE)
             .collect(),
     };
-    let tree = Tree::new(cluster.agency()?.read_value(&wanted)?);
+    let tree = Tree::new(agency.read_value(&wanted)?);
 
     let down = cluster
         .servers()?
@@ -199,12 +199,13 @@ pub mod natives {
 
     /// Reads a cluster once, from an agency or a dump, into the model that `doctor` and the repairs use.
     ///
-    /// `model::read(source: Agency | Cluster | Dump | map, paths?: array) -> Model`
+    /// `model::read(source: Agency | Cluster | Dump | map, paths?: array, options?: map) -> Model`
     ///
     /// A map is a tree with `arango` in it, such as the result of `agency.read`. If `paths` are given, only these are
     /// read from an agency. If the leader cannot be read, another agent's copy of the tree is used.
     /// A `Cluster` is read only from the leader, always with the state of its DB-servers and coordinators, and without
     /// that of its agents. A server that is known not to run is BAD, even before the supervision has noticed.
+    /// Option: `timeout`.
     /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
     ///
     /// ```rhai
@@ -212,17 +213,23 @@ pub mod natives {
     /// assert::equal(cluster.get("Plan/Databases/_system/name"), "_system");
     /// assert::equal(model::read(agency::current(), ["Plan"]).get("Sync"), ());
     /// ```
-    fn read(run: &Run, source: Dynamic, paths: Option<Array>) -> Result<Model> {
-        let paths = paths
-            .unwrap_or_default()
-            .into_iter()
-            .map(|path| argument::string(&path, "a path"));
-        let paths = paths.collect::<Result<Vec<_>>>()?;
+    #[options("timeout")]
+    fn read(run: &Run, source: Dynamic, paths: Option<Dynamic>, options: CallOptions) -> Result<Model> {
+        let (paths, options) = match paths {
+            Some(map) if map.is_map() => (Vec::new(), CallOptions::new(map.try_cast::<Map>(), &["timeout"])?),
+            Some(paths) => (strings(&paths, "a path")?, options),
+            None => (Vec::new(), options),
+        };
 
         let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
-            Source::Live(agency.clone()).snapshot_of(&paths.iter().map(ImmutableString::as_str).collect::<Vec<_>>())?
+            let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
+            within_timeout(&agency, &options, |agency| {
+                Ok(Source::Live(agency.clone()).snapshot_of(&paths)?)
+            })?
         } else if let Some(cluster) = source.read_lock::<Cluster>() {
-            snapshot_of_cluster(&cluster, &paths)?
+            within_timeout(&cluster.agency()?, &options, |agency| {
+                snapshot_of_cluster(&cluster, agency, &paths)
+            })?
         } else if let Some(dump) = source.read_lock::<Dump>() {
             snapshot_of_dump(run, &dump)?
         } else if let Some(map) = source.read_lock::<Map>() {
@@ -245,15 +252,15 @@ pub mod natives {
     ///
     /// The first or the last of the `arguments` may be a dump instead of a path. Options: `dump` (a file), `at` (a log
     /// index or a time in the dump, as a string), `agent` (whose tree to read from the dump; the leader by default),
-    /// `fallback` (the path to read if none is given; "/"). Returns the `paths`, a `tree` that contains at least these
-    /// paths, and `gap`: `()`, or why the tree is an agent's own copy, which may be stale.
+    /// `fallback` (the path to read if none is given; "/"), `timeout`. Returns the `paths`, a `tree` that contains at
+    /// least these paths, and `gap`: `()`, or why the tree is an agent's own copy, which may be stale.
     /// Errors: `usage.dump`, `usage.at`, `usage.agent`; those of `agency.read`.
     ///
     /// ```rhai
     /// let read = model::read_paths(["Plan/Version"]);
     /// assert::equal([read.tree.arango.Plan.Version, read.gap], [1, ()]);
     /// ```
-    #[options("dump", "at", "agent", "fallback")]
+    #[options("dump", "at", "agent", "fallback", "timeout")]
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
         let run = &NativeContext::of(ctx)?;
         let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
@@ -278,7 +285,9 @@ pub mod natives {
 
         let (tree, gap) = match open_source(run, dump.as_deref(), at)? {
             Source::Dump(dump) => dump.tree(agent.as_deref())?,
-            live @ Source::Live(_) => live.read(&paths.iter().map(String::as_str).collect::<Vec<_>>())?,
+            Source::Live(agency) => within_timeout(&agency, &options, |agency| {
+                Ok(Source::Live(agency.clone()).read(&paths.iter().map(String::as_str).collect::<Vec<_>>())?)
+            })?,
         };
         Ok(Map::from([
             ("paths".into(), paths.into()),

@@ -167,10 +167,10 @@ fn invalid_arguments_are_rejected_before_any_request() {
         ("dump::agency(7)", "Cluster or an Agency"),
         ("dump::if_not_yet(a, \"boredom\")", "shutdown, test_failed or forced"),
         (
-            "dump::if_not_yet(a, \"forced\", #{ timeout: 1 })",
-            "unknown option 'timeout'",
+            "dump::if_not_yet(a, \"forced\", #{ reason: 1 })",
+            "unknown option 'reason'",
         ),
-        ("dump::diff(1, 2)", "unless it is a Dump"),
+        ("dump::diff(1, 2)", "a path or the result of dump::agency"),
         ("dump::open(dir + \"/none\")", "cannot read the dump"),
     ] {
         let error = run(&host, &folder, &server.url, script).unwrap_err();

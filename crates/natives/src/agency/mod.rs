@@ -84,7 +84,7 @@ fn without_agent(agent: Option<Dynamic>, options: CallOptions) -> Result<(Option
 }
 
 /// One string, or an array of strings.
-fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
+pub(crate) fn strings(value: &Dynamic, subject: &str) -> Result<Vec<ImmutableString>> {
     match value.read_lock::<Array>() {
         Some(items) => items.iter().map(|item| argument::string(item, subject)).collect(),
         None => Ok(vec![argument::string(value, subject)?]),

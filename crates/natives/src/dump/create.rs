@@ -19,7 +19,15 @@ use serde_json::{Map as JsonMap, Value, json};
 use crate::cluster::identifier;
 
 /// Options of all functions that take a dump.
-pub(super) const COMMON_OPTIONS: &[&str] = &["output", "number", "format", "request_timeout", "test", "secrets"];
+pub(super) const COMMON_OPTIONS: &[&str] = &[
+    "output",
+    "number",
+    "format",
+    "request_timeout",
+    "timeout",
+    "test",
+    "secrets",
+];
 
 /// Further options of `dump::if_not_yet`.
 const IF_NOT_YET_OPTIONS: &[&str] = &["one_test_timeout", "dump_agency_on_error", "dump_agency_on_shutdown"];
@@ -32,9 +40,12 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
     let agent = agent.map(identifier).transpose()?;
     let source = DumpSource::from_dynamic(run, agency)?;
     let mut dump = dump_options(run, options, &source, options.string("reason")?)?;
-    dump.total_timeout = options.duration("timeout")?.unwrap_or(dump.total_timeout);
+    dump.total_timeout = options.timeout()?.unwrap_or(dump.total_timeout);
 
-    let (client, mut agents) = source.agents(&run.control)?;
+    // Finding the agents counts towards the timeout, and may take half of it.
+    let limit = run.control.independent_after(dump.total_timeout);
+    let (client, mut agents) = source.agents(&limit.independent_after(dump.total_timeout / 2))?;
+    dump.total_timeout = limit.clamp(dump.total_timeout);
     if let Some(agent) = agent {
         let known = agents.iter().map(|known| &*known.name).collect::<Vec<_>>().join(", ");
         let url = Endpoint::parse(&agent).map_or_else(|_| agent.clone(), |endpoint| endpoint.url());
@@ -234,7 +245,7 @@ pub mod natives {
     /// `dump::if_not_yet(cluster: Cluster | Agency, reason: string, options?: map) -> map | ()`
     ///
     /// `reason` is `shutdown` or `forced` (one dump each), or `test_failed` (one for each `test`). Options as for
-    /// `dump::agency` without `timeout` and `reason`, and `one_test_timeout` (900 s; the dump takes at most a tenth of
+    /// `dump::agency` without `reason`, and `one_test_timeout` (900 s; the default `timeout` is a tenth of
     /// it, and never more than 90 s), `dump_agency_on_error` (the cluster's, or true; false disables all dumps),
     /// `dump_agency_on_shutdown` (the cluster's, or true). Returns `()` when there is nothing to do. A failed dump may
     /// be retried.
@@ -271,7 +282,7 @@ pub mod natives {
 
         let test_timeout = options.duration("one_test_timeout")?.unwrap_or(DEFAULT_TEST_TIMEOUT);
         let mut dump = dump_options(run, &options, &source, Some(reason.to_owned()))?;
-        dump.total_timeout = failure_dump_timeout(test_timeout);
+        dump.total_timeout = options.timeout()?.unwrap_or_else(|| failure_dump_timeout(test_timeout));
 
         // A dump is often taken because the script's deadline has passed, so only the run's deadline applies.
         run.control.check_run()?;

@@ -117,7 +117,7 @@ pub mod natives {
     /// assert::equal(dump::open(taken).tree().arango.Test.password, "***");
     /// assert::equal(dump::diff(taken, taken.archive), []);
     /// ```
-    #[options(COMMON_OPTIONS, "timeout", "reason")]
+    #[options(COMMON_OPTIONS, "reason")]
     fn agency(run: &Run, agency: Dynamic, options: CallOptions) -> Result<Map> {
         create::dump(run, &agency, None, &options)
     }
@@ -137,7 +137,7 @@ pub mod natives {
     /// assert::equal(taken.files.len(), 4);
     /// assert(fs::exists(taken.archive + "/manifest.json"));
     /// ```
-    #[options(COMMON_OPTIONS, "timeout", "reason")]
+    #[options(COMMON_OPTIONS, "reason")]
     fn agent(run: &Run, agency: Dynamic, agent: Dynamic, options: CallOptions) -> Result<Map> {
         create::dump(run, &agency, Some(&agent), &options)
     }
