@@ -2,7 +2,9 @@
 //!
 //! `arango::reconnect` selects another server. Properties and definitions use ArangoDB's names; options use snake_case.
 //! An error of the server has the kind `arango.error`, its number as `error_num`, and the HTTP status as `code`. A
-//! request waits for up to `arango::timeout()`, even during a failover, and is never repeated.
+//! request waits for up to `arango::timeout()`, even during a failover, and is never repeated. Each function and
+//! method that sends requests has the option `timeout`, in seconds for all of them together. After `arango.timeout`, a
+//! change may or may not have been made.
 //!
 //! The emulator has no transactions, views, analyzers and tasks, and it neither explains nor tracks queries.
 //!
@@ -25,73 +27,99 @@ fn name() { arango::database() }
 
 /// Changes the current database.
 ///
-/// `db::use_database(database: string) -> ()`
+/// `db::use_database(database: string, options?: map) -> ()`
 ///
 /// Errors: 1228 if it does not exist; nothing has changed then.
-fn use_database(name) { send("db", "_useDatabase", [name]); () }
+fn use_database(name) { use_database(name, #{}) }
+fn use_database(name, options) { send("db", "_useDatabase", [name], options); () }
 
 /// Creates a database; `properties` include `replicationFactor` and `replicationVersion`.
 ///
-/// `db::create_database(name: string, properties?: map) -> ()`
+/// `db::create_database(name: string, properties?: map, options?: map) -> ()`
 fn create_database(name) { create_database(name, #{}) }
-fn create_database(name, properties) { send("db", "_createDatabase", [name, properties]); () }
+fn create_database(name, properties) { create_database(name, properties, #{}) }
+fn create_database(name, properties, options) {
+    adapter::check_maps("db::create_database(name, properties, options)", properties, options, []);
+    send("db", "_createDatabase", [name, properties], options);
+    ()
+}
 
 /// Drops a database.
 ///
-/// `db::drop_database(database: string) -> ()`
-fn drop_database(name) { send("db", "_dropDatabase", [name]); () }
+/// `db::drop_database(database: string, options?: map) -> ()`
+fn drop_database(name) { drop_database(name, #{}) }
+fn drop_database(name, options) { send("db", "_dropDatabase", [name], options); () }
 
 /// Lists the names of the databases.
 ///
-/// `db::databases() -> array`
-fn databases() { send("db", "_databases", []) }
+/// `db::databases(options?: map) -> array`
+fn databases() { databases(#{}) }
+fn databases(options) { send("db", "_databases", [], options) }
 
 /// Returns the properties of the current database.
 ///
-/// `db::properties() -> map`
-fn properties() { send("db", "_properties", []) }
+/// `db::properties(options?: map) -> map`
+fn properties() { properties(#{}) }
+fn properties(options) { send("db", "_properties", [], options) }
 
 /// Creates a collection and returns it; its methods are in `db/collection`.
 ///
 /// `db::create(name: string, properties?: map, options?: map) -> Collection`
 ///
 /// `properties` include `numberOfShards`, `replicationFactor`, and `type`, which is 3 for edges.
-/// Options: `wait_for_sync_replication`, `enforce_replication_factor`; both are true by default.
+/// Options: `database` (the current one); `wait_for_sync_replication` and `enforce_replication_factor` (true).
+/// Errors: `argument.invalid` for an option among the properties, or the reverse.
 fn create(name) { create(name, #{}, #{}) }
 fn create(name, properties) { create(name, properties, #{}) }
 fn create(name, properties, options) {
-    let options = adapter::options(options, ["enforce_replication_factor", "wait_for_sync_replication"]);
-    adapter::collection(handle("db", "_create", [name, properties, properties?.type, options]))
+    let known = ["database", "enforce_replication_factor", "wait_for_sync_replication"];
+    adapter::check_maps("db::create(name, properties, options)", properties, options, known);
+    let sent = adapter::options(options, known);
+    sent.remove("database");
+    let arguments = [name, properties, properties?.type, sent];
+    adapter::collection(in_database(options, |limit| handle("db", "_create", arguments, limit)))
 }
 
-/// Returns the collection with a name or an id.
+/// Returns the collection with a name or an id, in the current database or that of the option `database`.
 ///
-/// `db::collection(collection: string) -> Collection`
+/// `db::collection(collection: string, options?: map) -> Collection`
 ///
 /// Errors: 1203 if there is none.
-fn collection(name) {
-    let existing = handle("db", "_collection", [name]);
-    adapter::collection(existing ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `collection '${name}'`))
+fn collection(name) { collection(name, #{}) }
+fn collection(collection_name, options) {
+    errors::check_options(options, ["database", "timeout"]);
+    in_database(options, |limit| {
+        let existing = handle("db", "_collection", [collection_name], limit);
+        adapter::collection(existing ?? missing(`collection '${collection_name}'`))
+    })
 }
 
 /// Lists the names of the collections, including system collections.
 ///
-/// `db::collections() -> array`
-fn collections() { send("db", "_collections", []).map(|collection| collection._name) }
+/// `db::collections(options?: map) -> array`
+fn collections() { collections(#{}) }
+fn collections(options) { send("db", "_collections", [], options).map(|collection| collection._name) }
 
-/// Drops a collection; a missing one is no error.
+/// Drops a collection, in the current database or that of the option `database`; a missing one is no error.
 ///
-/// `db::drop(collection: Collection | string) -> ()`
-fn drop(collection) {
-    if type_of(collection) == "Collection" { collection.drop() } else { send("db", "_drop", [collection]) }
+/// `db::drop(collection: Collection | string, options?: map) -> ()`
+fn drop(target) { drop(target, #{}) }
+fn drop(target, options) {
+    if type_of(target) == "Collection" {
+        return target.drop(options);
+    }
+
+    errors::check_options(options, ["database", "timeout"]);
+    in_database(options, |limit| send("db", "_drop", [target], limit))
 }
 
 /// Returns the document with an id, `NAME/KEY`.
 ///
-/// `db::document(id: string) -> map`
+/// `db::document(id: string, options?: map) -> map`
 ///
 /// Errors: 1202 if there is none.
-fn document(id) { send("db", "_document", [id]) }
+fn document(id) { document(id, #{}) }
+fn document(id, options) { send("db", "_document", [id], options) }
 
 /// Runs an AQL query, and returns all rows.
 ///
@@ -101,7 +129,9 @@ fn document(id) { send("db", "_document", [id]) }
 /// `profile`, `fail_on_warning`, `allow_dirty_reads`.
 fn query(text) { query(text, #{}, #{}) }
 fn query(text, bind_vars) { query(text, bind_vars, #{}) }
-fn query(text, bind_vars, options) { cursor(text, take(bind_vars), options).rest() }
+fn query(text, bind_vars, options) {
+    adapter::rows(js::require("arangosh/db"), "_query", text, take(bind_vars), options)
+}
 
 /// Like `query`, but returns a cursor, for rows one by one and for statistics; its methods are in `db/cursor`.
 ///
@@ -114,31 +144,37 @@ fn cursor(text, bind_vars, options) {
 
 /// Returns `plan`, `warnings` and `stats` of a query without running it.
 ///
-/// `db::explain(text: string, bind_vars?: map) -> map`
+/// `db::explain(text: string, bind_vars?: map, options?: map) -> map`
 fn explain(text) { explain(text, #{}) }
-fn explain(text, bind_vars) {
-    adapter::value(handle("db", "_createStatement", [#{ query: text, bindVars: bind_vars }]), "explain", [])
+fn explain(text, bind_vars) { explain(text, bind_vars, #{}) }
+fn explain(text, bind_vars, options) {
+    let statement = handle("db", "_createStatement", [#{ query: text, bindVars: bind_vars }], #{});
+    adapter::value(statement, "explain", [], options)
 }
 
 /// Checks the syntax of a query, and returns `bindVars`, `collections` and `ast`.
 ///
-/// `db::parse(text: string) -> map`
-fn parse(text) { send("db", "_parse", [text]) }
+/// `db::parse(text: string, options?: map) -> map`
+fn parse(text) { parse(text, #{}) }
+fn parse(text, options) { send("db", "_parse", [text], options) }
 
 /// Lists the running queries.
 ///
-/// `db::running_queries() -> array`
-fn running_queries() { send("aql/queries", "current", []) }
+/// `db::running_queries(options?: map) -> array`
+fn running_queries() { running_queries(#{}) }
+fn running_queries(options) { send("aql/queries", "current", [], options) }
 
 /// Lists the slow queries.
 ///
-/// `db::slow_queries() -> array`
-fn slow_queries() { send("aql/queries", "slow", []) }
+/// `db::slow_queries(options?: map) -> array`
+fn slow_queries() { slow_queries(#{}) }
+fn slow_queries(options) { send("aql/queries", "slow", [], options) }
 
 /// Kills a running query.
 ///
-/// `db::kill_query(id: string) -> ()`
-fn kill_query(id) { send("aql/queries", "kill", [id]); () }
+/// `db::kill_query(id: string, options?: map) -> ()`
+fn kill_query(id) { kill_query(id, #{}) }
+fn kill_query(id, options) { send("aql/queries", "kill", [id], options); () }
 
 /// Begins a stream transaction; its methods are in `db/transaction`.
 ///
@@ -149,14 +185,15 @@ fn kill_query(id) { send("aql/queries", "kill", [id]); () }
 fn begin(collections) { begin(collections, #{}) }
 fn begin(collections, options) {
     let spec = adapter::options(options, global::TRANSACTION_OPTIONS) + #{ collections: collections };
-    let object = handle("db", "_createTransaction", [spec]);
+    let object = handle("db", "_createTransaction", [spec], adapter::limit_of(options));
     new_handle("Transaction", `transaction ${object._id}`, #{ id: object._id, _handle: object })
 }
 
 /// Lists `id` and `state` of the stream transactions.
 ///
-/// `db::transactions() -> array`
-fn transactions() { send("db", "_transactions", []) }
+/// `db::transactions(options?: map) -> array`
+fn transactions() { transactions(#{}) }
+fn transactions(options) { send("db", "_transactions", [], options) }
 
 /// Runs the text of a JavaScript function as a transaction in the server, and returns its result.
 ///
@@ -165,97 +202,134 @@ fn transactions() { send("db", "_transactions", []) }
 /// The other arguments are as for `begin`; the option `params` is the argument of the function.
 fn execute_transaction(collections, action) { execute_transaction(collections, action, #{}) }
 fn execute_transaction(collections, action, options) {
-    let options = adapter::options(options, global::TRANSACTION_OPTIONS + ["params"]);
-    send("db", "_executeTransaction", [options + #{ collections: collections, action: action }])
+    let spec = adapter::options(options, global::TRANSACTION_OPTIONS + ["params"]);
+    spec += #{ collections: collections, action: action };
+    send("db", "_executeTransaction", [spec], adapter::limit_of(options))
 }
 
 /// Creates a view.
 ///
-/// `db::create_view(name: string, type: string, properties?: map) -> ()`
+/// `db::create_view(name: string, type: string, properties?: map, options?: map) -> ()`
 fn create_view(name, type) { create_view(name, type, #{}) }
-fn create_view(name, type, properties) { send("db", "_createView", [name, type, properties]); () }
+fn create_view(name, type, properties) { create_view(name, type, properties, #{}) }
+fn create_view(name, type, properties, options) {
+    adapter::check_maps("db::create_view(name, type, properties, options)", properties, options, []);
+    send("db", "_createView", [name, type, properties], options);
+    ()
+}
 
 /// Lists the names of the views.
 ///
-/// `db::views() -> array`
-fn views() { send("db", "_views", []).map(|view| view._name) }
+/// `db::views(options?: map) -> array`
+fn views() { views(#{}) }
+fn views(options) { send("db", "_views", [], options).map(|view| view._name) }
 
 /// Returns the properties of a view, after applying any `changes`.
 ///
-/// `db::view_properties(name: string, changes?: map) -> map`
+/// `db::view_properties(name: string, changes?: map, options?: map) -> map`
 ///
 /// Errors: 1203 if there is no such view.
 fn view_properties(name) { view_properties(name, ()) }
-fn view_properties(name, changes) {
-    let view = handle("db", "_view", [name]) ?? missing(errors::ARANGO_DATA_SOURCE_NOT_FOUND, `view '${name}'`);
-    adapter::value(view, "properties", [changes])
+fn view_properties(name, changes) { view_properties(name, changes, #{}) }
+fn view_properties(view_name, changes, options) {
+    adapter::check_maps("db::view_properties(name, changes, options)", changes, options, []);
+    adapter::within(options, || {
+        let existing = handle("db", "_view", [view_name], #{});
+        let view = existing ?? missing(`view '${view_name}'`);
+        adapter::value(view, "properties", [changes])
+    })
 }
 
 /// Drops a view; a missing one is no error.
 ///
-/// `db::drop_view(name: string) -> ()`
-fn drop_view(name) { send("db", "_dropView", [name]) }
+/// `db::drop_view(name: string, options?: map) -> ()`
+fn drop_view(name) { drop_view(name, #{}) }
+fn drop_view(name, options) { send("db", "_dropView", [name], options) }
 
 /// Creates an analyzer, and returns its definition.
 ///
-/// `db::create_analyzer(name: string, type: string, properties?: map, features?: array) -> map`
+/// `db::create_analyzer(name: string, type: string, properties?: map, features?: array, options?: map) -> map`
 fn create_analyzer(name, type) { create_analyzer(name, type, (), ()) }
 fn create_analyzer(name, type, properties) { create_analyzer(name, type, properties, ()) }
-fn create_analyzer(name, type, properties, features) { send("analyzers", "save", [name, type, properties, features]) }
+fn create_analyzer(name, type, properties, features) { create_analyzer(name, type, properties, features, #{}) }
+fn create_analyzer(name, type, properties, features, options) {
+    send("analyzers", "save", [name, type, properties, features], options)
+}
 
 /// Lists the definitions of the analyzers.
 ///
-/// `db::analyzers() -> array`
-fn analyzers() { send("analyzers", "toArray", []).map(|analyzer| analyzer._data) }
+/// `db::analyzers(options?: map) -> array`
+fn analyzers() { analyzers(#{}) }
+fn analyzers(options) { send("analyzers", "toArray", [], options).map(|analyzer| analyzer._data) }
 
 /// Drops an analyzer that is not in use.
 ///
-/// `db::drop_analyzer(name: string) -> ()`
-fn drop_analyzer(name) { send("analyzers", "remove", [name]) }
+/// `db::drop_analyzer(name: string, options?: map) -> ()`
+fn drop_analyzer(name) { drop_analyzer(name, #{}) }
+fn drop_analyzer(name, options) { send("analyzers", "remove", [name], options) }
 
 /// Creates a user.
 ///
-/// `db::create_user(name: string, password: string) -> ()`
-fn create_user(name, password) { send("users", "save", [name, password]); () }
+/// `db::create_user(name: string, password: string, options?: map) -> ()`
+fn create_user(name, password) { create_user(name, password, #{}) }
+fn create_user(name, password, options) { send("users", "save", [name, password], options); () }
 
 /// Lists `user`, `active` and `extra` of all users.
 ///
-/// `db::users() -> array`
-fn users() { send("users", "all", []) }
+/// `db::users(options?: map) -> array`
+fn users() { users(#{}) }
+fn users(options) { send("users", "all", [], options) }
 
 /// Sets the access level of a user for a database: "rw", "ro" or "none".
 ///
-/// `db::grant(user: string, database: string, level: string) -> ()`
-fn grant(user, database, level) { send("users", "grantDatabase", [user, database, level]); () }
+/// `db::grant(user: string, database: string, level: string, options?: map) -> ()`
+fn grant(user, database, level) { grant(user, database, level, #{}) }
+fn grant(user, database, level, options) { send("users", "grantDatabase", [user, database, level], options); () }
 
 /// Removes a user.
 ///
-/// `db::drop_user(name: string) -> ()`
-fn drop_user(name) { send("users", "remove", [name]) }
+/// `db::drop_user(name: string, options?: map) -> ()`
+fn drop_user(name) { drop_user(name, #{}) }
+fn drop_user(name, options) { send("users", "remove", [name], options) }
 
 /// Registers a task, whose `command` is JavaScript that runs in the server, and returns its description.
 ///
-/// `db::create_task(definition: map) -> map`
-fn create_task(definition) { send("tasks", "register", [definition]) }
+/// `db::create_task(definition: map, options?: map) -> map`
+fn create_task(definition) { create_task(definition, #{}) }
+fn create_task(definition, options) { send("tasks", "register", [definition], options) }
 
 /// Lists the tasks.
 ///
-/// `db::tasks() -> array`
-fn tasks() { send("tasks", "get", []) }
+/// `db::tasks(options?: map) -> array`
+fn tasks() { tasks(#{}) }
+fn tasks(options) { send("tasks", "get", [], options) }
 
 /// Removes a task.
 ///
-/// `db::drop_task(id: string) -> ()`
-fn drop_task(id) { send("tasks", "unregister", [id]); () }
+/// `db::drop_task(id: string, options?: map) -> ()`
+fn drop_task(id) { drop_task(id, #{}) }
+fn drop_task(id, options) { send("tasks", "unregister", [id], options); () }
 
 /// Calls a function of a module of `arangosh`, and returns the result as maps and arrays.
-private fn send(library, method, arguments) { adapter::value(js::require("arangosh/" + library), method, arguments) }
+private fn send(library, method, arguments, limit) {
+    adapter::value(js::require("arangosh/" + library), method, arguments, limit)
+}
 
 /// Like `send`, for a result that is an object with methods.
-private fn handle(library, method, arguments) { adapter::handle(js::require("arangosh/" + library), method, arguments) }
+private fn handle(library, method, arguments, limit) {
+    adapter::handle(js::require("arangosh/" + library), method, arguments, limit)
+}
+
+/// Calls `action` in the database of the options, with their timeout as the argument.
+private fn in_database(options, action) {
+    let current = name();
+    arango::set_database(options.database ?? current);
+    errors::finally(|| action.call(adapter::limit_of(options)), || arango::set_database(current))
+}
 
 /// Throws the error that the server has for something that does not exist.
-private fn missing(number, description) {
-    let error = errors::make(number, `there is no ${description} in database '${name()}'`);
+private fn missing(description) {
+    let message = `there is no ${description} in database '${name()}'`;
+    let error = errors::make(errors::ARANGO_DATA_SOURCE_NOT_FOUND, message);
     throw error + #{ kind: "arango.error", code: 404 };
 }

@@ -5,6 +5,12 @@
 //! assert::equal(adapter::options(#{ return_new: true }, ["return_new"]), #{ returnNew: true });
 //! ```
 
+// These are recognized among the options even without a capital letter, such as `write_concern`.
+const COMMON_PROPERTIES = [
+    "numberOfShards", "replicationFactor", "replicationVersion", "schema", "shardKeys", "sharding", "type",
+    "waitForSync", "writeConcern",
+];
+
 const QUERY_OPTIONS = [
     "allow_dirty_reads", "batch_size", "cache", "count", "fail_on_warning", "full_count", "max_runtime", "memory_limit",
     "optimizer", "profile", "stream", "ttl",
@@ -12,19 +18,73 @@ const QUERY_OPTIONS = [
 
 /// Calls a method on an arangosh object, and returns the result as maps and arrays.
 ///
-/// `adapter::value(object: Object, method: string, arguments: array) -> any`
+/// `adapter::value(object: Object, method: string, arguments: array, limit?: map) -> any`
 ///
+/// `limit` is as for `within`.
 /// Errors: those of the method, as maps; `arango.error` for the errors of a server.
 fn value(object, method, arguments) { js::plain(handle(object, method, take(arguments))) }
+fn value(object, method, arguments, limit) { js::plain(handle(object, method, take(arguments), limit)) }
 
 /// Like `value`, for a method whose result is an object with methods of its own.
 ///
-/// `adapter::handle(object: Object, method: string, arguments: array) -> any`
+/// `adapter::handle(object: Object, method: string, arguments: array, limit?: map) -> any`
 fn handle(object, method, arguments) {
     try {
         return js::defined(js::apply_method(object, method, js::value(take(arguments))));
     } catch (error) {
         throw if type_of(error) == "Object" && error.errorNum != () { arango_error(error) } else { error };
+    }
+}
+fn handle(object, method, arguments, limit) { within(limit, || handle(object, method, take(arguments))) }
+
+/// Calls `action` once; the only option in `limit` is a `timeout` for all its requests together.
+///
+/// `adapter::within(limit: map, action: function) -> any`
+///
+/// Errors: `argument.invalid` for another option; those of `action`.
+fn within(limit, action) {
+    errors::check_options(limit, ["timeout"]);
+    if limit.timeout == () {
+        return action.call();
+    }
+
+    // The option may be longer than the timeout of the connection.
+    let usual = arango::timeout();
+    let attempt = || {
+        arango::set_timeout(limit.timeout);
+        errors::finally(action, || arango::set_timeout(usual))
+    };
+    wait::retry(attempt, limit + #{ attempts: 1 })
+}
+
+/// Returns the part of an operation's options that `within` takes.
+///
+/// `adapter::limit_of(given: map) -> map`
+fn limit_of(given) { #{ timeout: given.timeout } }
+
+/// Checks that a call has ArangoDB's properties in one map, and the options in `known` and `timeout` in the other.
+///
+/// `adapter::check_maps(usage: string, properties: map | (), given: map, known: array) -> ()`
+///
+/// Errors: `argument.invalid`, which quotes `usage`. A server would ignore a misplaced key.
+fn check_maps(usage, properties, given, known) {
+    let option_names = (known + ["timeout"]).map(|name| camel_case(name));
+    let invalid = |problem| errors::of_kind("argument.invalid", `${problem} of ${usage}`);
+
+    for key in properties?.keys() ?? [] {
+        if camel_case(key) in option_names {
+            throw invalid.call(`'${key}' is no property: it belongs in the options`);
+        }
+        if key != camel_case(key) {
+            throw invalid.call(`'${key}' is not ArangoDB's spelling: write '${camel_case(key)}' in the properties`);
+        }
+    }
+
+    for key in given.keys() {
+        let is_property = key != key.to_lower() || camel_case(key) in global::COMMON_PROPERTIES;
+        if is_property && !(camel_case(key) in option_names) {
+            throw invalid.call(`'${key}' is no option: write '${camel_case(key)}' in the properties`);
+        }
     }
 }
 
@@ -40,28 +100,41 @@ fn collection(object) {
 ///
 /// `adapter::cursor(owner: Object, method: string, text: string, bind_vars: map, given_options: map) -> Cursor`
 fn cursor(owner, method, text, bind_vars, given_options) {
-    let object = handle(owner, method, [text, take(bind_vars), options(given_options, global::QUERY_OPTIONS)]);
-    new_handle("Cursor", "cursor", #{ _handle: object })
+    let arguments = [text, take(bind_vars), options(given_options, global::QUERY_OPTIONS)];
+    new_handle("Cursor", "cursor", #{ _handle: handle(owner, method, take(arguments), limit_of(given_options)) })
+}
+
+/// Like `cursor`, but returns all rows; the timeout covers all batches.
+///
+/// `adapter::rows(owner: Object, method: string, text: string, bind_vars: map, given_options: map) -> array`
+fn rows(owner, method, text, bind_vars, given_options) {
+    within(limit_of(given_options), || cursor(owner, method, text, take(bind_vars), given_options).rest())
 }
 
 /// Returns a map of options with the names that ArangoDB has for them: `returnNew` for `return_new`.
 ///
 /// `adapter::options(given: map, known: array) -> map`
 ///
-/// Errors: `argument.invalid` for an option that is not in `known`.
+/// `timeout` is left out, because it is not meant for the server.
+/// Errors: `argument.invalid` for another option that is not in `known`.
 fn options(given, known) {
-    errors::check_options(given, known);
+    errors::check_options(given, known + ["timeout"]);
+    given.remove("timeout");
 
     let renamed = #{};
     for name in given.keys() {
-        let words = name.split("_").map(|word, position| if position == 0 { word } else { capitalized(word) });
-        renamed[words.join("")] = given[name];
+        renamed[camel_case(name)] = given[name];
     }
     renamed
 }
 
 private fn arango_error(error) {
     errors::make(error.errorNum, error.errorMessage) + #{ kind: error.kind ?? "arango.error", code: error.code }
+}
+
+private fn camel_case(name) {
+    let words = name.split("_").map(|word, position| if position == 0 { word } else { capitalized(word) });
+    words.join("")
 }
 
 private fn capitalized(word) { word.sub_string(0, 1).to_upper() + word.sub_string(1) }

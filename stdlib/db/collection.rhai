@@ -6,7 +6,7 @@
 //! with `error`, `errorNum` and `errorMessage`.
 //!
 //! All writes have the options `wait_for_sync`, `return_old`, `silent` and `refill_index_caches`; all but `remove` also
-//! have `return_new`, `skip_document_validation` and `version_attribute`.
+//! have `return_new`, `skip_document_validation` and `version_attribute`. All methods have the option `timeout`.
 //!
 //! ```rhai
 //! import "db" as db;
@@ -31,29 +31,31 @@ const MERGE_OPTIONS = STORE_OPTIONS + ["keep_null", "merge_objects"];
 /// with the options of `update`.
 fn insert(data) { this.insert(data, #{}) }
 fn insert(data, options) {
-    let options = adapter::options(options, global::MERGE_OPTIONS + ["overwrite_mode"]);
-    adapter::value(this._handle, "insert", [take(data), options])
+    let sent = adapter::options(options, global::MERGE_OPTIONS + ["overwrite_mode"]);
+    adapter::value(this._handle, "insert", [take(data), sent], adapter::limit_of(options))
 }
 
 /// Returns the document for a selector, or the documents for an array of selectors.
 ///
-/// `collection.get(selector: any) -> map | array`
+/// `collection.get(selector: any, options?: map) -> map | array`
 ///
 /// Errors: 1202 if there is none.
-fn get(selector) { adapter::value(this._handle, "document", [take(selector)]) }
+fn get(selector) { this.get(take(selector), #{}) }
+fn get(selector, options) { adapter::value(this._handle, "document", [take(selector)], options) }
 
 /// Returns whether a document exists.
 ///
-/// `collection.exists(selector: any) -> boolean`
-fn exists(selector) { adapter::value(this._handle, "exists", [selector]) != false }
+/// `collection.exists(selector: any, options?: map) -> boolean`
+fn exists(selector) { this.exists(selector, #{}) }
+fn exists(selector, options) { adapter::value(this._handle, "exists", [selector], options) != false }
 
 /// Replaces a document, or one for each selector of an array; the option `overwrite` ignores `_rev`.
 ///
 /// `collection.replace(selector: any, data: map | array, options?: map) -> map | array`
 fn replace(selector, data) { this.replace(selector, data, #{}) }
 fn replace(selector, data, options) {
-    let options = adapter::options(options, global::STORE_OPTIONS + ["overwrite"]);
-    adapter::value(this._handle, "replace", [take(selector), take(data), options])
+    let sent = adapter::options(options, global::STORE_OPTIONS + ["overwrite"]);
+    adapter::value(this._handle, "replace", [take(selector), take(data), sent], adapter::limit_of(options))
 }
 
 /// Like `replace`, but keeps the attributes that the patch lacks; further options: `keep_null`, `merge_objects`.
@@ -61,8 +63,8 @@ fn replace(selector, data, options) {
 /// `collection.update(selector: any, patch: map | array, options?: map) -> map | array`
 fn update(selector, patch) { this.update(selector, patch, #{}) }
 fn update(selector, patch, options) {
-    let options = adapter::options(options, global::MERGE_OPTIONS + ["overwrite"]);
-    adapter::value(this._handle, "update", [take(selector), take(patch), options])
+    let sent = adapter::options(options, global::MERGE_OPTIONS + ["overwrite"]);
+    adapter::value(this._handle, "update", [take(selector), take(patch), sent], adapter::limit_of(options))
 }
 
 /// Removes the document for a selector, or one for each selector in an array; the option `overwrite` ignores `_rev`.
@@ -70,55 +72,72 @@ fn update(selector, patch, options) {
 /// `collection.remove(selector: any, options?: map) -> map | array`
 fn remove(selector) { this.remove(selector, #{}) }
 fn remove(selector, options) {
-    let options = adapter::options(options, global::REMOVE_OPTIONS + ["overwrite"]);
-    adapter::value(this._handle, "remove", [take(selector), options])
+    let sent = adapter::options(options, global::REMOVE_OPTIONS + ["overwrite"]);
+    adapter::value(this._handle, "remove", [take(selector), sent], adapter::limit_of(options))
 }
 
 /// Returns all documents, in no defined order.
 ///
-/// `collection.all() -> array`
-fn all() { adapter::value(this._handle, "toArray", []) }
+/// `collection.all(options?: map) -> array`
+fn all() { this.all(#{}) }
+fn all(options) { adapter::value(this._handle, "toArray", [], options) }
 
 /// Returns the documents whose attributes equal those of an example; a dotted name refers to a nested attribute.
 ///
-/// `collection.find(example: map) -> array`
-fn find(example) { adapter::value(adapter::handle(this._handle, "byExample", [example]), "toArray", []) }
+/// `collection.find(example: map, options?: map) -> array`
+fn find(example) { this.find(example, #{}) }
+fn find(example, options) {
+    let object = this._handle;
+    adapter::within(options, || adapter::value(adapter::handle(object, "byExample", [example]), "toArray", []))
+}
 
 /// Returns the number of documents; with `by_shard`, a map of numbers.
 ///
-/// `collection.count(by_shard?: boolean) -> integer | map`
+/// `collection.count(by_shard?: boolean, options?: map) -> integer | map`
 fn count() { this.count(false) }
-fn count(by_shard) { adapter::value(this._handle, "count", [by_shard]) }
+fn count(by_shard) { if type_of(by_shard) == "map" { this.count(false, by_shard) } else { this.count(by_shard, #{}) } }
+fn count(by_shard, options) { adapter::value(this._handle, "count", [by_shard], options) }
 
 /// Removes all documents.
 ///
-/// `collection.truncate() -> ()`
-fn truncate() { adapter::value(this._handle, "truncate", []) }
+/// `collection.truncate(options?: map) -> ()`
+fn truncate() { this.truncate(#{}) }
+fn truncate(options) { adapter::value(this._handle, "truncate", [], options) }
 
 /// Returns the properties, after applying any `changes`; they have ArangoDB's names, such as `writeConcern`.
 ///
-/// `collection.properties(changes?: map) -> map`
+/// `collection.properties(changes?: map, options?: map) -> map`
 ///
-/// Properties that cannot change, such as `numberOfShards`, are not sent.
+/// Properties that cannot change, such as `numberOfShards`, are not sent. With `()` as `changes`, nothing is changed.
 fn properties() { this.properties(()) }
-fn properties(changes) { adapter::value(this._handle, "properties", [changes]) }
+fn properties(changes) { this.properties(changes, #{}) }
+fn properties(changes, options) {
+    adapter::check_maps("collection.properties(changes, options)", changes, options, []);
+    adapter::value(this._handle, "properties", [changes], options)
+}
 
 /// Lists the shards in `cluster::current()`, each with its leader, followers and wait methods.
 ///
-/// `collection.shards() -> array`
-fn shards() { cluster::shards(cluster::current(), this.name, this.database) }
+/// `collection.shards(options?: map) -> array`
+fn shards() { this.shards(#{}) }
+fn shards(options) { cluster::shards(cluster::current(), this.name, this.database, options) }
 
 /// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and wait methods.
 ///
-/// `collection.shard(document: map | string) -> Shard`
+/// `collection.shard(document: map | string, options?: map) -> Shard`
 ///
 /// The document need not exist. `agencysh doc shard` lists the methods.
-fn shard(document) { cluster::shard(cluster::current(), this.shard_of(document)) }
+fn shard(document) { this.shard(document, #{}) }
+fn shard(document, options) {
+    let collection = this;
+    adapter::within(options, || cluster::shard(cluster::current(), collection.shard_of(document), options))
+}
 
 /// Returns the name of the shard that a document or a key belongs to.
 ///
-/// `collection.shard_of(document: map | string) -> string`
-fn shard_of(document) { adapter::value(this._handle, "getResponsibleShard", [document]) }
+/// `collection.shard_of(document: map | string, options?: map) -> string`
+fn shard_of(document) { this.shard_of(document, #{}) }
+fn shard_of(document, options) { adapter::value(this._handle, "getResponsibleShard", [document], options) }
 
 /// Starts to insert documents in the background, until `writer.stop()` returns their keys by outcome.
 ///
@@ -129,7 +148,7 @@ fn shard_of(document) { adapter::value(this._handle, "getResponsibleShard", [doc
 fn start_writer() { this.start_writer(#{}) }
 fn start_writer(options) {
     // Otherwise every write would fail, and a test would find that none was lost.
-    let properties = this.properties();
+    let properties = this.properties((), adapter::limit_of(options));
     let accepts_keys = (properties.shardKeys ?? ["_key"]) == ["_key"] && properties.keyOptions?.allowUserKeys != false;
     if !accepts_keys || adapter::value(this._handle, "type", []) != global::DOCUMENT_COLLECTION {
         let needed = "a document collection that is sharded by _key and allows user keys";
@@ -141,30 +160,36 @@ fn start_writer(options) {
 
 /// Returns the statistics of the collection.
 ///
-/// `collection.figures() -> map`
-fn figures() { adapter::value(this._handle, "figures", []) }
+/// `collection.figures(options?: map) -> map`
+fn figures() { this.figures(#{}) }
+fn figures(options) { adapter::value(this._handle, "figures", [], options) }
 
 /// Returns a checksum of the keys, revisions and contents of all documents.
 ///
-/// `collection.checksum() -> string`
-fn checksum() { adapter::value(this._handle, "checksum", [true, true]).checksum }
+/// `collection.checksum(options?: map) -> string`
+fn checksum() { this.checksum(#{}) }
+fn checksum(options) { adapter::value(this._handle, "checksum", [true, true], options).checksum }
 
 /// Lists the indexes.
 ///
-/// `collection.indexes() -> array`
-fn indexes() { adapter::value(this._handle, "indexes", []) }
+/// `collection.indexes(options?: map) -> array`
+fn indexes() { this.indexes(#{}) }
+fn indexes(options) { adapter::value(this._handle, "indexes", [], options) }
 
 /// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
 ///
-/// `collection.ensure_index(description: map) -> map`
-fn ensure_index(description) { adapter::value(this._handle, "ensureIndex", [description]) }
+/// `collection.ensure_index(description: map, options?: map) -> map`
+fn ensure_index(description) { this.ensure_index(description, #{}) }
+fn ensure_index(description, options) { adapter::value(this._handle, "ensureIndex", [description], options) }
 
 /// Drops an index, given by its id, name or description.
 ///
-/// `collection.drop_index(index: string | map) -> ()`
-fn drop_index(index) { adapter::value(this._handle, "dropIndex", [index]); () }
+/// `collection.drop_index(index: string | map, options?: map) -> ()`
+fn drop_index(index) { this.drop_index(index, #{}) }
+fn drop_index(index, options) { adapter::value(this._handle, "dropIndex", [index], options); () }
 
 /// Drops the collection, which may be gone already.
 ///
-/// `collection.drop() -> ()`
-fn drop() { adapter::value(this._handle, "drop", []) }
+/// `collection.drop(options?: map) -> ()`
+fn drop() { this.drop(#{}) }
+fn drop(options) { adapter::value(this._handle, "drop", [], options) }

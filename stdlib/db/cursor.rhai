@@ -1,6 +1,6 @@
 //! The methods of the cursor that `db::cursor` returns. A cursor requests further batches as its rows are read.
 //!
-//! The copies of a cursor share one position.
+//! The copies of a cursor share one position. The only option of its methods is `timeout`.
 //!
 //! ```rhai
 //! import "db" as db;
@@ -13,14 +13,16 @@ import "db/adapter" as adapter;
 
 /// Returns whether there is another row.
 ///
-/// `cursor.has_next() -> boolean`
-fn has_next() { adapter::value(this._handle, "hasNext", []) }
+/// `cursor.has_next(options?: map) -> boolean`
+fn has_next() { this.has_next(#{}) }
+fn has_next(options) { adapter::value(this._handle, "hasNext", [], options) }
 
 /// Returns the next row; it is an error if there is none.
 ///
-/// `cursor.next() -> any`
-fn next() {
-    if !this.has_next() {
+/// `cursor.next(options?: map) -> any`
+fn next() { this.next(#{}) }
+fn next(options) {
+    if !this.has_next(options) {
         throw errors::make(errors::FAILED, "the cursor has no more results");
     }
     adapter::value(this._handle, "next", [])
@@ -28,8 +30,9 @@ fn next() {
 
 /// Returns the rows that have not been read yet.
 ///
-/// `cursor.rest() -> array`
-fn rest() { adapter::value(this._handle, "toArray", []) }
+/// `cursor.rest(options?: map) -> array`
+fn rest() { this.rest(#{}) }
+fn rest(options) { adapter::value(this._handle, "toArray", [], options) }
 
 /// Returns the number of all rows; `()` without the option `count`.
 ///
@@ -43,5 +46,6 @@ fn extra() { adapter::value(this._handle, "getExtra", []) }
 
 /// Deletes the cursor on the server if the server still has batches to send.
 ///
-/// `cursor.close() -> ()`
-fn close() { adapter::value(this._handle, "dispose", []) }
+/// `cursor.close(options?: map) -> ()`
+fn close() { this.close(#{}) }
+fn close(options) { adapter::value(this._handle, "dispose", [], options) }

@@ -265,3 +265,34 @@ fn inspecting_a_silent_agency_ends_by_the_timeout() {
         fs::remove_dir_all(output.output, true);
     "#);
 }
+
+#[test]
+fn the_timeout_of_db_covers_the_whole_call() {
+    run(r#"
+        fn assert_times_out(seconds, action) {
+            let start = time::monotonic();
+            assert::throws(|| action.call(#{ timeout: seconds }), "arango.timeout");
+            assert::equal((time::monotonic() - start).round().to_int(), seconds);
+        }
+
+        let orders = db::create("orders");
+        let query = "FOR n IN 1..100 RETURN n";
+        let cursor = db::cursor(query, #{}, #{ batch_size: 1, ttl: 1000 });
+        arango::set_timeout(10);
+
+        cluster::current().delay("coordinator1", 0.3);
+        assert_times_out(2, |limit| db::query(query, #{}, limit + #{ batch_size: 1 }));
+        assert_times_out(2, |limit| cursor.rest(limit));
+
+        cluster::current().find("coordinator1").suspend();
+        for seconds in [2, 40] {
+            assert_times_out(seconds, |limit| db::create("stock", #{}, limit));
+            assert_times_out(seconds, |limit| db::use_database("shop", limit));
+            assert_times_out(seconds, |limit| db::begin(#{}, limit));
+            assert_times_out(seconds, |limit| orders.insert(#{}, limit));
+            assert_times_out(seconds, |limit| orders.find(#{}, limit));
+            assert_times_out(seconds, |limit| orders.shard("a", limit));
+        }
+        assert(arango::timeout() == 10 && db::name() == "_system");
+    "#);
+}

@@ -220,3 +220,27 @@ fn test_ticks_compare_as_numbers() {
     let pairs = [["9", "10"], ["12", "11"], [js::NULL, "0"]];
     assert::equal(pairs.map(|pair| replication::compareTicks(pair[0], pair[1])), [-1, 1, 0]);
 }
+
+fn test_a_collection_is_created_in_another_database() {
+    db::create_database("north");
+    let north = #{ database: "north" };
+
+    db::create("stock", #{}, north).insert(#{});
+
+    assert::equal(db::collection("stock", north).count(#{ timeout: 30 }), 1);
+    assert(!("stock" in db::collections()));
+    db::drop("stock", north);
+    assert::equal(error_num(|| db::collection("stock", north)), 1203);
+    assert::equal(db::name(), "_system");
+    db::drop_database("north");
+}
+
+fn test_a_key_in_the_wrong_map_is_refused() {
+    let message = |action| assert::throws(action, "argument.invalid").message;
+
+    assert("in the options" in message.call(|| db::create("c", #{ database: "north" })));
+    assert("in the options" in message.call(|| db::create_database("d", #{ timeout: 1 })));
+    assert("in the properties" in message.call(|| db::create("c", #{}, #{ numberOfShards: 2 })));
+    assert("in the properties" in message.call(|| db::create_database("d", #{}, #{ sharding: "single" })));
+    assert("'replicationFactor'" in message.call(|| db::create("c", #{ replication_factor: 2 })));
+}
