@@ -22,6 +22,7 @@ fn test_a_function_does_not_hide_a_method() {
     assert::equal(servers("dbserver")[0].health(), "GOOD");
     assert::equal(db::create("orders").count(), 0);
     assert::equal([health(), #{}.count()], ["of the script", "of the script"]);
+    assert::equal([Fn("health").call(), ["agent"].map(servers)[0].len()], ["of the script", 1]);
     assert::throws(|| servers("janitor"), "argument.invalid");
 }
 

@@ -50,6 +50,9 @@ pub struct File {
     pub(super) name: ImmutableString,
     /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
     pub(super) library: Shared<Module>,
+    /// The library in which calls are resolved, with the additions of [`hidden_methods`]. Those must not be in
+    /// `library`, where Rhai also finds functions by their name alone.
+    pub(super) searched_library: Shared<Module>,
     /// Gateways to all its functions, under names that no other file has.
     pub(super) gateways: Module,
     /// The file's functions, indexed by number, each paired with the gateway of the same name.
@@ -102,7 +105,6 @@ impl File {
         let mut library = linker.method_positions.functions(engine, ast, is_input);
         library.set_id(name.clone());
         library.set_var(FILE_NUMBER, number);
-        hidden_methods::restore(engine, ast, &mut library)?;
 
         // only the parser can make the body of a function
         let count = ast.iter_fn_def().count();
@@ -144,10 +146,12 @@ impl File {
             numbers.sort_by_key(|number| functions[*number].0.params.len());
         }
 
+        let library = Shared::new(library);
         Ok(Self {
             number,
             name,
-            library: library.into(),
+            searched_library: hidden_methods::restore(engine, ast, Shared::clone(&library))?,
+            library,
             gateways,
             functions,
             overloads,

@@ -35,8 +35,8 @@ pub(super) fn find(ast: &AST) -> impl Iterator<Item = (&'static HandleType, &Sha
         })
 }
 
-/// Adds a method to the library of a file for each one that a function of the file would hide.
-pub(super) fn restore(engine: &Engine, ast: &AST, library: &mut Module) -> EngineResult<()> {
+/// Returns the library of a file with a method for each one that a function of the file would hide.
+pub(super) fn restore(engine: &Engine, ast: &AST, mut library: Shared<Module>) -> EngineResult<Shared<Module>> {
     for (handle, function) in find(ast) {
         let (receiver, name) = (handle.name, &function.name);
         let parameters: Vec<String> = (0..function.params.len()).map(parameter_name).collect();
@@ -44,10 +44,10 @@ pub(super) fn restore(engine: &Engine, ast: &AST, library: &mut Module) -> Engin
 
         let text = format!("private fn {receiver}.{name}({parameters}) {{ {BUILT_IN} \"{name}\" }}");
         for method in engine.compile(text)?.iter_fn_def() {
-            library.set_script_fn(Shared::clone(method));
+            Shared::make_mut(&mut library).set_script_fn(Shared::clone(method));
         }
     }
-    Ok(())
+    Ok(library)
 }
 
 fn parameter_name(index: usize) -> String {

@@ -319,7 +319,7 @@ impl Linker {
         global.lib.clear();
         global
             .lib
-            .extend([&file.library, &files.gateways, &file.library].map(Shared::clone));
+            .extend([&file.library, &files.gateways, &file.searched_library].map(Shared::clone));
     }
 
     /// Executes the body of a gateway. `numbers` holds the file number and the function number.
