@@ -78,10 +78,16 @@ pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
     let query = text.trim().trim_end_matches("()").to_lowercase();
     let named: Vec<&NativeDoc> = docs
         .iter()
-        .filter(|doc| doc.full_name() == query || doc.name == query || doc.signature.callee == query)
+        .filter(|doc| doc.full_name() == query || doc.name == query)
         .collect();
     if !named.is_empty() {
         return named;
+    }
+
+    // the name in a signature, such as `log.term` or `logs::create`; arangosh's objects have such names, too
+    let mut own = docs.iter().filter(|doc| !doc.namespace.starts_with("arangosh/"));
+    if let Some(doc) = own.find(|doc| doc.signature.callee == query) {
+        return vec![doc];
     }
 
     let replacements = arangosh_names::replacements(docs, text);
@@ -90,7 +96,11 @@ pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
     }
 
     docs.iter()
-        .filter(|doc| doc.full_name().contains(&query) || doc.arangosh_equivalent.to_lowercase().contains(&query))
+        .filter(|doc| {
+            doc.signature.callee.eq_ignore_ascii_case(&query)
+                || doc.full_name().contains(&query)
+                || doc.arangosh_equivalent.to_lowercase().contains(&query)
+        })
         .collect()
 }
 

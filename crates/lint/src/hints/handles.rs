@@ -76,7 +76,7 @@ mod tests {
             ("servers::reboot_id(1)", "it is server.reboot_id("),
             ("logs::of_shard()", "it is logs::of_shard(shard"),
         ] {
-            assert_hints(&[(&format!("{log} {mistake}"), hint)]);
+            assert_hints(&[(format!("{log} {mistake}").as_str(), hint)]);
         }
     }
 }

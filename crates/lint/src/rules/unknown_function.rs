@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_natives::handle::{HandleType, method_names};
+use agencysh_natives::handle::HandleType;
 
 use crate::diagnostic::Diagnostic;
 use crate::hints::functions::{self, FailedCall};
@@ -36,12 +36,7 @@ pub(crate) fn check(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let message = if accepted.is_empty() {
         format!("no function '{name}'")
     } else {
-        let accepted: Vec<String> = accepted.iter().map(ToString::to_string).collect();
-        let plural = if arguments == 1 { "" } else { "s" };
-        format!(
-            "'{name}' is called with {arguments} argument{plural}, but takes {}",
-            accepted.join(" or ")
-        )
+        wrong_count(&name, arguments, &accepted)
     };
     let failed = FailedCall {
         name: &name,
@@ -66,11 +61,12 @@ fn check_method(call: Node<'_>, handle: &HandleType, names: &Names<'_>) -> Optio
         return None;
     }
 
-    let message = if method_names(handle).contains(&name) {
-        let plural = if arguments == 1 { "" } else { "s" };
-        format!("'{name}' of {} does not take {arguments} argument{plural}", handle.noun)
-    } else {
+    let overloads = handle.methods.iter().filter(|(method, _)| *method == name);
+    let accepted: BTreeSet<usize> = overloads.map(|(_, count)| *count).collect();
+    let message = if accepted.is_empty() {
         format!("{} has no method '{name}'", handle.noun)
+    } else {
+        wrong_count(name, arguments, &accepted)
     };
     let failed = FailedCall {
         name,
@@ -81,6 +77,15 @@ fn check_method(call: Node<'_>, handle: &HandleType, names: &Names<'_>) -> Optio
     };
     let hint = functions::hint(&failed, names);
     Some(call.diagnostic("script.unknown_function", message).with_hint(hint))
+}
+
+fn wrong_count(name: &str, arguments: usize, accepted: &BTreeSet<usize>) -> String {
+    let accepted: Vec<String> = accepted.iter().map(ToString::to_string).collect();
+    let plural = if arguments == 1 { "" } else { "s" };
+    format!(
+        "'{name}' is called with {arguments} argument{plural}, but takes {}",
+        accepted.join(" or ")
+    )
 }
 
 /// Returns whether the receiver is neither an object of `js`, nor a map that has a closure of this name.
