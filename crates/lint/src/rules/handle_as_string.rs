@@ -8,7 +8,12 @@ use crate::semantic::{Kind, Node};
 const AGENCY_PATHS: &[&str] = &["/arango/", "Current/", "Plan/", "Supervision/", "Sync/", "Target/"];
 
 pub(super) fn check(value: Node<'_>) -> Option<Diagnostic> {
-    let parent = value.parent()?;
+    let mut parent = value.parent()?;
+    // Each `${…}` of a string is a block.
+    if *parent.kind() == Kind::Block && parent.children().len() == 1 {
+        parent = parent.parent().filter(|outer| *outer.kind() == Kind::Template)?;
+    }
+
     let problem = match parent.kind() {
         Kind::Switch if value.is_first_child() => "matches no case of a switch",
         Kind::Index if !value.is_first_child() => "cannot be a key",
