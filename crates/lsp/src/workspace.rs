@@ -121,6 +121,10 @@ impl Workspace {
             .index
             .import_path(alias)
             .or_else(|| stdlib::prelude_module(alias))?;
+        // A built-in namespace may be imported, but has no source.
+        if stdlib::imported_namespace(path).is_some() {
+            return None;
+        }
         self.module(&document.path, path)
     }
 
