@@ -315,6 +315,25 @@ fn test_without_a_quorum_an_operation_ends_by_its_timeout() {
     servers::revive_all();
 }
 
+fn test_after_the_loss_of_the_quorum_the_error_has_the_outcome_and_the_cause() {
+    let it = fixture();
+    let leader = it.cluster.leader();
+    for agent in it.cluster.servers("agent").filter(|agent| agent != leader) {
+        agent.kill();
+    }
+
+    // The leader still accepts this write, and the client inquires about it for as long as it may.
+    let start = time::monotonic();
+    assert::throws(|| state::update(#{ "Test/count": 1 }, #{ timeout: 50 }), "agency.unknown_outcome");
+    assert::equal((time::monotonic() - start).round(), 50);
+
+    for round in 0..5 {
+        let error = assert::throws(|| it.log.bump_term(#{ timeout: 2 }), "agency.no_leader");
+        assert::equal(error.context.outcome, "unchanged");
+    }
+    servers::revive_all();
+}
+
 fn test_across_an_election_an_operation_takes_effect_once() {
     for_each_operation(|operation, it| {
         let leader = agents::wait_until_ready();

@@ -290,7 +290,8 @@ impl AgencyClient {
         } else {
             MIN_ATTEMPT_TIMEOUT.min(self.timeout())
         };
-        let budget = budget.extended_to(min_timeout);
+        // A longer operation around this write could not repeat it either, so its time is best spent on the inquiry.
+        let budget = budget.extended_to(min_timeout.max(self.control().operation_remaining().unwrap_or_default()));
 
         let mut waits_since = None;
 

@@ -149,6 +149,7 @@ impl AgencyClient {
         let mut redirected_by = None;
         let mut forwarded_followers = HashSet::new();
         let mut only_unreachable = true;
+        let mut lacks_leader = false;
 
         // earlier requests of the operation may have reached an agent
         let elapsed_before = budget.elapsed();
@@ -229,7 +230,12 @@ impl AgencyClient {
                 }
             }
 
+            lacks_leader |= matches!(error, AttemptError::NoLeader(_));
             if is_hopeless || !budget.backoff().await? {
+                // Without a quorum, it is mere chance whether the last attempt went to one of the agents that are down.
+                if lacks_leader && error.is_unreachable() {
+                    error = AttemptError::NoLeader(None);
+                }
                 return Err(self.give_up(error, budget));
             }
             log::agency(self.control(), || {
