@@ -20,6 +20,9 @@
 /// assert(error.message.contains("timeout"));
 /// ```
 fn checked(options, defaults) {
+    if type_of(options) in ["i64", "f64"] && "timeout" in defaults {
+        throw errors::of_kind("argument.type", `options must be a map, such as #{ timeout: ${options} }`);
+    }
     errors::check_options(options, defaults.keys());
 
     let complete = defaults;

@@ -28,6 +28,10 @@ const ROLLING_RESTART_SECONDS = 3600;
 fn set_maintenance(on) { set_maintenance(on, #{}) }
 fn set_maintenance(on, options) {
     let options = options::checked(options, operation::CHANGE_OPTIONS + #{ cluster: () });
+    if type_of(on) != "bool" {
+        throw errors::of_kind("argument.type", `set_maintenance takes true or false, not ${term::compact(on)}`);
+    }
+
     let mode = if on { "Maintenance" } else { "Normal" };
     let write = || {
         let agency = operation::cluster_in(options).agency();

@@ -62,7 +62,8 @@ impl CaughtError {
         }
 
         let context = self.map.get("context").cloned().and_then(Dynamic::try_cast::<Map>);
-        for (key, value) in context.unwrap_or_default() {
+        // The causes are the end of the present message.
+        for (key, value) in context.into_iter().flatten().filter(|(key, _)| key != "causes") {
             error = error.with_context(&key, value);
         }
         error

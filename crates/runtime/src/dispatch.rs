@@ -173,7 +173,12 @@ impl Fallback {
         // arguments count from 1, without the receiver of a method
         let number = if self.is_method() { index } else { index + 1 };
         let (expected, found) = (type_id_with_article(self.types[index]), type_with_article(value));
-        let message = format!("argument {number} of {full_name} must be {expected}, not {found}");
+        let mut message = format!("argument {number} of {full_name} must be {expected}, not {found}");
+        if self.has_options && self.types[index] == TypeId::of::<Map>() && (value.is_int() || value.is_float()) {
+            message.push_str(&format!(
+                "; an option is given by its name, as in #{{ timeout: {value} }}"
+            ));
+        }
         NativeError::wrong_type(message)
             .with_context("func", full_name)
             .with_context("argument", i64::try_from(number).unwrap_or_default())

@@ -51,6 +51,8 @@ pub(crate) struct Wait {
     pub(super) label: String,
     pub(super) timeout: Duration,
     pub(super) max_attempts: u32,
+    /// The number of attempts so far.
+    attempts: u32,
     pub(super) backoff: Backoff,
     /// Further kinds of errors that count as temporary.
     pub(super) kinds: Vec<String>,
@@ -65,6 +67,7 @@ impl Wait {
             label: label.to_owned(),
             timeout: options.timeout()?.unwrap_or(DEFAULT_TIMEOUT),
             max_attempts: u32::MAX,
+            attempts: 0,
             backoff: run.control.backoff(),
             kinds: Vec::new(),
             changes: None,
@@ -103,6 +106,7 @@ impl Wait {
                 break;
             }
 
+            self.attempts = number;
             let start = clock.now();
             let latest = match attempt() {
                 Ok(Attempt::Done(result)) => return Ok(Some(result)),
@@ -181,6 +185,7 @@ impl Wait {
         let (cause, error) = match (run.control.check(), obstacle) {
             (Err(stop @ Stop::ScriptDeadline { .. }), _) => (stop.to_string(), stop.into()),
             (_, Obstacle::Error(error)) => ("timeout".to_owned(), error.to_native()),
+            _ if self.attempts == self.max_attempts => ("no attempts left".to_owned(), Stop::Timeout.into()),
             _ => ("timeout".to_owned(), NativeError::from(Stop::Timeout)),
         };
 
