@@ -1,6 +1,5 @@
 // Creates collections, kills a DB-server, and waits until all its shards have other servers.
 // Argument: the number of collections. Run it with --simulated=3,5,1.
-import "db" as db;
 
 let count = env::args()[0].parse_int();
 let sample = [];

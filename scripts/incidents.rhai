@@ -3,8 +3,6 @@
 // Plays an incident of docs/runbooks.md on a small shop, and dumps the agency to DIR/INCIDENT.zip. Then it follows
 // the runbook's remedy, and dumps it again to DIR/INCIDENT-solved.zip.
 
-import "db" as db;
-
 /// Creates the database. `carts` has a single copy, `products` one on each of the three DB-servers.
 fn open_shop() {
     db::create_database("shop", #{ replicationFactor: 2 });

@@ -6,11 +6,6 @@
 //! An emulated cluster runs in this process; `--simulated=3,3,1` skips its waits. With `--topology FILE`, the tour uses
 //! the servers of a `cluster up` instead. It restarts the leading agent, and suspends a DB-server.
 
-import "agency/jobs" as jobs;
-import "agency/logs" as logs;
-import "db" as db;
-import "wait" as wait;
-
 let agency = agency::current();
 let cluster = cluster::current();
 // An interrupted tour may have left its keys.

@@ -9,7 +9,6 @@
 //! The emulator has no transactions, views, analyzers and tasks, and it neither explains nor tracks queries.
 //!
 //! ```rhai
-//! import "db" as db;
 //! let orders = db::create("orders", #{ numberOfShards: 3, replicationFactor: 2 });
 //! orders.insert([#{ coins: 3 }, #{ coins: 8 }]);
 //! assert::equal(orders.count(), 2);

@@ -1,8 +1,5 @@
 // agencysh test scripts/scenarios/leader_recovery_test.rhai
 
-import "agency/recovery" as recovery;
-import "db" as db;
-
 test::skip_without("replication2");
 
 fn cluster() { #{ dbservers: 3, coordinators: 1 } }

@@ -1,8 +1,5 @@
 // agencysh test scripts/scenarios/reconfigure_job_test.rhai
 
-import "agency/logs" as logs;
-import "db" as db;
-
 test::skip_without("replication2");
 
 fn cluster() { #{ dbservers: 4, coordinators: 1, supervision_frequency: 0.5 } }

@@ -1,8 +1,5 @@
 // agencysh test scripts/scenarios/server_removal_test.rhai
 
-import "agency/logs" as logs;
-import "db" as db;
-
 test::skip_without("replication2");
 
 fn cluster() { #{ dbservers: 3, coordinators: 1, supervision_ok_threshold: 1.5, supervision_grace_period: 3 } }

@@ -1,7 +1,5 @@
 // agencysh test scripts/scenarios/shard_failover_test.rhai
 
-import "db" as db;
-
 fn cluster() { #{ dbservers: 3, coordinators: 1 } }
 
 fn test_documents_survive_the_loss_of_a_leader() {

@@ -10,8 +10,6 @@
 //! assert::equal(agencyMgr::getAt("Test/counter"), 2);
 //! ```
 
-import "agency/agents" as agents;
-import "agency/recovery" as recovery;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
 import "arangosh/support/logs" as logs;

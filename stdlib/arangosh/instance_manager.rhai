@@ -9,12 +9,10 @@
 //! assert::equal(js::size(agents), instanceManager::get_options().agencySize);
 //! ```
 
-import "agency/jobs" as jobs;
 import "arangosh/support/fail_points" as fail_points;
 import "arangosh/support/logs" as logs;
 import "arangosh/support/requests" as requests;
 import "arangosh/support/servers" as servers;
-import "wait" as wait;
 
 export const agencyMgr = js::require("arangosh/agency_mgr");
 

@@ -15,7 +15,6 @@ import "arangosh/support/logs" as logs;
 import "arangosh/support/requests" as requests;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
-import "wait" as wait;
 
 export const agency = js::require("arangosh/test_helper_agency");
 export const helper = js::require("arangosh/test_helper_wal");

@@ -9,7 +9,6 @@
 //! have `return_new`, `skip_document_validation` and `version_attribute`. All methods have the option `timeout`.
 //!
 //! ```rhai
-//! import "db" as db;
 //! let orders = db::create("orders");
 //! let order = orders.insert(#{ coins: 3 });
 //! assert::equal(orders.update(order, #{ paid: true }, #{ return_new: true })["new"].coins, 3);

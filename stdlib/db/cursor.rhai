@@ -3,7 +3,6 @@
 //! The copies of a cursor share one position. The only option of its methods is `timeout`.
 //!
 //! ```rhai
-//! import "db" as db;
 //! let cursor = db::cursor("FOR n IN 1..3 RETURN n", #{}, #{ batch_size: 2 });
 //! assert::equal(cursor.next(), 1);
 //! assert::equal(cursor.rest(), [2, 3]);

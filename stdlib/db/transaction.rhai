@@ -4,7 +4,6 @@
 //! All methods have the option `timeout`.
 //!
 //! ```rhai
-//! import "db" as db;
 //! fn place(order) {
 //!     let transaction = db::begin(#{ write: ["orders", "invoices"] });
 //!     let placed = transaction.collection("orders").insert(order);

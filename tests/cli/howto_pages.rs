@@ -139,7 +139,7 @@ fn maintenance() {
     let cluster = r#"
 agencysh cluster up --agents 1 --dbservers 4 --coordinators 2 --topology t.json &
 export AGENCYSH_TOPOLOGY=t.json
-echo 'import "db" as db; let avoid = [cluster::current().find("DBServer0004").id];' > create.rhai
+echo 'let avoid = [cluster::current().find("DBServer0004").id];' > create.rhai
 echo 'let made = db::create(env::args()[0], #{ replicationFactor: 2, avoidServers: avoid });' >> create.rhai
 echo 'made.shard("any").wait_until_in_sync(); print(made.shards()[0].name);' >> create.rhai
 agencysh eval 'cluster::current().find("DBServer0001").id' > first
@@ -159,10 +159,10 @@ agencysh maintenance on --for 600
 agencysh cluster kill DBServer0001
 agencysh set Supervision/Health/$(cat first)/Status FAILED
 ";
-    let miss_a_write = r#"agencysh eval 'import "db" as db; db::collection("leaderless").insert(#{})'"#;
+    let miss_a_write = r#"agencysh eval 'db::collection("leaderless").insert(#{})'"#;
     let shop = r#"
-agencysh eval 'import "db" as db; db::create_database("shop", #{ replicationFactor: 2 })'
-agencysh eval 'import "db" as db; db::use_database("shop"); db::create("orders").shard("any").wait_until_in_sync()'
+agencysh eval 'db::create_database("shop", #{ replicationFactor: 2 })'
+agencysh eval 'db::use_database("shop"); db::create("orders").shard("any").wait_until_in_sync()'
 agencysh eval 'cluster::current().wait_until_healthy()'
 "#;
 

@@ -2,9 +2,6 @@
 //
 // Four processes increment one counter while agents are suspended and killed. Each value is returned exactly once.
 
-import "agency/servers" as servers;
-import "wait" as wait;
-
 /// The workers are processes, which need real ports.
 fn cluster() {
     #{ backend: "embedded", agents: 3 }

@@ -23,7 +23,6 @@ fn program() {
 /// A test that passes, one that fails, and one that does not end.
 fn suite(cluster) {
     `
-import "wait" as wait;
 
 fn cluster() { ${cluster} }
 

@@ -1,9 +1,6 @@
 //! Readiness, elections and credentials of agents (agency-manager.md).
 
-import "agency/agents" as agents;
-import "agency/servers" as servers;
 import "arangosh/agency_mgr" as agencyMgr;
-import "wait" as wait;
 
 fn cluster() { #{ agents: 3 } }
 

@@ -1,11 +1,5 @@
 //! Replicated logs, jobs and recovery in a running cluster (agency-manager.md).
 
-import "agency/jobs" as jobs;
-import "agency/logs" as logs;
-import "agency/recovery" as recovery;
-import "db" as db;
-import "wait" as wait;
-
 test::skip_without("replication2");
 
 const FLAGS = #{ allowedAsLeader: true, allowedInQuorum: true, forced: false };

@@ -1,7 +1,5 @@
 //! Reboot ids, maintenance mode and restarts (agency-manager.md).
 
-import "agency/servers" as servers;
-
 fn cluster() { #{ agents: 1, dbservers: 2, coordinators: 1 } }
 
 private fn is_in_maintenance() { agency::current().exists("Supervision/Maintenance") }

@@ -1,6 +1,5 @@
 //! Reads, writes and transactions (agency-manager.md).
 
-import "agency/state" as state;
 import "arangosh/agency_mgr" as agencyMgr;
 
 fn cluster() { #{ agents: 1 } }

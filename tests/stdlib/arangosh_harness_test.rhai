@@ -1,6 +1,5 @@
 //! Failure points, `cluster-info` and the helpers of `arangosh` that use documents (arangosh-api.md §7.2, §9).
 
-import "agency/servers" as servers;
 import "arangosh/cluster_info" as CI;
 import "arangosh/db" as db;
 import "arangosh/instance_manager" as instanceManager;

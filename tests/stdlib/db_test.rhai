@@ -5,7 +5,6 @@ import "arangosh/arangodb" as arangodb;
 import "arangosh/db" as shell;
 import "arangosh/replication_common" as replication;
 import "assert" as assert;
-import "db" as db;
 
 fn cluster() {
     #{ agents: 1, dbservers: 2, coordinators: 1 }

@@ -1,8 +1,5 @@
 //! Logs, jobs and collections in states that a running cluster leaves at once, or never has (agency-manager.md).
 
-import "agency/jobs" as jobs;
-import "agency/logs" as logs;
-import "agency/recovery" as recovery;
 import "agency/support/specs" as specs;
 import "arangosh/agency_mgr" as agencyMgr;
 

@@ -1,7 +1,6 @@
 //! Network partitions in scripts.
 
 import "assert" as assert;
-import "wait" as wait;
 
 test::skip_without("faults");
 

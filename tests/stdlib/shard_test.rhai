@@ -1,7 +1,5 @@
 //! Shards and the waits of a cluster, with both replication versions.
 
-import "db" as db;
-
 fn cluster() {
     #{ agents: 1, dbservers: 4, coordinators: 1 }
 }

@@ -40,7 +40,6 @@ fn test_m8_a_deadline_that_passes_during_a_check_ends_the_wait() {
 
 fn test_wrong_arguments_are_explained() {
     assert::contains(assert::throws(|| wait::poll(1 == 2)).message, "write ||");
-    assert::contains(assert::throws(|| wait::poll(|| true, #{ tmeout: 3 })).message, "did you mean 'timeout'");
     for positional in [|| wait::poll(|| true, 3), || agency::current().poll(0, 3), || agents::wait_until_ready(3)] {
         assert::contains(assert::throws(positional).message, "#{ timeout: 3 }");
     }

@@ -1,8 +1,5 @@
 //! Writes in the background, and their outcomes during faults.
 
-import "db" as db;
-import "wait" as wait;
-
 fn cluster() { #{ agents: 1, dbservers: 1, coordinators: 1 } }
 
 fn tear_down() { db::drop("orders"); }

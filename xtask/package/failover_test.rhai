@@ -1,7 +1,5 @@
 //! The simulated test that `cargo xtask package` runs with the packaged program.
 
-import "db" as db;
-
 fn cluster() { #{ dbservers: 3, coordinators: 1 } }
 
 fn test_documents_survive_the_loss_of_a_leader() {

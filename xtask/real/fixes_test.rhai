@@ -2,7 +2,6 @@
 
 import "shop" as shop;
 import "truth" as truth;
-import "wait" as wait;
 
 fn cluster() { shop::layout() + #{ agents: 1 } }
 

@@ -5,7 +5,6 @@
 import "outcome" as outcome;
 import "shop" as shop;
 import "truth" as truth;
-import "wait" as wait;
 
 fn cluster() { shop::layout() }
 

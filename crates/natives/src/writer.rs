@@ -50,7 +50,6 @@ pub mod natives {
     /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
     ///
     /// ```rhai
-    /// import "db" as db;
     /// let writer = db::create("orders").start_writer(#{ per_second: 20 }); // calls writer::start(…)
     /// time::sleep(1);
     /// assert::equal(writer.stop().failed, []);
@@ -90,12 +89,12 @@ pub mod natives {
     /// Errors: `deadline.script`.
     ///
     /// ```rhai
-    /// import "db" as db;
     /// let orders = db::create("orders", #{ replicationFactor: 2 });
     /// let writer = orders.start_writer();
     /// let shard = orders.shards()[0];
-    /// shard.leader().kill();
-    /// shard.wait_for_failover();
+    /// let leader = shard.leader();
+    /// leader.kill();
+    /// shard.wait_for_failover(leader);
     /// let lost = writer.stop().acknowledged.filter(|key| !orders.exists(key));
     /// assert::equal(lost, []);
     /// ```

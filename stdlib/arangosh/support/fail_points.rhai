@@ -6,7 +6,6 @@
 //! ```
 
 import "arangosh/support/servers" as servers;
-import "wait" as wait;
 
 // The failure points to clear when a suspended server resumes. Each entry has the server's `name` and the `point`.
 const POSTPONED = js::list();

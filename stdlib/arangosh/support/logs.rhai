@@ -10,7 +10,6 @@ import "agency/support/requests" as requests;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
 import "arangosh/support/servers" as servers;
-import "wait" as wait;
 
 /// Returns the handle of a log whose id is a number or a string of digits.
 fn at(database, id) {

@@ -11,8 +11,6 @@
 //! assert::equal(shells::joinFinishedBGShells(#{}, js::list([])), 0);
 //! ```
 
-import "wait" as wait;
-
 /// Starts a shell that runs `code`, and returns its `pid`, `file` and `logFile`.
 ///
 /// `shells::launchPlainSnippetInBG(code: string, name: string) -> Object`

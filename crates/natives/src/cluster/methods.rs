@@ -343,7 +343,6 @@ pub mod natives {
     /// Errors: `cluster.unknown_shard` (1203) when there is no such collection; those of `agency.read`.
     ///
     /// ```rhai
-    /// import "db" as db;
     /// db::create("orders", #{ numberOfShards: 2 });
     /// let leaders = cluster::current().shards("orders").map(|shard| shard.leader().name);
     /// assert::equal(leaders, ["dbserver1", "dbserver1"]);
@@ -375,7 +374,6 @@ pub mod natives {
     /// Errors: `cluster.unknown_shard` (1203); those of `agency.read`.
     ///
     /// ```rhai
-    /// import "db" as db;
     /// let name = db::create("orders").shard_of("first");
     /// assert::equal(cluster::current().shard(name).collection, "orders");
     /// ```

@@ -100,7 +100,6 @@ pub mod natives {
     /// election with replication version 2; those of `agency.read`.
     ///
     /// ```rhai
-    /// import "db" as db;
     /// let shard = db::create("orders").shard("first");
     /// assert::equal(shard.leader().role, "dbserver");
     /// ```
@@ -126,7 +125,6 @@ pub mod natives {
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; those of `agency.read`.
     ///
     /// ```rhai
-    /// import "db" as db;
     /// let shard = db::create("orders", #{ replicationFactor: 3 }).shard("first");
     /// assert::equal(shard.followers().len(), 2);
     /// ```
@@ -151,7 +149,6 @@ pub mod natives {
     /// Errors: as for `wait::poll`; `cluster.unknown_shard` (1203).
     ///
     /// ```rhai
-    /// import "db" as db;
     /// let shard = db::create("orders", #{ replicationFactor: 2 }).shard("first");
     /// let follower = shard.followers()[0];
     /// let leader = shard.leader();
@@ -187,7 +184,6 @@ pub mod natives {
     /// Errors: as for `shard.wait_for_failover`.
     ///
     /// ```rhai
-    /// import "db" as db;
     /// let shard = db::create("orders", #{ replicationFactor: 2 }).shard("first");
     /// let lost = shard.followers()[0];
     /// lost.kill();
