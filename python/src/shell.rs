@@ -74,7 +74,8 @@ impl Shell {
     #[pyo3(
         signature = (*_arguments, **_settings),
         text_signature = "(*, launch=None, endpoints=None, coordinator=None, topology=None, \
-                          cluster=None, deadline=None, timeout=None, connect_timeout=None, backoff=None, database=None, \
+                          cluster=None, deadline=None, timeout=None, connect_timeout=None, backoff=None, \
+                          database=None, \
                           arguments=None, permissions=None, limits=None, seed=None, log_levels=None, modules=None, \
                           module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None, \
                           username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, \

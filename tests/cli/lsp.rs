@@ -118,7 +118,7 @@ fn an_editor_gets_responses_about_a_script() {
     let folder = Folder::new();
     let helper = uri(folder.file("helper.rhai", "/// Doubles a number.\nfn twice(n) {\n    n * 2\n}\n"));
     let text = "import \"helper\" as helper;\n\
-                import \"wait\" as wait;\n\
+                import \"db\" as db;\n\
                 let list = [1];\n\
                 print(\"𝄞\" + fs::raed(\"é\"));\n\
                 helper::twice(list.len());\n";
@@ -202,7 +202,7 @@ fn an_editor_gets_responses_about_a_script() {
     );
 
     let library = editor
-        .request("textDocument/definition", after(&main, &text, "import \"wait"))
+        .request("textDocument/definition", after(&main, &text, "import \"db"))
         .unwrap();
     let library = library[0]["uri"]
         .as_str()
@@ -210,7 +210,7 @@ fn an_editor_gets_responses_about_a_script() {
         .strip_prefix("file://")
         .unwrap()
         .to_owned();
-    assert!(std::fs::read_to_string(library).unwrap().contains("fn poll("));
+    assert!(std::fs::read_to_string(library).unwrap().contains("fn query("));
 
     // the search for references must not wait for a pipe
     nix::unistd::mkfifo(&folder.path().join("pipe.rhai"), nix::sys::stat::Mode::S_IRWXU).unwrap();

@@ -40,8 +40,8 @@ fn tab_completes_variables_functions_imports_and_keys_along_a_path() {
     assert!(repl.run("settings[\"two words\"].ga\t + 1").contains("2001"));
     repl.run("fn tripled(x) { x * 3 }");
     assert!(repl.run("trip\t1001)").contains("3003"));
-    repl.run("import \"wai\t\" as patience;");
-    assert!(repl.run("pati\tretr\t|| 6 * 1001)").contains("6006"));
+    repl.run("import \"agency/agen\t\" as members;");
+    assert!(repl.run("membe\tcred\t[])").contains("root"));
     assert!(repl.run("\"abc\".starts_w\t\"ab\")").contains("true"));
     leave(repl);
 }
@@ -184,7 +184,7 @@ fn parameters_are_shown_after_the_cursor() {
     repl.expect("path: string");
     repl.press_control('u');
     repl.press("agency::current().cas(");
-    repl.expect("path: string, old: any, new_value: any) -> boolean");
+    repl.expect("path: string, old: any, new_value: any");
     repl.press_control('u');
 
     // strings and agencies have a function of the same name

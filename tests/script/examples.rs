@@ -12,10 +12,11 @@ use axum::response::IntoResponse;
 use axum::routing::{any, get};
 
 /// Their functions need a database and a log or shard first, so they share the example of their module.
-const LOG_AND_JOB_MODULES: [&str; 5] = [
+const HANDLE_MODULES: [&str; 6] = [
     "agency/job",
     "agency/jobs",
     "agency/log",
+    "agency/server",
     "agency/logs",
     "agency/recovery",
 ];
@@ -115,7 +116,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
         "cluster" | "server" => (3, 1, 1),
         "shard" | "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
         "arangosh/cluster_info" | "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
-        name if LOG_AND_JOB_MODULES.contains(&name) => (1, 3, 1),
+        name if HANDLE_MODULES.contains(&name) => (1, 3, 1),
         "arango" | "agency/server" | "agency/servers" => (1, 1, 1),
         "agency/agents" => (3, 0, 0),
         "db" | "db/collection" | "db/cursor" | "writer" => (1, 2, 1),
@@ -233,7 +234,7 @@ fn all_docs() -> Vec<NativeDoc> {
 
 /// The functions of these modules are thin, so each module has one example, in its head.
 fn is_thin_module(name: &str) -> bool {
-    name.starts_with("arangosh/") || name.split('/').next() == Some("db") || LOG_AND_JOB_MODULES.contains(&name)
+    name.starts_with("arangosh/") || name.split('/').next() == Some("db") || HANDLE_MODULES.contains(&name)
 }
 
 /// Returns the comment at the head of a module of the standard library.

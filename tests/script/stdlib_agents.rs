@@ -155,5 +155,5 @@ fn m64_md36_md91_a_removal_is_repeated_while_it_may_still_succeed() {
     assert_eq!(removal(&[404]), "removed");
     assert_eq!(removal(&[412, 503, 200]), "removed");
     assert_eq!(removal(&[403, 200]), "agency.forbidden");
-    assert_eq!(removal(&[412]), "wait.timeout");
+    assert_eq!(removal(&[412]), "http.timeout");
 }

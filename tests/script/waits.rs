@@ -66,7 +66,10 @@ fn a_timeout_keeps_the_kind_of_its_cause_and_a_deadline_has_one_kind() {
     for (action, cause) in [
         ("time::sleep(60)", "wait.timeout"),
         ("wait::poll(|| false)", "wait.timeout"),
-        ("http::get(url)", "http.timeout"),
+        (
+            "cluster::adopt(#{ agents: [url] }).servers()[0].request(`GET`, `/`)",
+            "http.timeout",
+        ),
         ("agency::connect(#{ endpoints: url }).get(`x`)", "agency.timeout"),
         (
             "cluster::adopt(#{ agents: [url] }).wait_until_healthy()",

@@ -623,7 +623,7 @@ fn polls_are_delayed_when_the_agent_does_not_block() {
     let polls = vec![r#"{"commitIndex":10,"log":[]}"#; 10_000];
     let (succeeded, indices) = waits_for(Duration::from_millis(600), polls);
     assert!(!succeeded);
-    assert_eq!(indices.len(), 7, "with delays of 10, 20, 40, 80, 160 and 250 ms");
+    assert_eq!(indices.len(), 6, "with delays of 10, 20, 40, 80 and 160 ms");
 }
 
 #[test]

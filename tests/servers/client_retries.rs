@@ -75,8 +75,8 @@ fn m25_a_write_is_retried_until_there_is_a_leader() {
     });
     assert_eq!(mocks.client(&[&server.url]).set("x", value!(1)).unwrap(), 7);
 
-    // each attempt takes 1 ms; the delays double from 10 ms to 250 ms
-    assert_eq!(server.request_times(), [0, 11, 32, 73, 154, 315, 566, 817]);
+    // each attempt takes 1 ms; the delays double from 10 ms to 500 ms
+    assert_eq!(server.request_times(), [0, 11, 32, 73, 154, 315, 636, 1137]);
     let targets = targets(&server.requests());
     assert!(
         targets.iter().all(|target| target == "/_api/agency/write"),
@@ -134,7 +134,7 @@ fn md30_an_unreachable_agency_is_reported_after_the_connect_timeout() {
     let mocks = Mocks::new();
 
     // the first attempt after 5 s is the last one
-    let error = mocks.takes(Duration::from_millis(5085), || {
+    let error = mocks.takes(Duration::from_millis(5146), || {
         mocks.client(&[CLOSED_PORT]).get("x").unwrap_err()
     });
     assert!(matches!(error, ClientError::Unreachable { .. }), "{error:?}");

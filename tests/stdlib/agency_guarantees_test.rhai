@@ -54,7 +54,9 @@ fn agency_operations() {
         ["agency::update", |it, options| it.agency.update("Test/count", |count| count + 1, options), counts],
         ["agency::cas", |it, options| assert(it.agency.cas("Test/count", 0, 1, options)), counts],
         ["agency::set", |it, options| it.agency.set("Test/count", 1, options), counts],
-        ["agency::remove", |it, options| it.agency.remove("Test", options), #{ effect: |it| !it.agency.exists("Test") }],
+        ["agency::remove", |it, options| it.agency.remove("Test", options), #{
+            effect: |it| !it.agency.exists("Test"),
+        }],
         ["agency::push", |it, options| it.agency.push("Test/list", 4, options), grows],
         ["agency::prepend", |it, options| it.agency.prepend("Test/list", 0, options), grows],
         ["agency::pop", |it, options| it.agency.pop("Test/list", options), shrinks],

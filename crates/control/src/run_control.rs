@@ -134,7 +134,8 @@ impl RunState {
         self.reason = Some(reason);
     }
 
-    /// Returns the reason to end the run, unless a cleanup may still go on. The first such cleanup starts the grace period.
+    /// Returns the reason to end the run, unless a cleanup may still go on. The first such cleanup starts the grace
+    /// period.
     fn due_stop(&mut self, now: Instant) -> Option<&Stop> {
         let stop = self.stopped.as_ref()?;
         let (Some(start), Stop::Deadline | Stop::Interrupted) = (self.cleanup_start, stop) else {
@@ -423,8 +424,8 @@ impl RunControl {
         result
     }
 
-    /// Runs `work` as one operation, whose `timeout` covers all its requests and pauses. An operation inside another one
-    /// ends no later than that one.
+    /// Runs `work` as one operation, whose `timeout` covers all its requests and pauses. An operation inside another
+    /// one ends no later than that one.
     ///
     /// Requests and waits give up by themselves, with an error that names the cause. Anything else that is still
     /// waiting 0.4 s after the timeout fails with [`Stop::Timeout`].
@@ -490,8 +491,8 @@ impl RunControl {
         });
     }
 
-    /// Stops the run, until the next [`RunControl::set_run_timeout`]. If it has been stopped before, this ends the grace
-    /// period of its [cleanups](Self::clean_up).
+    /// Stops the run, until the next [`RunControl::set_run_timeout`]. If it has been stopped before, this ends the
+    /// grace period of its [cleanups](Self::clean_up).
     pub fn stop_run(&self, reason: Stop) {
         self.update(|state| {
             if state.stopped.is_some() {

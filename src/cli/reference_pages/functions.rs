@@ -40,6 +40,7 @@ const NAMESPACE_SUMMARIES: &[(&str, &str)] = &[
     ("test", "Functions for the running test."),
     ("time", "Clocks, timestamps, pauses and deadlines."),
     ("vpack", "Converts values to and from VelocyPack."),
+    ("wait", "Waits for any condition, and retries with backoff."),
     ("writer", "Writes documents in the background, during a fault."),
 ];
 

@@ -17,7 +17,7 @@ fn to_server(server, method, path, options) {
         _ => "agency.bad_response",
     };
     let reason = response.body;
-    try { reason = json::parse(reason).errorMessage ?? reason; } catch { }
+    try { reason = json::parse(reason).errorMessage ?? reason; } catch {}
 
     let message = `${method} ${path} failed on ${server.name} with status ${response.code}: ${reason}`;
     throw errors::of_kind(kind, message, #{ op: method, path: path, body: response.body }) + #{ code: response.code };

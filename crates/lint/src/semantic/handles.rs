@@ -167,7 +167,8 @@ mod tests {
 
     #[test]
     fn the_listed_functions_return_arrays() {
-        let functions = [reference(), &stdlib_reference()].concat();
+        let mut functions = [reference(), &stdlib_reference()].concat();
+        functions.retain(|function| !function.namespace.starts_with("arangosh/"));
         for (callee, _) in LISTS {
             let function = functions.iter().find(|function| function.signature.callee == *callee);
             assert_eq!(function.expect(callee).signature.result.as_deref(), Some("array"));

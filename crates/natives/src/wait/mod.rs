@@ -89,8 +89,8 @@ pub mod natives {
     /// `kinds`, an array of further kinds of errors that count as temporary; `watch`, an array of paths at which a
     /// change ends the pause; `agency`, in which to watch them (the current one).
     /// Errors: `wait.timeout`, or the kind of the temporary error that has lasted until the timeout, or
-    /// `deadline.script`, each with `label`, `elapsed` and `reason` (what was seen last) in its context. Other errors of
-    /// `check` are passed on, and so is any error in the last of `attempts`.
+    /// `deadline.script`, each with `label`, `elapsed` and `reason` (what was seen last) in its context. Other errors
+    /// of `check` are passed on, and so is any error in the last of `attempts`.
     /// arangosh equivalent: `agencyMgr.waitFor(check, maxTries, onError)`.
     ///
     /// ```rhai
@@ -118,8 +118,8 @@ pub mod natives {
     /// `wait::retry(action: function, options?: map) -> any`
     ///
     /// A request that has timed out may still have had its effect, so `action` must be safe to repeat. The options
-    /// `timeout`, `label`, `attempts`, `backoff`, `kinds`, `watch` and `agency` are those of `wait::poll`. With a single
-    /// attempt, this gives several steps one timeout.
+    /// `timeout`, `label`, `attempts`, `backoff`, `kinds`, `watch` and `agency` are those of `wait::poll`. With a
+    /// single attempt, this gives several steps one timeout.
     /// Errors: as for `wait::poll`.
     ///
     /// ```rhai

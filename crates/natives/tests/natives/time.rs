@@ -232,7 +232,7 @@ fn d4_all_functions_that_check_the_deadline_raise_36() {
         "cluster::current()",
         r#"agency::connect(#{ endpoints: "h" }).get("x")"#,
         r#"agency::connect(#{ endpoints: "h" }).set("x", 1)"#,
-        r#"agency::connect(#{ endpoints: "h" }).poll(0, 1)"#,
+        r#"agency::connect(#{ endpoints: "h" }).poll(0)"#,
         r#"agency::connect(#{ endpoints: "h" }).watch("x", |v| true, 1)"#,
         r#"agency::connect(#{ endpoints: "h" }).leader()"#,
     ] {
