@@ -266,18 +266,6 @@ impl ScriptIndex {
         !variable.value.is_empty() && matches!(self.token(variable.value.start), "|" | "||")
     }
 
-    /// The offset at which to insert a first statement: after the file's header comments, but before a doc comment.
-    pub fn top_of_code(&self) -> usize {
-        let first = self.token_range(0).start;
-        let mut before = self.comments.iter().take_while(|comment| comment.start < first);
-        let doc = before.find(|comment| {
-            ["///", "/**"]
-                .iter()
-                .any(|mark| comment.text(&self.text).starts_with(mark))
-        });
-        doc.map_or(first, |doc| doc.start)
-    }
-
     /// Path of the import with this alias. `import "assert" as assert;` has none: it names a built-in namespace.
     pub fn import_path(&self, alias: &str) -> Option<&str> {
         let path = self

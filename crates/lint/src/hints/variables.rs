@@ -1,7 +1,6 @@
 //! Unknown variables and modules.
 
 use agencysh_runtime::nearest;
-use agencysh_runtime::script::stdlib;
 use agencysh_syntax::index::DeclarationKind;
 
 use super::javascript;
@@ -90,11 +89,6 @@ fn undeclared_hint(name: &str, offset: usize, names: &Names<'_>) -> Hint {
         let fix = Fix::replace(index.token_range(next), "::");
         return Hint::new(format!("'{name}' is a namespace: write {name}::")).with_fix(fix);
     }
-    if index.token(next) == "." && stdlib::module_source(name).is_some() {
-        return Hint::new(format!(
-            "'{name}' is a module: import \"{name}\" as {name}; then write {name}::"
-        ));
-    }
 
     let visible = index.visible_at(offset).filter(|variable| !variable.is_import());
     if let Some(near) = nearest(name, visible.map(|variable| &variable.name)) {
@@ -116,10 +110,7 @@ pub(super) fn unknown_module(name: &str, offset: usize, names: &Names<'_>) -> Di
         .diagnostic("script.unknown_module", offset, format!("unknown module '{name}'"));
     let import = format!("import \"{name}\" as {name};");
 
-    let hint = if stdlib::module_source(name).is_some() {
-        let fix = Fix::insert(index.top_of_code(), format!("{import}\n"));
-        Hint::new(format!("import it first: {import}")).with_fix(fix)
-    } else if let Some(near) = nearest(name, names.modules()) {
+    let hint = if let Some(near) = nearest(name, names.modules()) {
         let start = diagnostic.range.start;
         Hint::did_you_mean(index.token_range(index.token_at(start)), near)
     } else {
@@ -141,11 +132,6 @@ mod tests {
         assert_fixed(KIND, "fs.exists(\"a\");", "fs::exists(\"a\");");
 
         assert_fixed("script.unknown_module", "tiem::now();", "time::now();");
-        assert_fixed(
-            "script.unknown_module",
-            "// Tests.\n/// A test.\nfn f() { wait::poll(|| true) }",
-            "// Tests.\nimport \"wait\" as wait;\n/// A test.\nfn f() { wait::poll(|| true) }",
-        );
     }
 
     #[test]
@@ -158,7 +144,6 @@ mod tests {
             ("[1].map(twice); fn twice(x) { x * 2 }", "Fn(\"twice\")"),
             ("[\"1\"].map(parse_int)", "|x| parse_int(x)"),
             ("assert.equal(1, 1)", "write assert::"),
-            ("wait.wait_for(|| true)", "import \"wait\""),
             ("// let gone = 1;\ngone", "declare it first"),
         ]);
     }
