@@ -42,7 +42,16 @@ pub(super) fn is_pressed() -> bool {
 
 /// Makes Ctrl-C interrupt the scripts of a host.
 pub(super) fn on_ctrl_c(handle: InterruptHandle) {
-    on_first_ctrl_c(move || handle.interrupt());
+    on_signal(move |_| {
+        if !EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
+            handle.interrupt();
+        } else if handle.stop_reason().is_none() {
+            // A cleanup is running. If it ends rather than the process, its error says what it leaves behind.
+            handle.abort();
+        } else {
+            exit_interrupted();
+        }
+    });
 }
 
 /// Makes Ctrl-C stop the entry that is running in the REPL, but never the REPL itself.

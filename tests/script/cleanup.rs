@@ -102,3 +102,29 @@ fn a_second_signal_and_a_limit_end_the_grace_period() {
     }
     assert_eq!(run("errors::finally(|| loop { }, || print(`clean`))").output, "");
 }
+
+#[test]
+fn cleanups_put_off_a_deadline_of_the_script_only_once() {
+    for action in ["for round in 0..9 { slow(0) }", "slow(9)"] {
+        let ending = run(&format!(
+            "fn slow(depth) {{ errors::finally(|| 1, || {{ time::sleep(1); if depth > 0 {{ slow(depth - 1) }} }}) }}
+            time::with_deadline(1, || {{ {action} }})"
+        ));
+        assert_eq!(ending.seconds, 6, "{action}");
+    }
+}
+
+#[test]
+fn neither_an_exit_nor_a_skip_hides_a_failure() {
+    for functions in [
+        "|| throw `broken`, || exit(0)",
+        "|| test::skip(`later`), || throw `broken`",
+    ] {
+        let ending = run(&format!("errors::finally({functions})"));
+        assert!(
+            ending.error.contains("broken") && !ending.error.contains("later"),
+            "{}",
+            ending.error
+        );
+    }
+}

@@ -103,6 +103,28 @@ enum Grace {
     Over,
 }
 
+/// A deadline, and how far it has been put off for cleanups.
+#[derive(Debug, Clone, Copy)]
+struct Postponement {
+    original: Instant,
+    end: Instant,
+    /// Whether the cleanup began after the deadline. Later cleanups then share its grace period.
+    is_shared: bool,
+}
+
+impl Postponement {
+    /// Puts a deadline off for a cleanup that begins at `start`, unless the `previous` cleanup has done so for good.
+    fn of(deadline: Option<Instant>, start: Instant, previous: Option<Self>) -> Option<Self> {
+        let original = deadline?;
+        let kept = previous.filter(|known| known.end == original || known.is_shared && known.original == original);
+        kept.or(Some(Self {
+            original,
+            end: original.max(start).checked_add(GRACE_PERIOD)?,
+            is_shared: start >= original,
+        }))
+    }
+}
+
 #[derive(Debug, Default, Clone)]
 struct RunState {
     /// The run's deadline, on the clock of the environment.
@@ -118,6 +140,8 @@ struct RunState {
     /// When the outermost cleanup that is under way began.
     cleanup_start: Option<Instant>,
     grace: Grace,
+    /// What the latest cleanup has made of `script_end` and `operation_end`.
+    postponements: [Option<Postponement>; 2],
     interrupt_expires_script: bool,
     /// Reason for expiring the script's deadline early.
     reason: Option<String>,
@@ -182,7 +206,7 @@ impl RunState {
     fn remaining(&self, now: Instant) -> Option<Duration> {
         let catchable = earlier(self.script_end, self.timeout_plus(OPERATION_OVERRUN));
         let run_end = match (self.cleanup_start, self.grace) {
-            (Some(start), Grace::NotBegun) => postponed(self.run_end, start),
+            (Some(start), Grace::NotBegun) => Postponement::of(self.run_end, start, None).map(|late| late.end),
             (Some(_), Grace::Until { end, .. }) => Some(end),
             _ => self.run_end,
         };
@@ -451,25 +475,30 @@ impl RunControl {
         end.map_or(timeout, |end| end.saturating_duration_since(self.now()).min(timeout))
     }
 
-    /// Runs `cleanup`, which may outlast every deadline, timeout and interrupt by a grace period of 5 s. Once the run
-    /// is stopped, all cleanups share one such period. The limits of operations, output and memory allow none.
+    /// Runs `cleanup`, which may outlast every deadline, timeout and interrupt by a grace period of 5 s. All cleanups
+    /// after the same deadline share one such period. The limits of operations, output and memory allow none.
     pub fn clean_up<T>(&self, cleanup: impl FnOnce() -> T) -> T {
         let start = self.now();
-        let outer = self.update(|state| {
-            let outer = state.clone();
+        let outer = lock(&self.inner.state).clone();
+        let postponements = [
+            Postponement::of(outer.script_end, start, outer.postponements[0]),
+            Postponement::of(outer.operation_end, start, outer.postponements[1]),
+        ];
+        let [script_end, operation_end] = postponements.map(|late| Some(late?.end));
+        self.update(|state| {
             state.cleanup_start.get_or_insert(start);
-            state.script_end = postponed(state.script_end, start);
-            state.operation_end = postponed(state.operation_end, start);
-            outer
+            state.postponements = postponements;
+            (state.script_end, state.operation_end) = (script_end, operation_end);
         });
 
         let result = cleanup();
 
         self.update(|state| {
             state.cleanup_start = outer.cleanup_start;
+            state.postponements = postponements;
             state.operation_end = outer.operation_end;
             // The script's deadline may have been replaced or expired in the meantime.
-            if state.script_end == postponed(outer.script_end, start) {
+            if state.script_end == script_end && state.reason == outer.reason {
                 state.script_end = outer.script_end;
             } else if state.reason.is_some() && state.cleanup_start.is_none() {
                 state.script_end = Some(self.now());
@@ -674,11 +703,6 @@ impl RunControl {
         self.inner.changed.notify_all();
         result
     }
-}
-
-/// Returns a deadline as it applies to a cleanup that began at `start`.
-fn postponed(end: Option<Instant>, start: Instant) -> Option<Instant> {
-    end?.max(start).checked_add(GRACE_PERIOD)
 }
 
 fn earlier(a: Option<Instant>, b: Option<Instant>) -> Option<Instant> {

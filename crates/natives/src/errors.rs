@@ -46,7 +46,11 @@ fn failed_cleanup(
 
     let exit = run.extension::<ExitRequest>();
     let is_ending = exit.is_set() || run.control.check_run().is_err();
-    let (error, message) = match (of_action.map(CaughtError::catch), of_cleanup) {
+    // Skipping a test is no failure, so it must not hide this one.
+    let of_action = of_action.map(CaughtError::catch);
+    let of_action = of_action.filter(|error| !error.as_ref().is_ok_and(|error| error.kind() == "test.skipped"));
+
+    let (error, message) = match (of_action, of_cleanup) {
         (Some(Ok(error)), _) if !is_ending => (error.to_native(), format!("{}; {report}", error.message())),
         (None, Ok(error)) if !is_ending && left_behind.is_some() => (error.to_native(), report.clone()),
         (None, Ok(error)) if !is_ending => return error.into(),
@@ -175,7 +179,7 @@ pub(super) mod natives {
     /// `errors::finally(action: function, cleanup: function, options?: map) -> any`
     ///
     /// Unlike a `catch` block, the cleanup also runs after a timeout, a deadline, a signal and `exit`. It may outlast
-    /// these by 5 s. Once the run is stopped, all cleanups share those 5 s, and a second signal ends them. No cleanup
+    /// these by 5 s. All cleanups after the same deadline share those 5 s, and a second signal ends them. No cleanup
     /// runs after a limit of operations, output or memory has ended the run.
     /// The option `left_behind` is a clause for the error of a failed cleanup: what remains, and how to undo it.
     /// Errors: that of `action`, or else that of `cleanup`. If both fail, the message and `cleanup` in the context also
@@ -196,7 +200,7 @@ pub(super) mod natives {
         let result = action.call_within_context(ctx, ()).map_err(NativeError::from);
 
         let clean_up = || run.control.clean_up(|| cleanup.call_within_context::<Dynamic>(ctx, ()));
-        match run.extension::<ExitRequest>().postponed(clean_up) {
+        match run.extension::<ExitRequest>().postponed(result.is_err(), clean_up) {
             Ok(_) => result,
             Err(error) => Err(failed_cleanup(run, result.err(), error.into(), left_behind)),
         }

@@ -58,9 +58,21 @@ impl ExitRequest {
     }
 
     /// Lets `cleanup` run although the script has asked to exit. Afterwards, the earlier request is in force again.
-    pub fn postponed<T>(&self, cleanup: impl FnOnce() -> T) -> T {
+    /// If the script `is_failing`, an exit code that the cleanup asks for is dropped, so that it cannot hide the
+    /// failure.
+    pub fn postponed<T>(&self, is_failing: bool, cleanup: impl FnOnce() -> T) -> T {
+        let had_request = lock(&self.0.exit).is_some();
         let was_set = self.0.is_set.swap(false, Ordering::AcqRel);
         let result = cleanup();
+
+        if is_failing
+            && !had_request
+            && lock(&self.0.exit)
+                .take_if(|exit| matches!(exit, Exit::Code(_)))
+                .is_some()
+        {
+            self.0.is_set.store(false, Ordering::Release);
+        }
         self.0.is_set.fetch_or(was_set, Ordering::AcqRel);
         result
     }
