@@ -48,13 +48,13 @@ fn elect_new_leader() { elect_new_leader(#{}) }
 fn elect_new_leader(options) {
     let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
     let find_leader = || {
-        if operation::cluster_in(options).servers("agent").len() < 3 {
+        if operation::controlled_cluster_in(options).servers("agent").len() < 3 {
             throw errors::of_kind("cluster.not_enough_servers", "an election needs at least three agents");
         }
         wait_until_ready(options)
     };
 
-    operation::changing("the election", options, find_leader, |leader| loop {
+    operation::procedure("the election", options, find_leader, |leader| loop {
         suspend_until_replaced(leader, options);
         let successor = wait_until_ready(options);
         if successor != leader {

@@ -5,7 +5,8 @@
 //!
 //! A server is given as a `Server` or by any of its names. A change returns when it has taken effect and the log is
 //! ready again; its options are `wait` (true) and `timeout` (120 s). Every other method takes `timeout`, too.
-//! A timeout has the errors of `wait::poll`, and a dropped log raises `log.not_found`.
+//! A timeout has the errors of `wait::poll`, and a dropped log raises `log.not_found`. A change after which
+//! the log could never be ready raises `argument.invalid` before it is written, unless `wait` is false.
 //!
 //! ```rhai
 //! db::create_database("shop", #{ replicationVersion: "2" });
@@ -44,7 +45,7 @@ fn term(options) { reading(this, options, |log| store::read_part(log, "Plan").cu
 /// Errors: `cluster.no_leader` during an election.
 /// arangosh equivalent: `agencyMgr.getReplicatedLogLeaderPlan`.
 fn leader() { this.leader(#{}) }
-fn leader(options) { reading(this, options, |log| find_leader(log, status_of(log).leader)) }
+fn leader(options) { find_leader(this, reading(this, options, |log| status_of(log).leader)) }
 
 /// Lists the planned participants other than the leader.
 ///
@@ -137,8 +138,7 @@ fn add_participant(server, options) {
 ///
 /// `log.remove_participant(server: Server | string, options?: map) -> ()`
 ///
-/// Errors: `log.not_a_participant`; `cluster.not_enough_servers` if the wait could not end, because the write concern
-/// needs this server.
+/// Errors: `log.not_a_participant`.
 fn remove_participant(server) { this.remove_participant(server, #{}) }
 fn remove_participant(server, options) {
     change_part(this, "Target", options, |log, target| {
@@ -146,10 +146,6 @@ fn remove_participant(server, options) {
         target.participants.remove(id);
         if target.leader == id {
             target.remove("leader");
-        }
-        if options.wait != false && target.participants.len() < target.config.writeConcern {
-            let message = `the write concern of ${log} needs ${server}; add another participant first`;
-            throw errors::of_kind("cluster.not_enough_servers", message);
         }
         target
     })
@@ -268,6 +264,8 @@ fn wait_until_ready(options) { wait_for(this, `${this} to be ready`, options, |l
 /// Waits until the log is ready under another leader than `former`, and returns that server.
 ///
 /// `log.wait_for_failover(former: Server | string, options?: map) -> Server`
+///
+/// The agency does not record who has led before, so take `former` from `leader()` before the fault.
 fn wait_for_failover(former) { this.wait_for_failover(former, #{}) }
 fn wait_for_failover(former, options) {
     let successor = ();
@@ -304,15 +302,33 @@ private fn wait_for(log, goal, options, check) {
 private fn change_part(log, part, options, change) { change_part(log, part, options, (), change) }
 private fn change_part(log, part, options, appointed, change) {
     let options = options::checked(options, operation::CHANGE_OPTIONS);
-    let write = || store::update_part(log, part, |old| specs::checked(log, part, change.call(log, old)));
+    let write = || store::update_part(log, part, |old| {
+        let changed = specs::checked(log, part, change.call(log, old));
+        if options.wait && part == "Target" {
+            check_feasible(log, changed, appointed);
+        }
+        changed
+    });
 
     operation::changing(`the change of ${log}`, options, write, |written| if options.wait {
         wait_for(log, `${log} to be ready`, #{ timeout: options.timeout }, |log| {
             let status = status_of(log);
             let is_led = appointed == () || status.leader == written.leader;
-            status.problem ?? if is_led { true } else { `${appointed} is not healthy, or not allowed as leader` }
+            status.problem ?? if is_led { true } else { `${appointed} cannot take over as the leader` }
         })
     })
+}
+
+private fn check_feasible(log, target, appointed) {
+    let in_quorum = target.participants.values().filter(|own| own.allowedInQuorum != false).len();
+    let problem = if in_quorum < target.config.writeConcern {
+        `its write concern needs ${target.config.writeConcern} participants that are allowedInQuorum; add one first`
+    } else if appointed != () && target.participants[target.leader].allowedAsLeader == false {
+        `${appointed} is not allowedAsLeader; change that with set_flags first`
+    };
+    if problem != () {
+        throw errors::of_kind("argument.invalid", `${log} would never be ready: ${problem}`);
+    }
 }
 
 private fn edit_part(log, part, change, options) {

@@ -54,7 +54,7 @@ fn recover(collection, options) {
     let options = options::checked(options, operation::CHANGE_OPTIONS + #{ cluster: (), database: () });
     let find_logs = || logs_of(collection, #{ cluster: options.cluster, database: options.database });
 
-    operation::changing(`the recovery of ${collection}`, options, find_logs, |logs| {
+    operation::procedure(`the recovery of ${collection}`, options, find_logs, |logs| {
         for log in logs {
             log.bump_term(#{ wait: false, timeout: options.timeout });
         }

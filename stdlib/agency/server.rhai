@@ -65,7 +65,7 @@ fn remove(options) {
     }
 
     // A coordinator would go on trying after the timeout, so it is asked only once the agency responds.
-    operation::changing(`the removal of ${server}`, options, || server.health(), |health| {
+    operation::procedure(`the removal of ${server}`, options, || server.health(), |health| {
         wait::poll(|| try_remove(server, options.timeout), options + #{ label: `a coordinator to remove ${server}` })
     })
 }

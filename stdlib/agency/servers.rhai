@@ -48,7 +48,7 @@ fn set_maintenance(on, options) {
     })
 }
 
-/// Restarts the servers of a healthy cluster one by one, and lets the cluster recover after each. Returns them.
+/// Restarts all servers, or those with some `roles`, one by one, and lets the cluster recover after each. Returns them.
 ///
 /// `servers::rolling_restart(options?: map) -> array`
 ///
@@ -73,18 +73,14 @@ fn rolling_restart(options) {
     let limit = #{ timeout: options.timeout };
 
     let check = || {
-        let cluster = operation::cluster_in(options);
-        if !cluster.capabilities().control {
-            let needs = "their topology file, and the permission to start programs";
-            throw errors::of_kind("cluster.not_ours", `this run cannot restart these servers: it needs ${needs}`);
-        }
+        let cluster = operation::controlled_cluster_in(options);
         let servers = options.roles.map(|role| cluster.servers(role)).flat();
         cluster.wait_until_healthy(limit);
         servers
     };
 
     let total = limit + #{ total: options.timeout ?? global::ROLLING_RESTART_SECONDS };
-    operation::changing("the rolling restart", total, check, |servers| {
+    operation::procedure("the rolling restart", total, check, |servers| {
         for server in servers {
             restart_without_failover(server, options.upgrade, limit);
             server.cluster.wait_until_healthy(limit);
@@ -111,7 +107,7 @@ fn revive_all(options) {
     let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
 
     // Role by role, because no agent is healthy without a quorum, and no other server starts without the agency.
-    operation::changing("the revival", options, || operation::cluster_in(options), |cluster| {
+    operation::procedure("the revival", options, || operation::cluster_in(options), |cluster| {
         global::ROLES_IN_START_ORDER.map(|role| revive(cluster.servers(role), options.timeout)).flat()
     })
 }

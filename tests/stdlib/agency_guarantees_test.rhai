@@ -15,6 +15,9 @@ const NOT_OPERATIONS = #{
     server: "kill log_tail power_off resume state status stop suspend",
 };
 
+// How often a call may have taken effect, by the `outcome` of its error.
+const EFFECTS = #{ unchanged: [0], changed: [1], unknown: [0, 1] };
+
 /// Returns the table. Each row is `[name, call, traits?]`, and `call` gets a fixture `it` and the options. The traits:
 ///
 /// * `effect`: returns a number that the call raises by one, or a condition that it makes true.
@@ -277,7 +280,7 @@ fn checked_run(operation, it, options, disturb) {
     if before != () {
         // A late request gets time to arrive.
         time::sleep(0.2);
-        let possible = if error == () { [1] } else if error.context.outcome == "unchanged" { [0] } else { [0, 1] };
+        let possible = if error == () { [1] } else { global::EFFECTS[error.context.outcome ?? "unknown"] };
         assert(effect_of(operation, it) - before in possible, `${operation.name}: ${error}`);
     }
     error

@@ -97,7 +97,10 @@ fn test_m47_md92_changes_have_taken_effect_when_they_return() {
     assert::throws(|| log.add_participant(joining), "log.already_a_participant");
     assert::throws(|| log.add_participant("DBServer0099"), "cluster.unknown_server");
     assert::throws(|| log.add_participant("coordinator1"), "argument.invalid");
-    assert::throws(|| log.set_flags(joining, #{ force: true }), "argument.invalid");
+    assert::throws(|| log.set_leader(joining), "argument.invalid");
+    log.remove_participant(joining);
+    assert::throws(|| log.remove_participant(log.followers()[0]), "argument.invalid");
+    assert::throws(|| log.set_flags(log.leader(), #{ force: true }), "argument.invalid");
     log.drop();
 }
 

@@ -41,6 +41,7 @@ fn test_m68_a_restart_that_cannot_work_is_refused() {
     let foreign = cluster::adopt(#{ agents: endpoints.call("agent"), coordinators: endpoints.call("coordinator") });
 
     assert::throws(|| servers::rolling_restart(#{ cluster: foreign }), "cluster.not_ours");
+    assert::throws(|| agents::elect_new_leader(#{ cluster: foreign }), "cluster.not_ours");
     assert(!is_in_maintenance());
 }
 

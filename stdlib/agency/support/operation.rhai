@@ -8,7 +8,7 @@ export const CHANGE_OPTIONS = WAIT_OPTIONS + #{ wait: true };
 const OUTCOMES = #{
     unchanged: "has changed nothing",
     unknown: "has an unknown outcome",
-    changed: "has begun, and may be incomplete",
+    changed: "was written, but its effect was not seen",
 };
 
 /// Returns the result of a function that changes nothing. Without a `timeout`, its requests have the client's own.
@@ -17,13 +17,32 @@ fn reading(subject, options, action) {
     if timeout == () { action.call() } else { wait::retry(action, #{ label: `${subject}`, timeout: timeout }) }
 }
 
-/// Calls `begin`, passes its result to `finish`, and returns the result of that, all within `options.timeout`.
+/// Calls `write`, passes its result to `finish`, and returns the result of that, all within `options.timeout`.
 ///
-/// `begin` is repeated after temporary errors, so only its last step may change something. `finish` is called once.
+/// `write` is repeated after temporary errors, so only its last step may change something. `finish` is called once.
 /// The errors of `finish` and of the timeout get an `outcome`. `label` is a noun phrase, such as "the change of log 7".
-/// With `options.total`, the timeout applies only to `begin`.
-fn changing(label, options, begin) { changing(label, options, begin, |result| result) }
-fn changing(label, options, begin, finish) {
+fn changing(label, options, write) { changing(label, options, write, |result| result) }
+fn changing(label, options, write, finish) { run(label, options, write, finish, "changed") }
+
+/// Like `changing`, but `check` changes nothing, and `steps` may fail at any point.
+///
+/// With `options.total`, that limits the whole call, and the timeout only `check`.
+fn procedure(label, options, check, steps) { run(label, options, check, steps, "unknown") }
+
+/// Returns the cluster that options name, or else the current one. Finding that one may take a request.
+fn cluster_in(options) { options.cluster ?? cluster::current() }
+
+/// Like `cluster_in`, but throws unless this run can suspend and restart its servers.
+fn controlled_cluster_in(options) {
+    let cluster = cluster_in(options);
+    if !cluster.capabilities().control {
+        let needs = "their topology file, and the permission to start programs";
+        throw errors::of_kind("cluster.not_ours", `this run cannot control these servers: it needs ${needs}`);
+    }
+    cluster
+}
+
+private fn run(label, options, begin, finish, outcome_after_begin) {
     let limit = #{ label: label, timeout: options.timeout };
     let has_begun = false;
     let steps = || {
@@ -40,11 +59,8 @@ fn changing(label, options, begin, finish) {
             throw;
         }
 
-        error.context.outcome = if has_begun { "changed" } else { error.context.outcome ?? "unchanged" };
+        error.context.outcome = if has_begun { outcome_after_begin } else { error.context.outcome ?? "unchanged" };
         error.message += `; ${label} ${global::OUTCOMES[error.context.outcome]}`;
         throw error;
     }
 }
-
-/// Returns the cluster that options name, or else the current one. Finding that one may take a request.
-fn cluster_in(options) { options.cluster ?? cluster::current() }

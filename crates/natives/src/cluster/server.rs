@@ -100,7 +100,7 @@ pub mod natives {
         act(run, server, &options, Action::Resume)
     }
 
-    /// Kills a server, as a crash would, and waits until it has ended.
+    /// Kills a server without a shutdown, and waits until its state is "stopped".
     ///
     /// `server.kill(signal?: integer, options?: map) -> ()`
     ///

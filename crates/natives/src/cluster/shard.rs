@@ -144,6 +144,7 @@ pub mod natives {
     ///
     /// `shard.wait_for_failover(former: Server | string, options?: map) -> Server`
     ///
+    /// The agency does not record who has led before, so take `former` from `leader()` before the fault.
     /// It does not matter how long ago the fault was. The new leader must be healthy, as for
     /// `server.wait_until_healthy`. Option: `timeout` (120 s).
     /// Errors: as for `wait::poll`; `cluster.unknown_shard` (1203).
