@@ -45,6 +45,13 @@ fn test_m68_a_restart_that_cannot_work_is_refused() {
     assert(!is_in_maintenance());
 }
 
+fn test_a_job_is_the_same_through_each_handle_of_its_cluster() {
+    let adopted = cluster::adopt(#{ agents: [cluster::current().leader().endpoint] });
+    let job = jobs::resign_leadership("dbserver1");
+    job.wait_until_finished();
+    assert::equal(jobs::get(job.id, #{ cluster: adopted }), job);
+}
+
 fn test_m60_only_an_existing_reboot_id_is_incremented() {
     let before = cluster::current().find("dbserver1").reboot_id();
     assert::equal(cluster::current().find("dbserver1").bump_reboot_id(), before + 1);

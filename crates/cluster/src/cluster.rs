@@ -345,9 +345,12 @@ impl Cluster {
             return Ok(true);
         }
         if is_short_name(name) {
-            return Ok(self
-                .short_name(server)?
-                .is_some_and(|short| short.eq_ignore_ascii_case(name)));
+            // The role alone may settle it, without a request to the agency.
+            let has_role = name.to_ascii_lowercase().starts_with(&server.role.to_string());
+            return Ok(has_role
+                && self
+                    .short_name(server)?
+                    .is_some_and(|short| short.eq_ignore_ascii_case(name)));
         }
         Ok(runs_on(server, name) && self.servers()?.iter().filter(|other| runs_on(other, name)).count() == 1)
     }

@@ -62,12 +62,6 @@ pub struct Shard {
     pub collection_id: String,
 }
 
-impl PartialEq for Shard {
-    fn eq(&self, other: &Self) -> bool {
-        self.cluster == other.cluster && self.name == other.name
-    }
-}
-
 impl fmt::Display for Shard {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(

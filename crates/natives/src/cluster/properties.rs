@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use agencysh_client::AgencyClient;
+use agencysh_cluster::BackendKind;
 use agencysh_runtime::prelude::*;
 use serde_json::{Map as JsonMap, Value};
 
@@ -63,7 +64,16 @@ impl Handle for Cluster {
     }
 
     fn is_same(&self, other: &Self) -> Result<bool> {
-        Ok(self == other)
+        // A script can reach the same cluster twice, for example through `cluster::adopt` or `agency::connect`.
+        let is_attached = [self, other]
+            .iter()
+            .any(|cluster| cluster.backend().kind() == BackendKind::Attached);
+        if self == other || !is_attached {
+            return Ok(self == other);
+        }
+
+        let (own, others) = (self.agent_urls()?, other.agent_urls()?);
+        Ok(own.iter().any(|url| others.contains(url)))
     }
 }
 
@@ -176,7 +186,7 @@ impl Handle for Shard {
     }
 
     fn is_same(&self, other: &Self) -> Result<bool> {
-        Ok(self == other)
+        Ok(self.name == other.name && self.cluster.is_same(&other.cluster)?)
     }
 }
 

@@ -148,17 +148,20 @@ impl<K: Kind> Handle for ScriptedHandle<K> {
         if names.is_empty() {
             return Ok(Arc::ptr_eq(&self.properties, &other.properties));
         }
-        Ok(names
-            .iter()
-            .all(|name| is_same_value(&self.properties[*name], &other.properties[*name])))
+        for name in names {
+            if !is_same_value(&self.properties[*name], &other.properties[*name])? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }
 
 /// Compares two properties, which are clusters, strings or integers.
-fn is_same_value(left: &Dynamic, right: &Dynamic) -> bool {
+fn is_same_value(left: &Dynamic, right: &Dynamic) -> Result<bool> {
     match (left.read_lock::<Cluster>(), right.read_lock::<Cluster>()) {
-        (Some(left), Some(right)) => *left == *right,
-        _ => left.to_string() == right.to_string(),
+        (Some(left), Some(right)) => left.is_same(&right),
+        _ => Ok(left.to_string() == right.to_string()),
     }
 }
 
