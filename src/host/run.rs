@@ -87,8 +87,10 @@ fn is_data(value: &Dynamic, budget: &mut usize) -> bool {
     value.is_int() || value.is_string() || value.is_unit() || value.is_bool() || value.is_float()
 }
 
-fn has_try(text: &str) -> bool {
-    tokenize(text).iter().any(|token| token.text(text) == "try")
+fn catches_errors(text: &str) -> bool {
+    tokenize(text)
+        .iter()
+        .any(|token| matches!(token.text(text), "try" | "throws"))
 }
 
 impl Host {
@@ -532,7 +534,7 @@ impl Host {
 
         let mut files = vec![(name.to_owned(), text.to_owned())];
         files.extend(self.linter().imported_files(name, text));
-        let is_tried = files.iter().any(|(_, text)| has_try(text));
+        let is_tried = files.iter().any(|(_, text)| catches_errors(text));
 
         files.retain(|(name, _)| !self.interpreter.sources.is_translated(name));
         for (name, text) in files.into_iter().filter(|(name, text)| sink.is_new(name, text)) {

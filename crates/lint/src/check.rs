@@ -37,7 +37,7 @@ impl Linter<'_> {
 
     /// Returns the warnings to show before a script is run; none if it has a syntax error, which the run reports.
     ///
-    /// `is_tried` says that the script or one of its modules has a `try`, which may hide an unknown-function error.
+    /// `is_tried` says that the script or one of its modules catches errors, which may hide an unknown name.
     pub fn warnings(&self, name: &str, text: &str, is_tried: bool) -> Vec<ScriptError> {
         let Ok(ast) = self.parse(text) else { return Vec::new() };
         let source = Source::new(name, text);
@@ -135,15 +135,19 @@ fn top_level_imports(text: &str) -> Vec<String> {
     imports.map(|(path, _)| path.to_owned()).collect()
 }
 
-/// Warns about a call to an unknown function if a `try` may swallow the error. The `try` may enclose the call, or be
-/// further up the call stack.
+/// Warns about an unknown function or property if `try` or `assert::throws` may swallow the error. That may enclose the
+/// call, or be further up the call stack.
 fn hidden_error(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
-    let mut diagnostic = rules::unknown_function::check(call, names)?;
+    let mut diagnostic =
+        rules::unknown_function::check(call, names).or_else(|| rules::unknown_property::check(call))?;
     call.ancestors()
         .find(|node| matches!(node.kind(), Kind::Try | Kind::Function { .. }))?;
 
     diagnostic.error.kind = "warning.hidden_error".to_owned();
-    diagnostic.error.message.push_str(", which 'try' may hide");
+    diagnostic
+        .error
+        .message
+        .push_str(", which 'try' or 'assert::throws' may hide");
     Some(diagnostic)
 }
 
@@ -198,7 +202,7 @@ mod tests {
         ] {
             assert_eq!(
                 warnings(text),
-                ["no function 'missing', which 'try' may hide"],
+                ["no function 'missing', which 'try' or 'assert::throws' may hide"],
                 "{text}"
             );
         }

@@ -3,31 +3,48 @@
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::semantic::{Kind, Node, Variable};
 
-/// The type, the method, and the strings that it can return. A method without strings returns a map.
+const KIND: &str = "warning.impossible_state";
+
+/// The type, the method or property, and the strings that it can return. A method without strings returns a map.
 const STATES: &[(&str, &str, &[&str])] = &[
     ("Agency", "health", &[]),
     ("Agency", "state", &[]),
     ("Job", "state", &["ToDo", "Pending", "Finished", "Failed"]),
     ("Server", "health", &["GOOD", "BAD", "FAILED"]),
+    ("Server", "role", &["agent", "dbserver", "coordinator", "single"]),
     ("Server", "state", &["running", "suspended", "stopped", "crashed"]),
     ("Server", "status", &[]),
     ("Transaction", "status", &["running", "committed", "aborted"]),
 ];
 
 pub(super) fn check(literal: Node<'_>) -> Option<Diagnostic> {
-    let (Kind::String(text), ("==" | "!=", left, right)) = (literal.kind(), literal.parent()?.binary()?) else {
+    let Kind::String(text) = literal.kind() else {
         return None;
     };
-    let other = if left == literal { right } else { left };
+    let other = compared_with(literal)?;
     let call = other.variable().map_or(Some(other), Variable::only_value)?;
-    let method = call
-        .method()
-        .filter(|name| STATES.iter().any(|(_, method, _)| method == name))?;
 
-    let handle = call.child(0).handle_type()?;
+    // `job != "Finished"` compares the job's id.
+    if let Some((owner, intended, _)) = STATES.iter().find(|(.., states)| states.contains(&text.as_str()))
+        && let Some(handle) = other.handle_type().filter(|handle| handle.name == *owner)
+    {
+        let diagnostic = literal.diagnostic(KIND, format!("{} never equals \"{text}\"", handle.noun));
+        return Some(diagnostic.with_hint(Hint::new(format!("compare its '{intended}'"))));
+    }
+
+    let (Kind::Method(method) | Kind::Member(method)) = call.kind() else {
+        return None;
+    };
+    let method = method.as_str();
+    STATES.iter().find(|(_, name, _)| *name == method)?;
+
+    // The maps of `job.read()` and `server.status()` have the same states.
+    let receiver = call.child(0);
+    let is_record = matches!(receiver.method(), Some("read" | "status"));
+    let handle = if is_record { receiver.child(0) } else { receiver }.handle_type()?;
     let mut rows = STATES.iter().filter(|(owner, ..)| *owner == handle.name);
     let (.., states) = rows.clone().find(|(_, name, _)| *name == method)?;
-    if states.contains(&text.as_str()) {
+    if states.contains(&text.as_str()) || is_record && states.is_empty() {
         return None;
     }
 
@@ -37,11 +54,22 @@ pub(super) fn check(literal: Node<'_>) -> Option<Diagnostic> {
         None => format!("it returns one of {}", states.join(", ")),
     };
     let message = format!("'{method}' of {} never returns \"{text}\"", handle.noun);
-    Some(
-        literal
-            .diagnostic("warning.impossible_state", message)
-            .with_hint(Hint::new(hint)),
-    )
+    Some(literal.diagnostic(KIND, message).with_hint(Hint::new(hint)))
+}
+
+/// Returns the value that a literal is compared with, by an operator or as an element on the right of `in`.
+fn compared_with(literal: Node<'_>) -> Option<Node<'_>> {
+    let parent = literal.parent()?;
+    if let Some(("==" | "!=", left, right)) = parent.binary() {
+        return Some(if left == literal { right } else { left });
+    }
+
+    // Rhai parses `a in b` as `contains(b, a)`.
+    let search = parent.parent().filter(|_| matches!(parent.kind(), Kind::Array))?;
+    let (Kind::Operator(name) | Kind::Call { name, .. }) = search.kind() else {
+        return None;
+    };
+    search.children().nth(1).filter(|_| name == "contains")
 }
 
 #[cfg(test)]
@@ -56,6 +84,10 @@ mod tests {
                 r#"cluster::current().leader().state() != "FAILED""#,
                 r#""running" == cluster::current().leader().status()"#,
                 r#"let state = jobs::get(1).state(); state != "failed""#,
+                r#"jobs::get(1) != "Finished""#,
+                r#"jobs::get(1).state() !in ["Finished", "failed"]"#,
+                r#"jobs::get(1).read().state != "finished""#,
+                r#"cluster::current().leader().role != "Agent""#,
             ],
         );
         assert_silent(&[

@@ -23,7 +23,7 @@ mod type_name;
 mod unit_result;
 pub(crate) mod unknown_function;
 mod unknown_option;
-mod unknown_property;
+pub(crate) mod unknown_property;
 mod unknown_variable;
 
 use crate::Linter;

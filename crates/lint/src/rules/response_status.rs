@@ -13,11 +13,16 @@ pub(super) fn check(member: Node<'_>) -> Option<Diagnostic> {
     let Kind::Member(name) = member.kind() else {
         return None;
     };
-    if !STATUS_NAMES.contains(&name.as_str()) || !is_response(member.child(0), MAX_DEPTH) {
+    let is_status = STATUS_NAMES.contains(&name.as_str());
+    if !is_status && name != "json" || !is_response(member.child(0), MAX_DEPTH) {
         return None;
     }
 
-    let hint = Hint::new("the HTTP status is 'code'").with_fix(Fix::replace(member.range(), "code"));
+    let hint = if is_status {
+        Hint::new("the HTTP status is 'code'").with_fix(Fix::replace(member.range(), "code"))
+    } else {
+        Hint::new("parse the body: json::parse(response.body)")
+    };
     let message = format!("a response has no '{name}', so this is ()");
     Some(member.diagnostic("warning.response_status", message).with_hint(hint))
 }
@@ -54,6 +59,7 @@ mod tests {
             &[
                 r#"fn f(server) { let response = server.request("GET", "/"); response.status == 200 }"#,
                 r#"fn fetch() { arango::get_raw("/") } fetch().statusCode"#,
+                r#"http::get("u").json"#,
             ],
         );
     }

@@ -8,7 +8,7 @@ use crate::semantic::{Kind, Node};
 
 const KIND: &str = "script.unknown_property";
 
-pub(super) fn check(member: Node<'_>) -> Option<Diagnostic> {
+pub(crate) fn check(member: Node<'_>) -> Option<Diagnostic> {
     let Kind::Member(name) = member.kind() else {
         return None;
     };
