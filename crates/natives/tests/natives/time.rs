@@ -233,7 +233,7 @@ fn d4_all_functions_that_check_the_deadline_raise_36() {
         r#"agency::connect(#{ endpoints: "h" }).get("x")"#,
         r#"agency::connect(#{ endpoints: "h" }).set("x", 1)"#,
         r#"agency::connect(#{ endpoints: "h" }).poll(0)"#,
-        r#"agency::connect(#{ endpoints: "h" }).watch("x", |v| true, 1)"#,
+        r#"agency::connect(#{ endpoints: "h" }).watch("x", |v| true)"#,
         r#"agency::connect(#{ endpoints: "h" }).leader()"#,
     ] {
         let error = engine.error(checked);
