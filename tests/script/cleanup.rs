@@ -19,8 +19,10 @@ fn run(code: &str) -> Ending {
     let network = MockNetwork::new();
     let output = Arc::new(Mutex::new(String::new()));
     let interrupts = Arc::new(OnceLock::<InterruptHandle>::new());
-    let mut limits = Limits::default();
-    limits.operations = Some(10_000);
+    let limits = Limits {
+        operations: Some(10_000),
+        ..Limits::default()
+    };
 
     let (printed, handle) = (Arc::clone(&output), Arc::clone(&interrupts));
     let builder = network.host().deadline(Duration::from_secs(10)).limits(limits);

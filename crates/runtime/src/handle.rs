@@ -63,7 +63,7 @@ impl HandleType {
 
     /// Returns whether it has a method that takes this number of arguments.
     pub fn accepts(&self, method: &str, arguments: usize) -> bool {
-        self.methods.iter().any(|known| *known == (method, arguments))
+        self.methods.contains(&(method, arguments))
     }
 }
 
