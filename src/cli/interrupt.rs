@@ -42,10 +42,12 @@ pub(super) fn is_pressed() -> bool {
 
 /// Makes Ctrl-C interrupt the scripts of a host.
 pub(super) fn on_ctrl_c(handle: InterruptHandle) {
+    let has_interrupted = AtomicBool::new(false);
     on_signal(move |_| {
         if !EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
+            has_interrupted.store(true, Ordering::SeqCst);
             handle.interrupt();
-        } else if handle.stop_reason().is_none() {
+        } else if has_interrupted.swap(false, Ordering::SeqCst) && handle.stop_reason().is_none() {
             // A cleanup is running. If it ends rather than the process, its error says what it leaves behind.
             handle.abort();
         } else {
