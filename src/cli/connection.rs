@@ -194,6 +194,7 @@ impl ConnectionArgs {
             ca_file: self.ca_file.clone().filter(|_| !self.insecure),
             client_cert: self.client_cert.clone(),
             client_key: self.client_key.clone(),
+            verify_depth: None,
         }
     }
 

@@ -251,7 +251,7 @@ fn an_untrusted_certificate_is_rejected_with_a_hint() {
         output_of(program().args(["--endpoint", &endpoint]).write_stdin(READ)),
     ] {
         assert_tls_error(&result, "http.tls", "--ca-file");
-        assert!(result.stderr.contains("--insecure") && result.stderr.contains("UnknownIssuer"));
+        assert!(result.stderr.contains("--insecure") && result.stderr.contains("not signed by a trusted authority"));
     }
 
     let mut repl = Repl::start_with(&["--endpoint", &endpoint]);

@@ -140,6 +140,7 @@ impl Attachment {
                 ca_file,
                 client_cert,
                 client_key,
+                verify_depth: None,
             },
             topology: None,
         })

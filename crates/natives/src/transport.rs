@@ -14,6 +14,7 @@ pub(crate) fn read_tls_options(run: &Run, options: &CallOptions, insecure: bool)
         ca_file: pem_file(run, options, "ca_file", "http.ca_file")?,
         client_cert: pem_file(run, options, "client_cert", "http.client_cert")?,
         client_key: pem_file(run, options, "client_key", "http.client_cert")?,
+        verify_depth: None,
     })
 }
 

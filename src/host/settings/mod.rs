@@ -273,6 +273,7 @@ impl HostSettings {
             ca_file,
             client_cert: self.client_cert.clone(),
             client_key: self.client_key.clone(),
+            verify_depth: None,
         };
         tls.client_config().map_err(|error| match error {
             HttpError::ClientCert(_) => SettingsError::ClientCert(error),

@@ -111,7 +111,7 @@ pub(super) fn prepare_request(
     Ok((request, client(run, tls_options(run, options)?)?))
 }
 
-/// Reads the TLS options; `verify_depth` and `min_tls` are only validated.
+/// Reads the TLS options; `min_tls` has only one valid value.
 fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
     ensure!(
         options.int("verify_depth")?.is_none_or(|depth| depth >= 1),
@@ -133,6 +133,7 @@ fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
         tls.client_cert.clone_from(&target.tls.client_cert);
         tls.client_key.clone_from(&target.tls.client_key);
     }
+    tls.verify_depth = options.int("verify_depth")?.and_then(|depth| depth.try_into().ok());
     Ok(tls)
 }
 

@@ -1,104 +1,152 @@
-//! The fields of an X.509 certificate (RFC 5280 §4.1) that rustls does not expose.
+//! The checks of single certificates that OpenSSL makes and rustls leaves out.
 //!
-//! rustls also refuses version 1 certificates, which `openssl x509 -req` writes before OpenSSL 3.2.
+//! rustls takes only the name, key and name constraints from a trusted certificate, and ignores all key usages.
 
-use p256::pkcs8::der::asn1::{AnyRef, BitStringRef, GeneralizedTime, ObjectIdentifier, UtcTime};
-use p256::pkcs8::der::{Decode, Encode, Reader, SliceReader, Tag, Tagged};
-use rustls::pki_types::{SignatureVerificationAlgorithm, UnixTime};
+use rustls::pki_types::{ServerName, UnixTime};
+use x509_parser::prelude::{FromDer, GeneralName, ParsedExtension, X509Certificate, X509Version};
 
-const COMMON_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.4.3");
-const SUBJECT_ALT_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.29.17");
-const BASIC_CONSTRAINTS: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.29.19");
-/// The basic constraints `CA:FALSE`: an empty sequence, as DER omits defaults.
-const NO_AUTHORITY: &[u8] = &[0x30, 0];
-/// The tag `[3]` of the extensions.
-const EXTENSIONS_TAG: u8 = 0xa3;
+use super::problem::{CertificateProblem, Rejection};
 
-/// A certificate of any version; its signature is not checked.
-pub(super) struct Certificate<'a> {
-    pub(super) not_before: UnixTime,
-    pub(super) not_after: UnixTime,
-    pub(super) is_self_issued: bool,
-    pub(super) may_issue: bool,
-    pub(super) common_name: Option<&'a [u8]>,
-    pub(super) has_alternative_names: bool,
-    /// `SubjectPublicKeyInfo` in DER.
-    pub(super) key_info: Vec<u8>,
-    key_algorithm: &'a [u8],
-    key: &'a [u8],
-}
+/// A certificate of any version. Its signature is not checked.
+pub(super) struct Certificate<'a>(X509Certificate<'a>);
 
 impl<'a> Certificate<'a> {
-    /// `None` if it is malformed.
-    pub(super) fn parse(der: &'a [u8]) -> Option<Self> {
-        let fields = children(*children(AnyRef::from_der(der).ok()?)?.first()?)?;
-        let has_version = fields.first()?.tag().is_context_specific();
-        let [
-            _serial,
-            _signature,
-            issuer,
-            validity,
-            subject,
-            key_info,
-            ref optional @ ..,
-        ] = fields[usize::from(has_version)..]
-        else {
-            return None;
-        };
-        let [not_before, not_after] = children(validity)?.try_into().ok()?;
-        let [key_algorithm, key] = children(key_info)?.try_into().ok()?;
+    pub(super) fn parse(der: &'a [u8]) -> Result<Self, Rejection> {
+        let (_, parsed) = X509Certificate::from_der(der).map_err(|_| Rejection::Malformed)?;
+        Ok(Self(parsed))
+    }
 
-        let attributes: Option<Vec<_>> = children(subject)?.into_iter().map(children).collect();
-        let extensions = match optional.iter().find(|field| field.tag().octet() == EXTENSIONS_TAG) {
-            Some(field) => children(*children(*field)?.first()?)?,
-            None => Vec::new(),
-        };
+    /// The `SubjectPublicKeyInfo` in DER.
+    pub(super) fn key_info(&self) -> &[u8] {
+        self.0.public_key().raw
+    }
 
-        Some(Self {
-            not_before: time(not_before)?,
-            not_after: time(not_after)?,
-            is_self_issued: issuer == subject,
-            may_issue: value_of(&extensions, BASIC_CONSTRAINTS) != Some(NO_AUTHORITY),
-            common_name: value_of(&attributes?.concat(), COMMON_NAME),
-            has_alternative_names: value_of(&extensions, SUBJECT_ALT_NAME).is_some(),
-            key_info: key_info.to_der().ok()?,
-            key_algorithm: key_algorithm.value(),
-            key: key.decode_as::<BitStringRef<'a>>().ok()?.as_bytes()?,
+    pub(super) fn rejection(&self, problem: CertificateProblem) -> Rejection {
+        let subject = self.0.subject().to_string();
+        Rejection::Certificate { subject, problem }
+    }
+
+    /// Returns whether this certificate names `issuer` as its issuer, which may be the certificate itself.
+    pub(super) fn names_issuer(&self, issuer: &Certificate<'_>) -> bool {
+        let key_id = issuer.extensions().find_map(|extension| match extension {
+            ParsedExtension::SubjectKeyIdentifier(id) => Some(id.0),
+            _ => None,
+        });
+        let names_other = self.extensions().any(|extension| match extension {
+            ParsedExtension::AuthorityKeyIdentifier(named) => {
+                let key_ids = named.key_identifier.as_ref().zip(key_id);
+                key_ids.is_some_and(|(named, actual)| named.0 != actual)
+                    || named
+                        .authority_cert_serial
+                        .is_some_and(|serial| serial != issuer.0.raw_serial())
+            }
+            _ => false,
+        });
+        self.0.issuer().as_raw() == issuer.0.subject().as_raw() && !names_other
+    }
+
+    /// Checks that a server may present this certificate.
+    pub(super) fn check_server(&self, now: UnixTime) -> Result<(), Rejection> {
+        self.check_usable(now)?;
+
+        let is_for_servers = self.extensions().all(|extension| match extension {
+            ParsedExtension::KeyUsage(key) => key.digital_signature() || key.key_encipherment() || key.key_agreement(),
+            ParsedExtension::NSCertType(kind) => kind.ssl_server(),
+            _ => true,
+        });
+        self.require(is_for_servers, CertificateProblem::Purpose)
+    }
+
+    /// Checks that this certificate may vouch for a server, through this number of intermediate authorities.
+    pub(super) fn check_authority(&self, intermediates: usize, now: UnixTime) -> Result<(), Rejection> {
+        self.check_usable(now)?;
+
+        // Version 1 has no extensions, so such a root cannot say that it is an authority.
+        let is_old_root = self.0.version() == X509Version::V1 && self.names_issuer(self);
+        self.require(self.0.is_ca() || is_old_root, CertificateProblem::NoAuthority)?;
+
+        self.extensions().try_for_each(|extension| match extension {
+            ParsedExtension::KeyUsage(key) => self.require(key.key_cert_sign(), CertificateProblem::NoAuthority),
+            ParsedExtension::BasicConstraints(constraints) => {
+                let fits = constraints
+                    .path_len_constraint
+                    .is_none_or(|limit| intermediates <= limit as usize);
+                self.require(fits, CertificateProblem::ChainTooLong)
+            }
+            _ => Ok(()),
         })
     }
 
-    /// Returns whether the certificate's key has signed `message`.
-    pub(super) fn has_signed(
-        &self,
-        algorithm: &dyn SignatureVerificationAlgorithm,
-        message: &[u8],
-        signature: &[u8],
-    ) -> bool {
-        algorithm.public_key_alg_id().as_ref() == self.key_algorithm
-            && algorithm.verify_signature(self.key, message, signature).is_ok()
+    /// Checks what servers and authorities have in common.
+    fn check_usable(&self, now: UnixTime) -> Result<(), Rejection> {
+        let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
+        let (start, end) = (self.0.validity().not_before, self.0.validity().not_after);
+        self.require(start.timestamp() <= now, CertificateProblem::NotValidYet(start))?;
+        self.require(now < end.timestamp(), CertificateProblem::Expired(end))?;
+
+        for extension in self.0.extensions() {
+            let is_acceptable = match extension.parsed_extension() {
+                ParsedExtension::ExtendedKeyUsage(usage) if !usage.server_auth => {
+                    return Err(self.rejection(CertificateProblem::Purpose));
+                }
+                ParsedExtension::BasicConstraints(_)
+                | ParsedExtension::CertificatePolicies(_)
+                | ParsedExtension::ExtendedKeyUsage(_)
+                | ParsedExtension::KeyUsage(_)
+                | ParsedExtension::NameConstraints(_)
+                | ParsedExtension::SubjectAlternativeName(_) => true,
+                ParsedExtension::ParseError { .. } => false,
+                _ => !extension.critical,
+            };
+            self.require(
+                is_acceptable,
+                CertificateProblem::Extension(extension.oid.to_id_string()),
+            )?;
+        }
+        Ok(())
     }
-}
 
-fn children(parent: AnyRef<'_>) -> Option<Vec<AnyRef<'_>>> {
-    let mut reader = SliceReader::new(parent.value()).ok()?;
-    let mut elements = Vec::new();
-    while !reader.is_finished() {
-        elements.push(reader.decode().ok()?);
+    pub(super) fn has_name_constraints(&self) -> bool {
+        self.extensions()
+            .any(|extension| matches!(extension, ParsedExtension::NameConstraints(_)))
     }
-    Some(elements)
-}
 
-/// The value of the last attribute or extension with this identifier.
-fn value_of<'a>(entries: &[AnyRef<'a>], identifier: ObjectIdentifier) -> Option<&'a [u8]> {
-    entries.iter().rev().find_map(|entry| match children(*entry)?[..] {
-        [key, .., value] if key.value() == identifier.as_bytes() => Some(value.value()),
-        _ => None,
-    })
-}
+    /// Returns whether a host is among the alternative names, in which case the common name does not count.
+    pub(super) fn has_alternative_hosts(&self) -> bool {
+        let Ok(Some(names)) = self.0.subject_alternative_name() else {
+            return false;
+        };
+        names.value.general_names.iter().any(|name| {
+            matches!(
+                name,
+                GeneralName::DNSName(_) | GeneralName::IPAddress(_) | GeneralName::Invalid(..)
+            )
+        })
+    }
 
-fn time(field: AnyRef<'_>) -> Option<UnixTime> {
-    Some(UnixTime::since_unix_epoch(match field.tag() {
-        Tag::UtcTime => field.decode_as::<UtcTime>().ok()?.to_unix_duration(),
-        _ => field.decode_as::<GeneralizedTime>().ok()?.to_unix_duration(),
-    }))
+    /// Compares a host with the last common name. As in curl, `*.a.b` matches one label, and `*.b` is no wildcard.
+    pub(super) fn has_common_name(&self, host: &ServerName<'_>) -> bool {
+        let Some(Ok(name)) = self.0.subject().iter_common_name().last().map(|name| name.as_str()) else {
+            return false;
+        };
+        match (name.strip_prefix("*."), host) {
+            (Some(domain), ServerName::DnsName(host)) if domain.trim_end_matches('.').contains('.') => host
+                .as_ref()
+                .split_once('.')
+                .is_some_and(|(_, rest)| rest.eq_ignore_ascii_case(domain)),
+            _ => name.eq_ignore_ascii_case(&host.to_str()),
+        }
+    }
+
+    pub(super) fn require(&self, condition: bool, problem: CertificateProblem) -> Result<(), Rejection> {
+        if condition {
+            Ok(())
+        } else {
+            Err(self.rejection(problem))
+        }
+    }
+
+    fn extensions(&self) -> impl Iterator<Item = &ParsedExtension<'a>> {
+        self.0.extensions().iter().map(|extension| extension.parsed_extension())
+    }
 }

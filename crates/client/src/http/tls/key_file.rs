@@ -90,8 +90,9 @@ fn matching_certificate_first(
 
 fn belongs_to(certificate: &CertificateDer<'static>, key: &Arc<dyn SigningKey>) -> bool {
     Certificate::parse(certificate)
+        .ok()
         .zip(key.public_key())
-        .is_some_and(|(certificate, key)| certificate.key_info[..] == key[..])
+        .is_some_and(|(certificate, key)| certificate.key_info() == key.as_ref())
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 mod certificate;
 mod key_file;
+mod problem;
 #[cfg(test)]
 mod tests;
 mod transport;
@@ -32,6 +33,8 @@ pub struct TlsOptions {
     pub client_cert: Option<PathBuf>,
     /// PEM file with the private key of `client_cert`, unless that file contains it.
     pub client_key: Option<PathBuf>,
+    /// Maximum number of intermediate authorities in a server's chain. More than 6 are never accepted.
+    pub verify_depth: Option<usize>,
 }
 
 impl TlsOptions {
@@ -41,6 +44,7 @@ impl TlsOptions {
         ca_file: None,
         client_cert: None,
         client_key: None,
+        verify_depth: None,
     };
 
     /// Reads the files, and returns the configuration of rustls.
@@ -74,10 +78,11 @@ pub(super) fn error_from_rustls(error: &rustls::Error, endpoint: String) -> Http
         _ if rejects_client(error) => return HttpError::ClientCertRejected { endpoint, reason },
         // TLS 1.2 has no alert for a missing certificate
         rustls::Error::AlertReceived(AlertDescription::HandshakeFailure) => {
-            "; the server may require a client certificate"
+            "; the server may require a client certificate, or have a key other than RSA, P-256, P-384 or Ed25519"
         }
-        rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer) => {
-            "; neither the certificate nor its issuer is trusted"
+        rustls::Error::InvalidCertificate(CertificateError::Other(rejection)) => {
+            let reason = rejection.to_string();
+            return HttpError::Tls { endpoint, reason };
         }
         _ => "",
     };

@@ -111,10 +111,15 @@ fn a_certificate_in_the_ca_file_is_trusted_for_its_names_while_it_is_valid() {
 #[test]
 fn neither_the_name_nor_a_copy_of_a_trusted_certificate_is_enough() {
     let [server, impostor] = [(); 2].map(|()| Identity::new("db", Some("localhost"), |_| {}));
-    assert_outcome(&impostor.read(), None, &server.trusted(), "UnknownIssuer");
+    assert_outcome(
+        &impostor.read(),
+        None,
+        &server.trusted(),
+        "not signed by a trusted authority",
+    );
 
     let copied = CertifiedKey::new(server.read().cert, impostor.read().key);
-    assert_outcome(&copied, None, &server.trusted(), "BadSignature");
+    assert_outcome(&copied, None, &server.trusted(), "has not signed the handshake");
 }
 
 #[test]

@@ -1,19 +1,18 @@
 //! Verifies the certificates of servers.
 
+use std::cell::Cell;
 use std::path::Path;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{
-    WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature, verify_tls13_signature_with_raw_key,
-};
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
-use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
+use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, TrustAnchor, UnixTime};
+use rustls::{DigitallySignedStruct, Error, SignatureScheme};
+use webpki::{EndEntityCert, KeyUsage, RawPublicKeyEntity, VerifiedPath, anchor_from_trusted_cert};
 
 use super::TlsOptions;
 use super::certificate::Certificate;
+use super::problem::{CertificateProblem, Rejection};
 use crate::http::{HttpError, PemError};
 
 /// Trusts a certificate that is signed by a trusted authority or is *pinned*, that is, listed in the CA file.
@@ -22,48 +21,120 @@ use crate::http::{HttpError, PemError};
 #[derive(Debug)]
 pub(super) struct ServerVerifier {
     accepts_any: bool,
-    authorities: RootCertStore,
-    pinned: Vec<CertificateDer<'static>>,
+    max_intermediates: usize,
+    /// The content of the CA file. If there is none, the public authorities are trusted.
+    trusted: Vec<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl ServerVerifier {
     pub(super) fn new(options: &TlsOptions, algorithms: WebPkiSupportedAlgorithms) -> Result<Self, HttpError> {
-        let mut authorities = RootCertStore::empty();
-        let mut pinned = Vec::new();
-        if let Some(path) = &options.ca_file {
-            pinned = read_ca_file(path)?;
-            // rustls would let the certificate of one server vouch for any other.
-            let issuers = pinned
-                .iter()
-                .filter(|der| Certificate::parse(der).is_none_or(|parsed| parsed.may_issue));
-            authorities.add_parsable_certificates(issuers.cloned());
-        } else {
-            authorities.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
-        }
-
+        let trusted = options.ca_file.as_deref().map(read_ca_file).transpose()?;
         Ok(Self {
             accepts_any: options.insecure,
-            authorities,
-            pinned,
+            max_intermediates: options.verify_depth.unwrap_or(usize::MAX),
+            trusted: trusted.unwrap_or_default(),
             algorithms,
         })
     }
 
-    fn as_pinned(&self, der: &CertificateDer<'_>) -> Option<Certificate<'_>> {
-        Certificate::parse(self.pinned.iter().find(|known| known[..] == der[..])?)
+    /// A pinned certificate needs no issuer. But if its issuer is at hand, that has to be valid, as in OpenSSL.
+    fn verify_pinned(
+        &self,
+        server: &Certificate<'_>,
+        chain: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), Rejection> {
+        if server.names_issuer(server) {
+            return Ok(());
+        }
+
+        let known = self
+            .trusted
+            .iter()
+            .chain(chain)
+            .filter_map(|der| Certificate::parse(der).ok());
+        let issuers = known.filter(|issuer| server.names_issuer(issuer));
+        issuers
+            .map(|issuer| issuer.check_authority(0, now))
+            .reduce(Result::or)
+            .unwrap_or(Ok(()))
     }
 
-    fn verify_chain(&self, der: &CertificateDer<'_>, chain: &[CertificateDer<'_>], now: UnixTime) -> Result<(), Error> {
-        let result = ParsedCertificate::try_from(der).and_then(|parsed| {
-            verify_server_cert_signed_by_trust_anchor(&parsed, &self.authorities, chain, now, self.algorithms.all)
-        });
+    /// Lets webpki search for a chain that also passes [`Self::check_path`].
+    fn verify_chain(
+        &self,
+        der: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), Rejection> {
+        // Whatever else is wrong with a self-signed certificate, the remedy is to trust it.
+        let server = Certificate::parse(der)?;
+        server.require(!server.names_issuer(&server), CertificateProblem::Untrusted)?;
 
-        // whatever else rustls objects to in a self-signed certificate, the remedy is to trust it
-        result.map_err(|error| match Certificate::parse(der) {
-            Some(certificate) if certificate.is_self_issued => CertificateError::UnknownIssuer.into(),
-            _ => error,
-        })
+        let (roots, anchors): (Vec<_>, Vec<TrustAnchor<'_>>) = self
+            .trusted
+            .iter()
+            .filter_map(|der| Some((der, anchor_from_trusted_cert(der).ok()?)))
+            .unzip();
+        let anchors = if self.trusted.is_empty() {
+            webpki_roots::TLS_SERVER_ROOTS
+        } else {
+            &anchors[..]
+        };
+
+        // The callback can return only webpki's errors, so ours is kept beside it.
+        let rejection = Cell::new(None);
+        let check = |path: &VerifiedPath<'_>| {
+            // An expired root and its renewal are equal as anchors, so the chain needs just one of them to be valid.
+            let candidates = roots.iter().zip(anchors).filter(|(_, anchor)| *anchor == path.anchor());
+            let result = candidates
+                .map(|(root, _)| self.check_path(&server, path, Some(root), now))
+                .reduce(Result::or);
+            result
+                .unwrap_or_else(|| self.check_path(&server, path, None, now))
+                .map_err(|error| {
+                    rejection.set(Some(error));
+                    webpki::Error::UnknownIssuer
+                })
+        };
+
+        let result = EndEntityCert::try_from(der).and_then(|parsed| {
+            let usage = KeyUsage::server_auth();
+            parsed
+                .verify_for_usage(self.algorithms.all, anchors, chain, now, usage, None, Some(&check))
+                .map(drop)
+        });
+        result.map_err(|error| rejection.take().unwrap_or_else(|| server.rejection(error.into())))
+    }
+
+    /// Checks each issuer of a chain. There is no `root` for a public authority, whose certificate we do not have.
+    fn check_path(
+        &self,
+        server: &Certificate<'_>,
+        path: &VerifiedPath<'_>,
+        root: Option<&CertificateDer<'_>>,
+        now: UnixTime,
+    ) -> Result<(), Rejection> {
+        let intermediates: Vec<_> = path.intermediate_certificates().map(|issuer| issuer.der()).collect();
+        server.require(
+            intermediates.len() <= self.max_intermediates,
+            CertificateProblem::ChainTooLong,
+        )?;
+
+        let issuers = intermediates.iter().chain(root).map(|der| Certificate::parse(der));
+        let issuers: Vec<_> = issuers.collect::<Result<_, _>>()?;
+        let mut subject = server;
+        for (below, issuer) in issuers.iter().enumerate() {
+            subject.require(subject.names_issuer(issuer), CertificateProblem::Untrusted)?;
+            issuer.check_authority(below, now)?;
+
+            // webpki applies name constraints only to alternative names, so a common name would escape them.
+            let is_covered = server.has_alternative_hosts() || !issuer.has_name_constraints();
+            server.require(is_covered, CertificateProblem::NameConstraints)?;
+            subject = issuer;
+        }
+        Ok(())
     }
 }
 
@@ -80,15 +151,22 @@ impl ServerCertVerifier for ServerVerifier {
             return Ok(ServerCertVerified::assertion());
         }
 
-        let pinned = self.as_pinned(der);
-        match &pinned {
-            Some(certificate) => verify_validity(certificate, now)?,
-            None => self.verify_chain(der, chain, now)?,
+        let server = Certificate::parse(der)?;
+        server.check_server(now)?;
+        if self.trusted.contains(der) {
+            self.verify_pinned(&server, chain, now)?;
+        } else {
+            self.verify_chain(der, chain, now)?;
         }
-        match &pinned {
-            Some(certificate) if !certificate.has_alternative_names => verify_common_name(certificate, name)?,
-            _ => verify_server_name(&ParsedCertificate::try_from(der)?, name)?,
-        }
+
+        // Public authorities always write alternative names.
+        let has_name = if server.has_alternative_hosts() || self.trusted.is_empty() {
+            let parsed = EndEntityCert::try_from(der).map_err(|error| server.rejection(error.into()))?;
+            parsed.verify_is_valid_for_subject_name(name).is_ok()
+        } else {
+            server.has_common_name(name)
+        };
+        server.require(has_name, CertificateProblem::OtherHost(name.to_str().into_owned()))?;
         Ok(ServerCertVerified::assertion())
     }
 
@@ -101,9 +179,11 @@ impl ServerCertVerifier for ServerVerifier {
         if self.accepts_any {
             return Ok(HandshakeSignatureValid::assertion());
         }
-        let Some(certificate) = self.as_pinned(der) else {
-            return verify_tls12_signature(message, der, signed, &self.algorithms);
-        };
+
+        // The function of rustls for this takes a whole certificate, and refuses one of version 1.
+        let server = Certificate::parse(der)?;
+        let key = SubjectPublicKeyInfoDer::from(server.key_info());
+        let key = RawPublicKeyEntity::try_from(&key).map_err(|_| Rejection::Malformed)?;
 
         let schemes = self
             .algorithms
@@ -111,9 +191,9 @@ impl ServerCertVerifier for ServerVerifier {
             .iter()
             .filter(|(scheme, _)| *scheme == signed.scheme);
         let mut algorithms = schemes.flat_map(|(_, algorithms)| *algorithms);
-        if !algorithms.any(|algorithm| certificate.has_signed(*algorithm, message, signed.signature())) {
-            return Err(CertificateError::BadSignature.into());
-        }
+        let has_signed =
+            algorithms.any(|algorithm| key.verify_signature(*algorithm, message, signed.signature()).is_ok());
+        server.require(has_signed, CertificateProblem::Handshake)?;
         Ok(HandshakeSignatureValid::assertion())
     }
 
@@ -126,12 +206,10 @@ impl ServerCertVerifier for ServerVerifier {
         if self.accepts_any {
             return Ok(HandshakeSignatureValid::assertion());
         }
-        match self.as_pinned(der) {
-            Some(pinned) => {
-                verify_tls13_signature_with_raw_key(message, &pinned.key_info.into(), signed, &self.algorithms)
-            }
-            None => verify_tls13_signature(message, der, signed, &self.algorithms),
-        }
+
+        let server = Certificate::parse(der)?;
+        verify_tls13_signature_with_raw_key(message, &server.key_info().into(), signed, &self.algorithms)
+            .map_err(|_| server.rejection(CertificateProblem::Handshake).into())
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -142,30 +220,6 @@ impl ServerCertVerifier for ServerVerifier {
         }
         schemes
     }
-}
-
-fn verify_validity(certificate: &Certificate<'_>, time: UnixTime) -> Result<(), CertificateError> {
-    let Certificate {
-        not_before, not_after, ..
-    } = *certificate;
-    if time < not_before {
-        return Err(CertificateError::NotValidYetContext { time, not_before });
-    }
-    if time > not_after {
-        return Err(CertificateError::ExpiredContext { time, not_after });
-    }
-    Ok(())
-}
-
-fn verify_common_name(certificate: &Certificate<'_>, name: &ServerName<'_>) -> Result<(), CertificateError> {
-    let common_name = String::from_utf8_lossy(certificate.common_name.unwrap_or_default());
-    if common_name.eq_ignore_ascii_case(&name.to_str()) {
-        return Ok(());
-    }
-    Err(CertificateError::NotValidForNameContext {
-        expected: name.to_owned(),
-        presented: vec![format!("{common_name:?}")],
-    })
 }
 
 fn read_ca_file(path: &Path) -> Result<Vec<CertificateDer<'static>>, HttpError> {
