@@ -355,7 +355,7 @@ fn a7_a_handle_restores_server_database_and_user() {
 }
 
 #[test]
-fn a7_a_known_connection_is_reused_with_the_new_database() {
+fn a7_a_reconnect_to_a_known_server_logs_in_again_and_uses_the_new_database() {
     let server = server(|_| respond_json(200, "1"));
     let other = self::server(|_| respond_json(200, "2"));
     let engine = connected_engine(&server);
@@ -365,7 +365,6 @@ fn a7_a_known_connection_is_reused_with_the_new_database() {
     ));
 
     let requests = api_requests(&server);
-    assert_eq!(requests[0].connection, requests[1].connection);
     assert_eq!(requests[1].target, "/_db/d/b");
 
     let logins = server
@@ -373,7 +372,7 @@ fn a7_a_known_connection_is_reused_with_the_new_database() {
         .iter()
         .filter(|request| request.target == "/_open/auth")
         .count();
-    assert_eq!(logins, 1, "the token of the first login is reused");
+    assert_eq!(logins, 2);
 }
 
 #[test]
@@ -544,7 +543,7 @@ fn redirects_are_responses() {
 }
 
 #[test]
-fn h21_a_path_is_sent_to_the_current_server_without_its_credentials() {
+fn h21_a_path_is_sent_to_the_current_server_without_the_credentials_of_reconnect() {
     let first = server(|_| respond_json(200, "1"));
     let second = server(|_| respond_json(200, "2"));
     let engine = connected_engine(&first);

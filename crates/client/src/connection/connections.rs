@@ -69,18 +69,16 @@ impl Connections {
         state.current = Some(handle);
     }
 
-    /// Checks a connection and makes it current; reuses an earlier one with the same handle.
+    /// Checks a connection and makes it current. It replaces an earlier one with the same handle, whose token
+    /// would still be accepted after the password has changed.
     ///
     /// # Errors
     /// Fails with a [`ConnectionError`](super::ConnectionError), in which case the current connection stays the same.
     pub fn reconnect(&self, options: ConnectionOptions, control: &RunControl) -> Result<()> {
         let database = options.database.clone();
-        let fresh = Arc::new(Connection::new(options)?);
-        let known = lock(&self.state).by_handle.get(&self.handle_of(&fresh)).cloned();
-        let connection = known.unwrap_or(fresh);
+        let connection = Arc::new(Connection::new(options)?);
 
         connection.details(&database, VERIFY_TIMEOUT, self.settings(), control)?;
-        connection.set_database(&database);
         self.set_current(connection);
         Ok(())
     }
