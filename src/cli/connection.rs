@@ -1,7 +1,7 @@
 //! Options that select the servers and the credentials for them.
 
 use std::io::{BufRead, BufReader, IsTerminal, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Once, OnceLock};
 use std::time::Duration;
 
@@ -9,7 +9,8 @@ use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::random_seed;
 use agencysh_natives::with_causes;
-use clap::Args;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args};
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
 
 use super::seconds::parse_seconds;
@@ -78,7 +79,7 @@ pub(super) struct ConnectionArgs {
     password_file: Option<PathBuf>,
     /// The user's password; visible in the process list
     #[arg(long = "server.password", value_name = "PASSWORD", hide = true)]
-    #[arg(allow_hyphen_values = true, conflicts_with = "password_file")]
+    #[arg(allow_hyphen_values = true)]
     password: Option<String>,
     /// The password that was read from the terminal
     #[arg(skip)]
@@ -149,6 +150,38 @@ impl TargetSummary {
 }
 
 impl ConnectionArgs {
+    /// Drops the values of environment variables that contradict an option on the command line.
+    pub(super) fn prefer_command_line(&mut self, matches: &ArgMatches) {
+        let is_given = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
+        let has_token = is_given("jwt_secret_file") || is_given("jwt_token");
+        let has_user = is_given("username") || is_given("password") || is_given("password_file");
+
+        if has_token || has_user {
+            self.jwt_secret_file.take_if(|_| !is_given("jwt_secret_file"));
+            self.jwt_token.take_if(|_| !is_given("jwt_token"));
+        }
+        if has_token {
+            self.username.take_if(|_| !is_given("username"));
+        }
+        if has_token || is_given("password") {
+            self.password_file.take_if(|_| !is_given("password_file"));
+        }
+        if is_given("ca_file") {
+            self.insecure &= is_given("insecure");
+        }
+    }
+
+    /// Accepts any certificate if the program is named `arangosh`, unless an option or the topology names a CA.
+    pub(super) fn apply_program_name(&mut self, program: &Path) {
+        if !program.ends_with("arangosh") || self.ca_file.is_some() {
+            return;
+        }
+
+        // An unreadable topology is reported when the target is selected.
+        let file = self.topology_file().filter(|_| self.endpoints().is_none());
+        self.insecure |= file.is_none_or(|file| Topology::read(&file).is_ok_and(|topology| topology.ca_file.is_none()));
+    }
+
     /// The topology file, from the command line or the environment.
     fn topology_file(&self) -> Option<PathBuf> {
         self.topology
@@ -427,6 +460,10 @@ impl ConnectionArgs {
             ("--username", self.username.is_some()),
         ])
         .map_err(UsageError::of)?;
+
+        if self.password.is_some() && self.password_file.is_some() {
+            return Err(UsageError::Conflict("--server.password", "--password-file"));
+        }
 
         // Like arangosh, assume the user root if there is a password but no user name.
         let has_token = self.jwt_secret_file.is_some() || self.jwt_token.is_some();

@@ -266,16 +266,23 @@ fn parse_and_run(command: &mut clap::Command, argv: Vec<OsString>) -> clap::erro
         )
     })?;
     let matches = parse(command, &rewritten.args)?;
+    let complete = |connection: &mut connection::ConnectionArgs| {
+        connection.has_arangosh_options = rewritten.has_arangosh_options;
+        connection.prefer_command_line(&matches);
+        if let Some(program) = rewritten.args.first() {
+            connection.apply_program_name(program.as_ref());
+        }
+    };
 
     if let Some((name, arguments)) = script_commands::selected_command(&matches) {
         let mut options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
-        options.connection.has_arangosh_options = rewritten.has_arangosh_options;
+        complete(&mut options.connection);
         return Ok(usage_error(&options, script_commands::run(&options, name, arguments)));
     }
 
     let mut cli = Cli::from_arg_matches(&matches)?;
     cli.options = cli.options.with_shortcuts(&matches);
-    cli.options.connection.has_arangosh_options = rewritten.has_arangosh_options;
+    complete(&mut cli.options.connection);
     let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
     let name = matches.subcommand_name().unwrap_or_default();
     // `test` reports the seed of each file itself.

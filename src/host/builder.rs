@@ -129,7 +129,7 @@ impl HostBuilder {
         self
     }
 
-    /// TLS options of `arango::reconnect`, unless the target is running agents, which have their own options.
+    /// TLS options of the scripts' clients, unless the target is running agents, which have their own options.
     #[cfg(feature = "cli")]
     pub(crate) fn tls(mut self, options: agencysh_client::http::TlsOptions) -> Self {
         self.target_settings.tls = options;

@@ -3,15 +3,18 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use agencysh_client::ClientOptions;
 use agencysh_client::connection::ConnectionOptions;
-use agencysh_client::http::{Endpoint, TlsOptions};
+use agencysh_client::http::Endpoint;
 use agencysh_cluster::{
-    Attachment, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Server, program_from_environment,
+    Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, EmulatorSettings, LaunchOptions, ServerAccess,
+    program_from_environment,
 };
 use agencysh_control::RunControl;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
+use agencysh_natives::target::TargetAccess;
 use agencysh_natives::{FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission};
 use serde_json::{Map as JsonMap, Value};
 
@@ -51,37 +54,60 @@ impl ClusterLauncher for SharedTargetSettings {
 
     #[expect(clippy::disallowed_methods, reason = "the topology and its files are checked")]
     fn adopt(&self, run: &NativeContext, source: &ClusterSource) -> NativeResult<Cluster> {
-        let mut attachment = match source {
+        let cluster = match source {
             ClusterSource::Map(map) if map.contains_key("arangods") => {
-                let cluster = Cluster::from_snapshot(map, run.control.clone())?;
-                check_servers(run, &cluster.servers()?)?;
-                return Ok(cluster.with_operation_timeout(self.operation_timeout));
+                adopt_snapshot(run, ClusterSnapshot::parse(map)?)?
             }
-            ClusterSource::Map(map) => Attachment::from_description(map)?,
+            ClusterSource::Map(map) => adopt_servers(run, Attachment::from_description(map)?, source)?,
             ClusterSource::File(path) => {
                 run.require_real_time("the servers of a topology file")?;
-                Attachment::from_topology(path)?
+                adopt_servers(run, Attachment::from_topology(path)?, source)?
             }
         };
-
-        check_servers(run, &attachment.servers)?;
-        let files = [
-            &mut attachment.jwt_secret_file,
-            &mut attachment.tls.ca_file,
-            &mut attachment.tls.client_cert,
-            &mut attachment.tls.client_key,
-        ];
-        for file in files.into_iter().flatten() {
-            *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
-        }
-        for log in attachment.servers.iter().filter_map(|server| server.log_file.as_ref()) {
-            run.permitted_path(log, FinalSymlink::Follow)?;
-        }
-
-        Ok(attachment
-            .attach(run.control.clone())?
-            .with_operation_timeout(self.operation_timeout))
+        Ok(cluster.with_operation_timeout(self.operation_timeout))
     }
+}
+
+fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot) -> NativeResult<Cluster> {
+    let urls = snapshot.urls();
+    check_servers(run, &urls)?;
+
+    // A snapshot does not decide whom to trust with the credentials of the target.
+    let target = TargetAccess::of(run)?;
+    if target.contains(&urls) {
+        snapshot.ca_file = None;
+    }
+    for path in snapshot.paths_mut() {
+        *path = run.permitted_path(path, FinalSymlink::Follow)?.into();
+    }
+
+    Ok(snapshot.attach(target.access_to(&urls), run.control.clone())?)
+}
+
+/// Adopts the servers of a topology file or a description.
+fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &ClusterSource) -> NativeResult<Cluster> {
+    let urls: Vec<_> = attachment.servers.iter().map(|server| server.url.clone()).collect();
+    check_servers(run, &urls)?;
+
+    let files = [
+        &mut attachment.jwt_secret_file,
+        &mut attachment.tls.ca_file,
+        &mut attachment.tls.client_cert,
+        &mut attachment.tls.client_key,
+    ];
+    let logs = attachment.servers.iter_mut().map(|server| &mut server.log_file);
+    for file in logs.chain(files).flatten() {
+        *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
+    }
+
+    let mut defaults = TargetAccess::of(run)?.access_to(&urls);
+    match source {
+        // The command line outranks a file, but not what the script itself says.
+        ClusterSource::File(_) => attachment.tls.insecure = defaults.tls.insecure,
+        ClusterSource::Map(map) => defaults.tls.insecure &= !map.contains_key("insecure"),
+    }
+    let access = attachment.access_or(defaults)?;
+    Ok(attachment.attach(access, run.control.clone()))
 }
 
 /// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
@@ -145,9 +171,9 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
 }
 
 /// Fails with number 11 if the run may not connect to one of the servers.
-fn check_servers(run: &NativeContext, servers: &[Server]) -> NativeResult<()> {
+fn check_servers(run: &NativeContext, urls: &[String]) -> NativeResult<()> {
     let hosts = run.hosts()?;
-    for Server { url, .. } in servers {
+    for url in urls {
         let endpoint = Endpoint::parse(url).map_err(ClusterError::from)?;
         if hosts.as_ref().is_some_and(|hosts| !hosts.contains_endpoint(&endpoint)) {
             return Err(Permission::Network.denied(Some(url)));
@@ -165,18 +191,20 @@ pub(super) fn clusters_of_run(current: Option<Cluster>, settings: &SharedTargetS
 /// The clusters of a run whose target is the cluster of a topology file.
 pub(super) fn attached_clusters(
     topology: &Path,
-    tls: &TlsOptions,
+    agency: &ClientOptions,
     settings: &SharedTargetSettings,
     control: &RunControl,
 ) -> Clusters {
-    // without the file the agents can still be used, but not the cluster
+    // The file provides only the servers. Its secret and CA are in `agency`, unless the user has given others.
+    let access = ServerAccess {
+        auth: agency.auth.clone(),
+        tls: agency.tls.clone(),
+    };
+
+    // A hand-written file may list nothing but endpoints. The servers are then found through the agency.
     #[expect(clippy::disallowed_methods, reason = "the host names the file")]
-    let attached = Attachment::from_topology(topology)
-        .and_then(|mut attachment| {
-            attachment.tls = tls.clone();
-            attachment.attach(control.clone())
-        })
-        .ok();
+    let attachment = Attachment::from_topology(topology).ok();
+    let attached = attachment.map(|attachment| attachment.attach(access, control.clone()));
     clusters_of_run(
         attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout)),
         settings,
@@ -191,18 +219,12 @@ pub(super) fn register(
 ) -> NativeContextBuilder {
     let shared = settings.connection_settings();
     let clusters = clusters_of_run(Some(cluster.clone()), &settings);
-    let tls = settings.tls.clone();
     let first_connection = {
         let cluster = cluster.clone();
-        move |_: &_| {
-            // the run has started this server itself, so the user's CA has not signed its certificate
-            let tls = TlsOptions::INSECURE;
-            let server = first_server(&cluster)?;
-            Ok(settings.with_database(ConnectionOptions { tls, ..server }))
-        }
+        move |_: &_| Ok(settings.with_database(first_server(&cluster)?))
     };
     let connector = Arc::new(move |_: &_| Ok(cluster.agency()?));
-    let arango = ArangoTarget::lazy(Arc::new(first_connection), shared, tls).verifying_only_with_ca_file();
+    let arango = ArangoTarget::lazy(Arc::new(first_connection), shared);
 
     context
         .extension(Arc::new(AgencyTarget::lazy(connector)))
@@ -214,8 +236,10 @@ pub(super) fn register(
 fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
     cluster.backend().start_deferred_members(cluster.control())?;
     let endpoint = Endpoint::parse(&cluster.frontend()?.url)?;
+    let ServerAccess { auth, tls } = cluster.backend().access()?;
     Ok(ConnectionOptions {
-        auth: cluster.backend().access()?.auth,
+        auth,
+        tls,
         ..ConnectionOptions::new(endpoint)
     })
 }

@@ -9,6 +9,7 @@ use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::target::TargetSettings;
 use agencysh_os::lock;
 use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
@@ -101,12 +102,13 @@ impl Session {
     pub fn connect(&mut self, agency: ClientOptions) -> Result<(), HostError> {
         let context = &self.host.context;
         let connection = first_connection(&agency, None);
-        let client = AgencyClient::new(agency, context.control.clone()).map_err(NativeError::from)?;
+        let client = AgencyClient::new(agency.clone(), context.control.clone()).map_err(NativeError::from)?;
 
         if let Some(connection) = connection {
             context.extension::<ArangoTarget>().replace(connection)?;
         }
         context.extension::<AgencyTarget>().replace(client);
+        context.extension::<TargetSettings>().replace(agency);
         context.extension::<Clusters>().leave_current();
 
         // These hold the old target. The next input that uses them declares them again.

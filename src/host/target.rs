@@ -12,6 +12,7 @@ use agencysh_control::{Environment, RunControl};
 use agencysh_natives::NativeContextBuilder;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
+use agencysh_natives::target::TargetSettings;
 
 use super::HostError;
 #[cfg(feature = "emulator")]
@@ -106,6 +107,21 @@ impl Target {
         context: NativeContextBuilder,
         settings: SharedTargetSettings,
     ) -> Result<NativeContextBuilder, HostError> {
+        let given = match &self {
+            Self::Running {
+                agency, coordinator, ..
+            } => {
+                let mut options = (**agency).clone();
+                options.endpoints.extend(coordinator.clone());
+                options
+            }
+            _ => ClientOptions {
+                tls: settings.tls.clone(),
+                ..ClientOptions::default()
+            },
+        };
+        let context = context.extension(Arc::new(TargetSettings::new(given)));
+
         #[cfg(feature = "emulator")]
         let context = match &self {
             Self::Running {
@@ -113,7 +129,7 @@ impl Target {
                 agency,
                 ..
             } => {
-                let clusters = clusters::attached_clusters(topology, &agency.tls, &settings, &context.control);
+                let clusters = clusters::attached_clusters(topology, agency, &settings, &context.control);
                 context.extension(Arc::new(clusters))
             }
             Self::None | Self::Running { .. } => {
@@ -124,8 +140,8 @@ impl Target {
 
         Ok(match self {
             Self::None => {
-                let arango = ArangoTarget::none(settings.connection_settings(), settings.tls.clone());
-                context.extension(Arc::new(arango.verifying_only_with_ca_file()))
+                let arango = ArangoTarget::none(settings.connection_settings());
+                context.extension(Arc::new(arango))
             }
             Self::Running {
                 agency, coordinator, ..
@@ -190,9 +206,9 @@ fn register_running(
         Some(connection) => {
             let connection = settings.with_database(connection);
             let connector = Arc::new(move |_: &_| Ok(connection.clone()));
-            ArangoTarget::lazy(connector, shared, options.tls.clone())
+            ArangoTarget::lazy(connector, shared)
         }
-        None => ArangoTarget::none(shared, options.tls.clone()),
+        None => ArangoTarget::none(shared),
     };
 
     let on_start = settings.on_start.clone();

@@ -25,7 +25,7 @@ pub(super) struct SharedTargetSettings {
     pub(super) database: Option<String>,
     /// True if `arango` sends JSON instead of VelocyPack.
     pub(super) force_json: bool,
-    /// TLS options of `arango::reconnect`, unless the target is running agents, which have their own options.
+    /// TLS options of the scripts' clients, unless the target is running agents, which have their own options.
     pub(super) tls: TlsOptions,
     /// Servers besides the target that scripts may connect to; `None` means all.
     pub(super) hosts: Option<Arc<AllowedHosts>>,

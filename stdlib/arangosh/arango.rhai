@@ -128,7 +128,7 @@ fn reconnect(endpoint, database, user, password, warn, secret) {
         options.keep_credentials = true;
     }
 
-    arango::reconnect(endpoint, options)
+    arango::reconnect(endpoint, options + #{ arangosh_defaults: true })
 }
 
 /// Returns whether the server responds and accepts the credentials.

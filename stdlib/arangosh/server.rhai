@@ -193,7 +193,7 @@ fn launchInstance(moreArgs) { this.restartOneInstance(moreArgs) }
 /// Makes the server the current one of `arango`, in the database `_system`.
 ///
 /// `server.connect() -> boolean`
-fn connect() { arango::reconnect(this.endpoint, #{ keep_credentials: true }) }
+fn connect() { arango::reconnect(this.endpoint, #{ keep_credentials: true, arangosh_defaults: true }) }
 
 /// Sets a failure point.
 ///

@@ -263,7 +263,7 @@ fn an_untrusted_certificate_is_rejected_with_a_hint() {
 }
 
 #[test]
-fn reconnect_without_running_agents_verifies_only_with_a_ca_file() {
+fn reconnect_verifies_with_the_settings_of_the_run() {
     let secure = Secure::of_one();
     let folder = Folder::new();
     let endpoint = secure.endpoint();
@@ -275,7 +275,7 @@ fn reconnect_without_running_agents_verifies_only_with_a_ca_file() {
     );
 
     let cases: [(&[&str], &str); 5] = [
-        (&["--endpoint", "none"], "true\n"),
+        (&["--endpoint", "none"], "false\n"),
         (&["--endpoint", "none", "--ca-file", &ca_file], "true\n"),
         (&["--endpoint", "none", "--ca-file", &other_ca], "false\n"),
         (&["--endpoint", "none", "--ca-file", &other_ca, "--insecure"], "true\n"),

@@ -146,16 +146,20 @@ impl Attachment {
         })
     }
 
-    /// Creates the cluster, without any request to its servers. The servers keep running when the cluster is dropped.
+    /// Returns the credentials and trust settings that are named here, and takes the others from `defaults`.
     ///
     /// # Errors
     /// The secret cannot be read.
-    pub fn attach(self, control: RunControl) -> Result<Cluster> {
+    pub fn access_or(&self, defaults: ServerAccess) -> Result<ServerAccess> {
         let secret = self.jwt_secret_file.as_deref().map(JwtSecret::from_file).transpose()?;
-        let access = ServerAccess {
-            auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
-            tls: self.tls,
-        };
+        Ok(ServerAccess {
+            auth: secret.map_or(defaults.auth, ClientAuth::secret),
+            tls: self.tls.clone().or(defaults.tls),
+        })
+    }
+
+    /// Creates the cluster, without any request to its servers. The servers keep running when the cluster is dropped.
+    pub fn attach(self, access: ServerAccess, control: RunControl) -> Cluster {
         let attached = Attached {
             servers: self.servers,
             topology: self.topology,
@@ -163,7 +167,7 @@ impl Attachment {
             access,
             final_statuses: OnceLock::new(),
         };
-        Ok(Cluster::new(Arc::new(attached), control))
+        Cluster::new(Arc::new(attached), control)
     }
 }
 
@@ -222,6 +226,10 @@ impl Backend for Attached {
 
     fn jwt_secret_file(&self) -> Option<PathBuf> {
         self.jwt_secret_file.clone()
+    }
+
+    fn known_urls(&self) -> Vec<String> {
+        self.servers.iter().map(|server| server.url.clone()).collect()
     }
 
     fn access(&self) -> Result<ServerAccess> {
@@ -291,7 +299,9 @@ mod tests {
             "agents": [], "dbservers": [], "coordinators": [], "control": folder.join("control"),
         });
         std::fs::write(&path, topology.to_string()).unwrap();
-        Attachment::from_topology(&path).unwrap().attach(control).unwrap()
+        Attachment::from_topology(&path)
+            .unwrap()
+            .attach(ServerAccess::default(), control)
     }
 
     #[test]

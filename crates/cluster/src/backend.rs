@@ -127,6 +127,11 @@ pub trait Backend: Send + Sync {
     /// All servers: agents, DB-servers, coordinators, each in start order.
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>>;
 
+    /// The URLs of the servers that need [`Self::access`], as far as they are known without a request or a start.
+    fn known_urls(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// A server as it was last listed, for backends that need the agency to list their servers.
     fn cached_server(&self, _name: &str) -> Option<Server> {
         None

@@ -207,6 +207,12 @@ impl Backend for Discovered {
         Ok(seen.values().cloned().collect())
     }
 
+    fn known_urls(&self) -> Vec<String> {
+        let seen = lock(&self.seen);
+        let servers = seen.values().chain(self.listed.iter().flatten());
+        servers.map(|server| server.url.clone()).collect()
+    }
+
     fn cached_server(&self, name: &str) -> Option<Server> {
         lock(&self.seen).values().find(|server| server.name == name).cloned()
     }

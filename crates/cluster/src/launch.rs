@@ -9,7 +9,9 @@ use agencysh_emulator::environment::Simulation;
 
 use crate::in_process::InProcess;
 use crate::processes::Processes;
-use crate::{Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result};
+use crate::{
+    Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result, ServerAccess,
+};
 
 impl LaunchOptions {
     /// Creates the environment of a run with this cluster: a new simulation, or the real environment.
@@ -79,7 +81,9 @@ impl Cluster {
     /// # Errors
     /// The file cannot be read.
     pub fn adopt(topology: impl AsRef<Path>) -> Result<Self> {
-        Attachment::from_topology(topology.as_ref())?.attach(RunControl::default())
+        let attachment = Attachment::from_topology(topology.as_ref())?;
+        let access = attachment.access_or(ServerAccess::default())?;
+        Ok(attachment.attach(access, RunControl::default()))
     }
 }
 

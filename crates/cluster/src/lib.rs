@@ -47,6 +47,8 @@ pub use in_process::EmulatorSettings;
 #[cfg(feature = "emulator")]
 pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption};
 pub use server::{Action, Crash, Exit, Fault, Role, Server, State};
+#[cfg(feature = "emulator")]
+pub use snapshot::ClusterSnapshot;
 pub use tool::{ToolCall, ToolError, ToolProcess};
 pub use topology::{Topology, TopologyEndpoint, TopologyServer};
 

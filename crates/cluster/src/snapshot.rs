@@ -28,15 +28,17 @@ struct SnapshotCluster {
     access: ServerAccess,
 }
 
-/// Result of `snapshot()` in scripts.
+/// Result of `snapshot()` in scripts. Its files have not been read yet, so a caller can check them first.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct ClusterSnapshot {
+pub struct ClusterSnapshot {
     instance_count: i64,
     #[serde(default)]
     options: Map<String, Value>,
     #[serde(default)]
     root_dir: Option<PathBuf>,
+    /// The certificate of the authority, if the servers use TLS.
+    pub ca_file: Option<PathBuf>,
     arangods: Vec<InstanceSnapshot>,
 }
 
@@ -82,33 +84,50 @@ impl InstanceSnapshot {
     }
 }
 
-impl Cluster {
-    /// Attaches to the servers in a result of `snapshot()` in scripts, without any request to them.
+impl ClusterSnapshot {
+    /// Reads a result of `snapshot()` in scripts.
     ///
     /// # Errors
     /// The snapshot is invalid.
-    pub fn from_snapshot(snapshot: &Map<String, Value>, control: RunControl) -> Result<Self> {
-        let snapshot: ClusterSnapshot =
-            serde_json::from_value(snapshot.clone().into()).map_err(ClusterError::Description)?;
-        let secret = snapshot.arangods.iter().find_map(|instance| instance.jwt.as_deref());
+    pub fn parse(snapshot: &Map<String, Value>) -> Result<Self> {
+        serde_json::from_value(snapshot.clone().into()).map_err(ClusterError::Description)
+    }
+
+    /// The base URLs of the servers.
+    pub fn urls(&self) -> Vec<String> {
+        self.arangods
+            .iter()
+            .map(|instance| instance.status.url.clone())
+            .collect()
+    }
+
+    /// The files and directories that the cluster may read.
+    pub fn paths_mut(&mut self) -> impl Iterator<Item = &mut PathBuf> {
+        let logs = self.arangods.iter_mut().map(|instance| &mut instance.status.log_file);
+        logs.chain([&mut self.root_dir, &mut self.ca_file]).flatten()
+    }
+
+    /// Attaches to the servers, without any request to them. `defaults` apply unless the snapshot has a secret or a CA.
+    ///
+    /// # Errors
+    /// The secret is invalid.
+    pub fn attach(self, defaults: ServerAccess, control: RunControl) -> Result<Cluster> {
+        let secret = self.arangods.iter().find_map(|instance| instance.jwt.as_deref());
         // redacted in snapshots without `with_secrets`
         let secret = secret
             .filter(|secret| *secret != "***")
             .map(|secret| JwtSecret::new(secret.as_bytes()));
-        let auth = secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret);
-
-        // a snapshot does not contain the certificate of the authority
         let access = ServerAccess {
-            auth,
-            tls: TlsOptions::INSECURE,
+            auth: secret.transpose()?.map_or(defaults.auth, ClientAuth::secret),
+            tls: TlsOptions {
+                ca_file: self.ca_file.clone().or(defaults.tls.ca_file),
+                ..defaults.tls
+            },
         };
 
-        let number = snapshot.instance_count;
-        Ok(Self::numbered(
-            Arc::new(SnapshotCluster { snapshot, access }),
-            control,
-            number,
-        ))
+        let number = self.instance_count;
+        let backend = SnapshotCluster { snapshot: self, access };
+        Ok(Cluster::numbered(Arc::new(backend), control, number))
     }
 }
 

@@ -36,7 +36,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ),
     ("arango", &[], &[AgencyWrites, Processes], "post post_raw"),
     ("arango", &[Files], &[AgencyWrites, Processes], "send_file"),
-    ("arango", &[Network], &[], "reconnect"),
+    ("arango", &[Network], &[Files], "reconnect"),
     (
         "cluster",
         &[],

@@ -2,20 +2,64 @@
 
 use std::path::PathBuf;
 
-use agencysh_client::ClientError;
 use agencysh_client::http::{HttpError, HttpPhase, TlsOptions};
+use agencysh_client::{ClientAuth, ClientError, JwtSecret, JwtSecretError};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::resolve;
 
-/// Reads the options `ca_file`, `client_cert` and `client_key`.
-pub(crate) fn read_tls_options(run: &Run, options: &CallOptions, insecure: bool) -> Result<TlsOptions> {
-    Ok(TlsOptions {
-        insecure,
+fn invalid_secret(error: JwtSecretError) -> NativeError {
+    NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error))
+}
+
+/// Reads the credentials from the options. If several kinds are given, the first that is checked below wins.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "the path is checked, and links in a directory are skipped"
+)]
+pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Option<ClientAuth>> {
+    if let Some(secret) = options.string("jwt_secret")? {
+        let secret = JwtSecret::new(secret.as_bytes()).map_err(invalid_secret)?;
+        return Ok(Some(ClientAuth::secret(secret)));
+    }
+
+    if let Some(path) = options.string("jwt_secret_file")? {
+        let path = resolve(run, &path)?;
+        let secret = if path.is_dir() {
+            // there is at least one secret, and the first one signs
+            JwtSecret::from_folder(&path).map(|mut secrets| secrets.swap_remove(0))
+        } else {
+            JwtSecret::from_file(&path)
+        };
+        return Ok(Some(ClientAuth::secret(secret.map_err(invalid_secret)?)));
+    }
+
+    if let Some(token) = options.string("jwt_token")? {
+        // An empty token is how a script declines the credentials of the target.
+        let auth = if token.is_empty() {
+            ClientAuth::None
+        } else {
+            ClientAuth::Token(token)
+        };
+        return Ok(Some(auth));
+    }
+
+    let password = options.string("password")?.unwrap_or_default();
+    let username = options.string("username")?;
+    Ok(username.map(|username| ClientAuth::Basic { username, password }))
+}
+
+/// Reads the options `insecure`, `ca_file`, `client_cert` and `client_key`.
+pub(crate) fn read_tls_options(run: &Run, options: &CallOptions, defaults: TlsOptions) -> Result<TlsOptions> {
+    let given = TlsOptions {
         ca_file: pem_file(run, options, "ca_file", "http.ca_file")?,
         client_cert: pem_file(run, options, "client_cert", "http.client_cert")?,
         client_key: pem_file(run, options, "client_key", "http.client_cert")?,
-        verify_depth: None,
-    })
+        ..TlsOptions::default()
+    };
+
+    let mut tls = given.or(defaults);
+    tls.insecure = options.bool("insecure", tls.insecure)?;
+    Ok(tls)
 }
 
 /// Resolves the path in an option. Only regular files: reading a pipe could block forever.

@@ -31,8 +31,12 @@ fn native_options(options) {
     let given = values::options(options, names.keys() + ["method", "verifyCertificates"]);
     given.remove("method");
 
-    // Unlike `http::request`, arangosh accepts any certificate by default.
-    let native = #{ insecure: !js::truthy(given.remove("verifyCertificates")) };
+    let native = #{ arangosh_defaults: true };
+    let verifies = given.remove("verifyCertificates");
+    if !js::is_nil(verifies) {
+        native.insecure = !js::truthy(verifies);
+    }
+
     for name in given.keys() {
         native[names[name]] = if name == "headers" { values::headers(given[name]) } else { given[name] };
     }

@@ -115,7 +115,7 @@ fn database_path(database) { "/_db/" + values::encoded(database) }
 fn on_server(endpoint, action) {
     let handle = arango::handle();
     let database = arango::database();
-    arango::reconnect(endpoint, #{ keep_credentials: true });
+    arango::reconnect(endpoint, #{ keep_credentials: true, arangosh_defaults: true });
     js::finally(action, || {
         arango::use_handle(handle);
         arango::set_database(database);

@@ -345,11 +345,11 @@ fn arango_verifies_certificates_according_to_the_options_of_the_run() {
     use agencysh::host::{Host, Permissions, Target};
 
     let url = start_tls(|_| respond(200, &[], "hi"));
-    let script = "arango::reconnect(url, #{ jwt_token: `T` }); arango::get_raw(`/x`)";
+    let script = "arango::reconnect(url, #{ jwt_token: `T`, arangosh_defaults: true }); arango::get_raw(`/x`)";
     assert_eq!(
         eval_response(&url, script)["code"].as_int(),
         Ok(200),
-        "by default any certificate is accepted"
+        "arangosh accepts any certificate"
     );
 
     let target = Target::agency(vec![Endpoint::parse(&url).unwrap()], ClientAuth::None);
@@ -569,7 +569,11 @@ fn h11_after_a_redirect_only_content_type_and_credentials_are_sent() {
     let server = MockServer::start(move |_| redirect(307, &target));
     let headers = "headers: #{ \"X-A\": 1, Authorization: `own`, \"Content-Type\": `text/x` }";
 
-    for (options, credentials) in [("", None), (", jwt_token: `T`", Some("bearer T"))] {
+    for (options, credentials) in [
+        ("", None),
+        (", jwt_token: `T`", None),
+        (", jwt_token: `T`, arangosh_defaults: true", Some("bearer T")),
+    ] {
         let _ = run(&server.url, &format!("http::post(url, `x`, #{{ {headers}{options} }})"));
         let last = end.requests().pop().unwrap();
         assert_eq!(last.header("x-a"), None);

@@ -1,5 +1,6 @@
 //! Sends requests: timeouts, redirects, bodies, errors.
 
+use std::borrow::Cow;
 use std::io::{Read, Write};
 use std::sync::Arc;
 use std::time::Duration;
@@ -129,6 +130,7 @@ impl HttpClient {
         let mut followed = 0;
         let is_confidential = request.is_confidential();
 
+        let mut client = Cow::Borrowed(self);
         let mut redirected_by = None;
         loop {
             let (endpoint, _) = Endpoint::split_url(&request.url).map_err(|error| HttpError::BadUrl {
@@ -138,6 +140,9 @@ impl HttpClient {
             self.check_allowed(&request, &endpoint)?;
             if let Some(previous) = &redirected_by {
                 check_redirect(previous, &endpoint, is_confidential)?;
+                if let Some(anonymous) = client.withdraw_credentials(&mut request)? {
+                    client = Cow::Owned(anonymous);
+                }
             }
 
             let connect_timeout = request.connect_timeout.unwrap_or(timeout).min(timeout);
@@ -150,7 +155,7 @@ impl HttpClient {
                 first_byte: None,
             });
 
-            let response = self.exchange(&request, &endpoint, control)?;
+            let response = client.exchange(&request, &endpoint, control)?;
             unsupported::from_headers(response.headers()).for_each(|entry| unsupported::add(control, entry));
             let status = response.status().as_u16();
             if !matches!(status, 301 | 302 | 307) || request.max_redirects == 0 {
@@ -182,6 +187,26 @@ impl HttpClient {
                 .headers
                 .retain(|(name, _)| name.eq_ignore_ascii_case("content-type") && !request.body.is_empty());
         }
+    }
+
+    /// Removes the credentials of a request that a redirect has led out of their scope. If this client would present
+    /// a certificate there, returns one that does not.
+    fn withdraw_credentials(&self, request: &mut Request) -> Result<Option<Self>> {
+        let has_certificate = self.options.tls.client_cert.is_some() || self.options.tls.client_key.is_some();
+        let has_credentials = has_certificate || request.auth.is_some();
+        if !has_credentials
+            || request
+                .credential_scope
+                .as_ref()
+                .is_none_or(|allows| allows(&request.url))
+        {
+            return Ok(None);
+        }
+
+        request.auth = None;
+        let mut options = (*self.options).clone();
+        options.tls = options.tls.without_client_cert();
+        has_certificate.then(|| Self::new(options)).transpose()
     }
 
     /// Checks that the request may go to this server, with its credentials.

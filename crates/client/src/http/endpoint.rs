@@ -200,6 +200,18 @@ impl Endpoint {
         matches!(self, Self::Tcp { tls: true, .. })
     }
 
+    /// Returns whether a URL leads to this server. Behind a proxy, its path has to stay below the prefix.
+    pub fn serves(&self, url: &str) -> bool {
+        let is_below_prefix = match self {
+            // Parsing resolves `..`, as the proxy would.
+            Self::Tcp { prefix, .. } if !prefix.is_empty() => {
+                url::Url::parse(url).is_ok_and(|url| std::path::Path::new(url.path()).starts_with(prefix))
+            }
+            _ => true,
+        };
+        is_below_prefix && Self::split_url(url).is_ok_and(|(server, _)| server == self.origin())
+    }
+
     /// Path of the Unix socket that the host of [`Endpoint::url`] encodes.
     fn socket_path_from_host(host: &str) -> Option<PathBuf> {
         let bytes = hex::decode(host.strip_suffix(UNIX_SUFFIX)?).ok()?;

@@ -1,10 +1,11 @@
 //! HTTP requests and responses.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::Endpoint;
 
-/// Credentials of a request; also sent after redirects.
+/// Credentials of a request. [`Request::credential_scope`] says where they go after a redirect.
 #[derive(Clone, PartialEq, Eq, derive_more::Debug)]
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum Auth {
@@ -19,8 +20,11 @@ pub enum Auth {
 /// Default and maximum size of a decompressed response body.
 pub const MAX_BODY_BYTES: u64 = 1 << 30;
 
+/// Returns whether a URL may get the credentials of a request.
+type CredentialScope = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+
 /// An HTTP request.
-#[derive(Debug, Clone)]
+#[derive(derive_more::Debug, Clone)]
 pub struct Request {
     /// HTTP method in upper case.
     pub method: String,
@@ -32,6 +36,9 @@ pub struct Request {
     pub body: Vec<u8>,
     /// Credentials.
     pub auth: Option<Auth>,
+    /// Decides by the URL of a redirect whether `auth` and the client certificate follow it; `None` means always.
+    #[debug(skip)]
+    pub credential_scope: Option<CredentialScope>,
     /// Timeout of the whole request; default: the client's.
     pub timeout: Option<Duration>,
     /// Connect timeout; defaults to the timeout of the whole request.
@@ -51,6 +58,7 @@ impl Request {
             headers: Vec::new(),
             body: Vec::new(),
             auth: None,
+            credential_scope: None,
             timeout: None,
             connect_timeout: None,
             max_redirects: 0,

@@ -191,6 +191,15 @@ impl Backend for Processes {
         Ok(topology.agents.into_iter().map(|agent| agent.url).collect())
     }
 
+    fn known_urls(&self) -> Vec<String> {
+        let topology = lock(&self.state)
+            .running
+            .as_ref()
+            .map(|running| running.cluster().topology());
+        let servers = topology.iter().flat_map(|topology| topology.servers());
+        servers.map(|server| server.url.clone()).collect()
+    }
+
     fn access(&self) -> Result<ServerAccess> {
         let secret = self.jwt_secret_file().map(|file| JwtSecret::from_file(&file));
         let ca_file = lock(&self.state)

@@ -13,7 +13,7 @@ use super::{Result, file_error};
 /// Subject alternative names.
 const SERVER_NAMES: [&str; 3] = ["127.0.0.1", "localhost", "::1"];
 
-const CA_FILE: &str = "ca.pem";
+pub(super) const CA_FILE: &str = "ca.pem";
 
 #[derive(Debug)]
 pub(super) struct Certificates {

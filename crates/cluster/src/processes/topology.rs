@@ -8,6 +8,7 @@ use agencysh_emulator::MemberRole;
 use agencysh_os::atomic_file;
 use serde_json::{Value, json};
 
+use super::certificates::CA_FILE;
 use super::{ProcessClusterError, Result, Role, file_error};
 use crate::{Topology, TopologyServer};
 
@@ -69,6 +70,7 @@ pub(super) fn instance_info(root: &Path, servers: &[TopologyServer], supervision
         "instanceCount": 1,
         "protocol": protocol,
         "rootDir": root,
+        "caFile": is_tls.then(|| root.join(CA_FILE)),
         "agencyConfig": {
             "agencySize": agents.len(),
             "agencyInstances": agents.len(),

@@ -73,8 +73,8 @@ pub fn hint_for(kind: &str) -> Option<&'static str> {
         "agency.cas_exhausted" => "other clients write the same path; retry, or write less often",
         "fs.outside_temp" => "remove it anyway with a second argument: remove_dir_all(path, true)",
         "http.tls" => {
-            "name the CA or self-signed certificate with --ca-file, or accept any certificate with --insecure; \
-             agency::connect takes ca_file and insecure"
+            "--ca-file names the certificates to trust, and --insecure turns verification off; \
+             in scripts, the options are ca_file and insecure"
         }
         "http.tls_client" => "name a certificate that the server trusts with --client-cert and --client-key",
         "http.no_tls" => "the endpoint of a server without TLS begins with http:// or tcp://",

@@ -3,13 +3,14 @@
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientAuth, ClientOptions, JwtSecret, JwtSecretError};
+use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_cluster::Cluster;
 use agencysh_control::RunControl;
+use agencysh_runtime::NativeContext;
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::{NativeContext, resolve};
 
-use crate::transport::read_tls_options;
+use crate::target::TargetAccess;
+use crate::transport::{read_credentials, read_tls_options};
 
 pub(super) const CONNECT_OPTIONS: &[&str] = &[
     "endpoints",
@@ -76,14 +77,16 @@ fn with_permissions(run: &Arc<NativeContext>, client: AgencyClient) -> AgencyCli
 pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> {
     let hosts = run.hosts()?;
     let endpoints = endpoints(options)?;
+    let urls: Vec<_> = endpoints.iter().map(Endpoint::url).collect();
+    let access = TargetAccess::of(run)?.access_to(&urls);
 
     let defaults = ClientOptions::default();
     let client_options = ClientOptions {
         endpoints,
-        auth: auth(run, options)?,
+        auth: read_credentials(run, options)?.unwrap_or(access.auth),
         timeout: options.duration("timeout")?.unwrap_or(defaults.timeout),
         connect_timeout: options.duration("connect_timeout")?.unwrap_or(defaults.connect_timeout),
-        tls: read_tls_options(run, options, options.bool("insecure", false)?)?,
+        tls: read_tls_options(run, options, access.tls)?,
         learn_leaders: options.bool("learn_leaders", true)?,
         hosts,
         ..defaults
@@ -101,42 +104,6 @@ fn endpoints(options: &CallOptions) -> Result<Vec<Endpoint>> {
 
     let endpoints: Result<Vec<_>, _> = texts.iter().map(|text| Endpoint::parse(text)).collect();
     endpoints.map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))
-}
-
-fn invalid_secret(error: JwtSecretError) -> NativeError {
-    NativeError::arango(error.kind(), ErrorCode::BadParameter, with_causes(&error))
-}
-
-/// Reads the credentials from the options. If several kinds are given, the first that is checked below wins.
-#[expect(
-    clippy::disallowed_methods,
-    reason = "the path is checked, and links in a directory are skipped"
-)]
-fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
-    if let Some(secret) = options.string("jwt_secret")? {
-        return Ok(ClientAuth::secret(
-            JwtSecret::new(secret.as_bytes()).map_err(invalid_secret)?,
-        ));
-    }
-
-    if let Some(path) = options.string("jwt_secret_file")? {
-        let path = resolve(run, &path)?;
-        let secret = if path.is_dir() {
-            // there is at least one secret, and the first one signs
-            JwtSecret::from_folder(&path).map(|mut secrets| secrets.swap_remove(0))
-        } else {
-            JwtSecret::from_file(&path)
-        };
-        return Ok(ClientAuth::secret(secret.map_err(invalid_secret)?));
-    }
-
-    if let Some(token) = options.string("jwt_token")? {
-        return Ok(ClientAuth::Token(token));
-    }
-
-    let password = options.string("password")?.unwrap_or_default();
-    let username = options.string("username")?;
-    Ok(username.map_or(ClientAuth::None, |username| ClientAuth::Basic { username, password }))
 }
 
 /// Creates the run's client when a script first uses it.
@@ -172,6 +139,20 @@ impl AgencyTarget {
     /// Returns the client if it exists. Does not wait for one that is still being created.
     pub fn existing_client(&self) -> Option<AgencyClient> {
         self.client.try_lock().ok()?.clone()
+    }
+
+    /// Returns the URLs of the servers that the run has found through its endpoints so far.
+    pub(crate) fn known_urls(&self) -> Vec<String> {
+        let mut urls = lock(&self.client)
+            .as_ref()
+            .map(AgencyClient::endpoints)
+            .unwrap_or_default();
+        urls.extend(
+            lock(&self.cluster)
+                .iter()
+                .flat_map(|cluster| cluster.backend().known_urls()),
+        );
+        urls
     }
 
     /// The client, created on first use; `None` when the run has no agency.

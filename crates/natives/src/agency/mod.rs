@@ -117,9 +117,11 @@ pub mod natives {
     ///
     /// Options: `endpoints` (string or array, required); `jwt_secret`, `jwt_secret_file` (a file, or a directory whose
     /// first file is used) or `jwt_token`; `username`, `password`; `timeout` (30, seconds for one operation with all
-    /// its retries); `connect_timeout` (5, seconds); `ca_file`; `insecure` (false); `learn_leaders` (true; otherwise a
+    /// its retries); `connect_timeout` (5, seconds); `ca_file`; `insecure`; `learn_leaders` (true; otherwise a
     /// leader that is not among the endpoints is an error); `velocypack` (false; see `agency.with_velocypack`).
-    /// `client_cert` and `client_key` are PEM files for servers that require a client certificate.
+    /// `client_cert` and `client_key` are PEM files for servers that require a client certificate. The trust
+    /// settings default to those of the run, and so do the credentials if all endpoints belong to its target. An
+    /// empty `jwt_token` sends no credentials.
     /// Errors: `argument.invalid`, `argument.type`, `agency.no_endpoints`, `endpoint.invalid`, `auth.empty_secret`,
     /// `auth.secret_too_long`, `auth.secret_unreadable`, `http.ca_file`, `http.client_cert` (all 10);
     /// `permission.network`, `permission.files` (11).

@@ -4,12 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::connection::{Connection, ConnectionError, ConnectionOptions, ServerDetails};
+use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_client::{ClientAuth, JwtSecret};
 use agencysh_runtime::argument;
 use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, error, to_number_and_message, to_script_error};
+use crate::target::TargetAccess;
+use crate::transport::read_tls_options;
 
 /// Timeout of `arango::is_connected`.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -60,6 +63,25 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
         username: options.string("username")?.unwrap_or_else(|| "root".to_owned()),
         password: options.string("password")?.unwrap_or_default(),
     })
+}
+
+/// The trust settings and the client certificate for `arango::reconnect`.
+fn tls_options(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<TlsOptions> {
+    let mut defaults = TargetAccess::of(run)?.access_to(&[endpoint.url()]).tls;
+    let mut accepts_any = options.bool("arangosh_defaults", false)? && defaults.ca_file.is_none();
+
+    if options.bool("keep_credentials", false)? && target(run).has_server() {
+        let current = connection(run)?;
+        if current.tls().client_cert.is_some() {
+            defaults.client_cert.clone_from(&current.tls().client_cert);
+            defaults.client_key.clone_from(&current.tls().client_key);
+        }
+        // Credentials that were given for a verified server do not go to an unverified one.
+        accepts_any &= current.tls().insecure || !current.endpoint().is_tls();
+    }
+
+    defaults.insecure |= accepts_any;
+    read_tls_options(run, options, defaults)
 }
 
 #[natives("arango")]
@@ -352,9 +374,9 @@ pub mod natives {
     /// one token is requested at `/_open/auth`; servers without tokens get Basic authentication. There is never a
     /// prompt on the terminal. The server must respond to `/_api/version`, within 30 seconds. With `keep_credentials`
     /// (false) the credentials of the current connection, if there is one, have priority over all others.
-    /// A run that was started with endpoints or a topology verifies the certificate as it does for its agents. Any
-    /// other run verifies it only with `--ca-file`, and otherwise accepts any certificate, as arangosh does.
-    /// `--insecure` always turns verification off.
+    /// Each call logs in anew. The certificate is verified with the settings of the run, which `insecure`, `ca_file`,
+    /// `client_cert` and `client_key` replace as for `agency::connect`. With `arangosh_defaults` (false), any
+    /// certificate is accepted unless there is a CA file.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
     /// `arango.refused` with the server's message and its status as `code`; `argument.invalid`. Also
     /// `permission.network` (11); `deadline.script` (36). The previous connection stays current then.
@@ -371,6 +393,11 @@ pub mod natives {
         "jwt_secret",
         "jwt_token",
         "keep_credentials",
+        "insecure",
+        "ca_file",
+        "client_cert",
+        "client_key",
+        "arangosh_defaults",
         "warn"
     )]
     fn reconnect(run: &Run, endpoint: &str, options: CallOptions) -> Result<bool> {
@@ -385,8 +412,7 @@ pub mod natives {
         })?;
 
         server.auth = auth(run, &options)?;
-        server.tls = target.tls.clone();
-        server.tls.insecure |= target.is_reconnect_insecure;
+        server.tls = tls_options(run, &server.endpoint, &options)?;
         server.hosts = hosts;
         if let Some(name) = options.string("database")? {
             server.database = check_database_name(&name)?.to_owned();

@@ -13,7 +13,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use agencysh_client::connection::{Connection, ConnectionOptions, Connections, SharedConnectionSettings};
-use agencysh_client::http::TlsOptions;
 use agencysh_control::RunControl;
 use agencysh_runtime::prelude::*;
 use error::{to_number_and_message, to_script_error};
@@ -27,9 +26,6 @@ pub type ArangoConnector = Arc<dyn Fn(&RunControl) -> Result<ConnectionOptions> 
 /// `NativeContext::builder().extension(Arc::new(ArangoTarget::lazy(connector, …)))`.
 pub struct ArangoTarget {
     pub(super) connections: Connections,
-    /// The TLS options of the run, for `arango::reconnect` and `http`.
-    pub(super) tls: TlsOptions,
-    is_reconnect_insecure: bool,
     /// Set until the first connection exists.
     first: Mutex<Option<ArangoConnector>>,
     /// Set once a script has selected a server itself.
@@ -38,36 +34,25 @@ pub struct ArangoTarget {
 
 impl Default for ArangoTarget {
     fn default() -> Self {
-        Self::none(SharedConnectionSettings::default(), TlsOptions::default()).verifying_only_with_ca_file()
+        Self::none(SharedConnectionSettings::default())
     }
 }
 
 impl ArangoTarget {
-    /// Lets `arango::reconnect` accept any certificate unless the run has a CA file, as arangosh does.
-    #[must_use]
-    pub fn verifying_only_with_ca_file(mut self) -> Self {
-        self.is_reconnect_insecure = self.tls.ca_file.is_none();
-        self
-    }
-
-    /// Creates a target without a current server. `tls` applies to the servers of `arango::reconnect`.
-    pub fn none(settings: SharedConnectionSettings, tls: TlsOptions) -> Self {
+    /// Creates a target without a current server.
+    pub fn none(settings: SharedConnectionSettings) -> Self {
         Self {
             connections: Connections::new(settings),
-            tls,
-            is_reconnect_insecure: false,
             first: Mutex::default(),
             has_reconnected: AtomicBool::new(false),
         }
     }
 
     /// Connects on first use. After an error the next use tries again.
-    ///
-    /// `tls` applies to the servers of `arango::reconnect`; the first connection has the options of `connector`.
-    pub fn lazy(connector: ArangoConnector, settings: SharedConnectionSettings, tls: TlsOptions) -> Self {
+    pub fn lazy(connector: ArangoConnector, settings: SharedConnectionSettings) -> Self {
         Self {
             first: Mutex::new(Some(connector)),
-            ..Self::none(settings, tls)
+            ..Self::none(settings)
         }
     }
 

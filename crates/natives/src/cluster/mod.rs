@@ -123,7 +123,8 @@ pub mod natives {
     /// `agents`, and optionally `dbservers` and `coordinators`: arrays of endpoints, or of maps as in a topology file,
     /// and `jwt_secret_file`, `ca_file`, `client_cert`, `client_key`, `insecure`; or a snapshot (see
     /// `cluster.snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
-    /// suspended, stopped or started. No request is sent before the cluster is used.
+    /// suspended, stopped or started. No request is sent before the cluster is used. Certificates are verified. The
+    /// trust settings default to those of the run, and so do the credentials if all servers belong to its target.
     /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`,
     /// `permission.network` and `permission.files` (11).
     /// arangosh equivalent: `instanceManager.setFromStructure(structure)`.

@@ -26,6 +26,7 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let client_facing = if frontends.is_empty() { &agents } else { &frontends };
 
     let uses_tls = instances.first().is_some_and(|server| server.url.starts_with("https:"));
+    let ca_file = if uses_tls { backend.access()?.tls.ca_file } else { None };
     let jwt_secret = Value::from(backend.jwt_secret());
     let jwt_file = options.get("jwt_secret_file").cloned().unwrap_or_default();
     // these members are part of the cluster and of each of its instances
@@ -55,6 +56,7 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
         "options": options,
         "addArgs": options.get("arguments").unwrap_or(&json!({})),
         "rootDir": backend.root().map(|root| root.to_string_lossy().into_owned()),
+        "caFile": ca_file.as_deref().map(path_string),
         "leader": leader(cluster, &agents),
         "httpAuthOptions": match &jwt_secret {
             Value::Null => json!({}),

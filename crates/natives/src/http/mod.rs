@@ -24,13 +24,17 @@ pub(super) mod natives {
     ///
     /// `http::request(method: string, url: string, options?: map) -> map`
     ///
-    /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`, which
-    /// then gets no credentials. Options: `body` (string or blob), `json` (any value), `headers`, `query` (maps),
-    /// `timeout` (10 s, at most what the deadline leaves), `follow_redirects` (true), `max_redirects` (5),
-    /// `body_on_error` (true), `as_blob` (false), `jwt_token`, `username`, `password`, `insecure` (accepts any
-    /// certificate; false unless the run has `--insecure`),
-    /// `verify_depth` (10), `min_tls` ("1.2", the only value), `ca_file`, `client_cert` and `client_key` (PEM files;
-    /// by default those of the run), `user_agent`. Returns `code`, `message`, `headers`, `body` (at most 1 GiB;
+    /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`.
+    /// Options: `body` (string or blob), `json` (any value), `headers`, `query` (maps), `timeout` (10 s, at most what
+    /// the deadline leaves), `connect_timeout` (seconds), `follow_redirects` (true), `max_redirects` (5),
+    /// `body_on_error` (true), `as_blob` (false), `verify_depth` (6, the most intermediate authorities), `min_tls`
+    /// ("1.2", the only value), `user_agent`; and as for `agency::connect`, `jwt_secret`, `jwt_secret_file`,
+    /// `jwt_token`, `username`, `password`, `insecure`, `ca_file`, `client_cert` and `client_key`.
+    /// Certificates are verified with the settings of the run. A server of the run's target gets the target's
+    /// credentials, unless the call has its own or an empty `jwt_token`. After a redirect, credentials go only to the
+    /// same host or to a server of the target. With `arangosh_defaults` (false), any certificate is accepted unless
+    /// there is a CA file, and only the call's own credentials are sent, but after a redirect to any host.
+    /// Returns `code`, `message`, `headers`, `body` (at most 1 GiB;
     /// VelocyPack is converted to JSON), `url`, `transport_error`. If the server is unreachable or does not respond,
     /// `code` is 500 and `transport_error` is set.
     /// Errors: `http.bad_url` (SyntaxError); `argument.invalid`, `argument.type` and `http.bad_request` (number 10);

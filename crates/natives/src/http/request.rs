@@ -1,6 +1,6 @@
 //! Builds and sends the requests of `http`, and converts the responses.
 
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::http::{Auth, Endpoint, EndpointError, HttpClient, HttpError, HttpOptions, Request, TlsOptions};
@@ -9,9 +9,11 @@ use agencysh_runtime::prelude::*;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::velocypack;
+use crate::agency::AgencyTarget;
 use crate::arango::ArangoTarget;
 use crate::response::{lossy_string, response_map, to_map};
-use crate::transport::{TransportError, read_tls_options};
+use crate::target::TargetAccess;
+use crate::transport::{TransportError, read_credentials, read_tls_options};
 
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 const DEFAULT_MAX_REDIRECTS: INT = 5;
@@ -24,6 +26,9 @@ pub(super) const COMMON_OPTIONS: &[&str] = &[
     "follow_redirects",
     "max_redirects",
     "body_on_error",
+    "connect_timeout",
+    "jwt_secret",
+    "jwt_secret_file",
     "jwt_token",
     "username",
     "password",
@@ -34,6 +39,7 @@ pub(super) const COMMON_OPTIONS: &[&str] = &[
     "client_cert",
     "client_key",
     "user_agent",
+    "arangosh_defaults",
 ];
 /// Options of all functions but `http::download`.
 pub(super) const BODY_OPTIONS: &[&str] = &["body", "json", "as_blob"];
@@ -94,7 +100,7 @@ pub(super) fn prepare_request(
     run.check_send(&request.method, &url)?;
     append_query(&mut request.url, options.map("query")?);
 
-    request.auth = auth(options)?.or(user);
+    request.connect_timeout = options.duration("connect_timeout")?;
     request.timeout = Some(options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT));
     let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or(DEFAULT_MAX_REDIRECTS))
         .map_err(|_| NativeError::bad_parameter("option 'max_redirects' must not be negative"))?;
@@ -108,11 +114,50 @@ pub(super) fn prepare_request(
         request.headers.push(("user-agent".to_owned(), agent));
     }
 
-    Ok((request, client(run, tls_options(run, options)?)?))
+    let credentials = read_credentials(run, options)?;
+    let has_own = credentials.is_some() || user.is_some() || request.has_header("authorization");
+    request.auth = credentials.map_or(Ok(user), |credentials| credentials.header())?;
+
+    let target = TargetAccess::of(run)?;
+    let mut access = target.access_to(&[&url]);
+    if options.bool("arangosh_defaults", false)? {
+        access.tls.insecure |= access.tls.ca_file.is_none();
+    } else {
+        if !has_own {
+            request.auth = access.auth.header()?;
+        }
+        request.credential_scope = Some(Arc::new(credential_scope(run, target, url, has_own)));
+    }
+
+    Ok((request, client(run, tls_options(run, options, access.tls)?)?))
+}
+
+/// Returns the test of whether the credentials of a request to `first` follow a redirect. They may go to any server of
+/// the target. Unless they are the target's, they may also go to the host of `first`.
+fn credential_scope(run: &Run, target: TargetAccess, first: String, has_own: bool) -> impl Fn(&str) -> bool + use<> {
+    let is_for_target = target.contains(&[&first]);
+    let agency = run.extension::<AgencyTarget>();
+    let control = run.control.clone();
+
+    move |url| {
+        if target.contains(&[url]) || ((has_own || !is_for_target) && is_same_host(&first, url)) {
+            return true;
+        }
+        // A follower redirects to its leader, which the user need not have named.
+        is_for_target && target.clone().with_agents(&agency, &control).contains(&[url])
+    }
+}
+
+fn is_same_host(first: &str, second: &str) -> bool {
+    match [first, second].map(|url| Endpoint::split_url(url).map(|(endpoint, _)| endpoint)) {
+        [Ok(Endpoint::Tcp { host, .. }), Ok(Endpoint::Tcp { host: other, .. })] => host.eq_ignore_ascii_case(&other),
+        [Ok(first), Ok(second)] => first == second,
+        _ => false,
+    }
 }
 
 /// Reads the TLS options; `min_tls` has only one valid value.
-fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
+fn tls_options(run: &Run, options: &CallOptions, defaults: TlsOptions) -> Result<TlsOptions> {
     ensure!(
         options.int("verify_depth")?.is_none_or(|depth| depth >= 1),
         "option 'verify_depth' must be at least 1"
@@ -122,17 +167,7 @@ fn tls_options(run: &Run, options: &CallOptions) -> Result<TlsOptions> {
         "option 'min_tls' must be \"1.2\": TLS 1.2 and 1.3 are supported"
     );
 
-    // A call that names a CA wants it checked, even in a run with `--insecure`.
-    let target = run.extension::<ArangoTarget>();
-    let is_insecure = target.tls.insecure && options.string("ca_file")?.is_none();
-    let mut tls = read_tls_options(run, options, options.bool("insecure", is_insecure)?)?;
-    if tls.ca_file.is_none() {
-        tls.ca_file.clone_from(&target.tls.ca_file);
-    }
-    if tls.client_cert.is_none() && tls.client_key.is_none() {
-        tls.client_cert.clone_from(&target.tls.client_cert);
-        tls.client_key.clone_from(&target.tls.client_key);
-    }
+    let mut tls = read_tls_options(run, options, defaults)?;
     tls.verify_depth = options.int("verify_depth")?.and_then(|depth| depth.try_into().ok());
     Ok(tls)
 }
@@ -244,16 +279,6 @@ pub(crate) fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &
         request.method
     );
     Ok(())
-}
-
-fn auth(options: &CallOptions) -> Result<Option<Auth>> {
-    if let Some(token) = options.string("jwt_token")? {
-        return Ok(Some(Auth::Bearer(token)));
-    }
-    let password = options.string("password")?.unwrap_or_default();
-    Ok(options
-        .string("username")?
-        .map(|username| Auth::Basic { username, password }))
 }
 
 /// Body of `http::request` and of the functions named after methods.

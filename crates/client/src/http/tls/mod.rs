@@ -47,6 +47,31 @@ impl TlsOptions {
         verify_depth: None,
     };
 
+    /// Takes what is not set from `defaults`. Whoever names a CA wants it checked, even if the default is `insecure`.
+    #[must_use]
+    pub fn or(mut self, defaults: Self) -> Self {
+        if self.ca_file.is_none() {
+            self.ca_file = defaults.ca_file;
+            self.insecure |= defaults.insecure;
+        }
+        if self.client_cert.is_none() && self.client_key.is_none() {
+            self.client_cert = defaults.client_cert;
+            self.client_key = defaults.client_key;
+        }
+        self.verify_depth = self.verify_depth.or(defaults.verify_depth);
+        self
+    }
+
+    /// Trusts the same servers, but presents no certificate to them.
+    #[must_use]
+    pub fn without_client_cert(self) -> Self {
+        Self {
+            client_cert: None,
+            client_key: None,
+            ..self
+        }
+    }
+
     /// Reads the files, and returns the configuration of rustls.
     ///
     /// # Errors
