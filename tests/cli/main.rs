@@ -88,6 +88,8 @@ mod testing;
 mod tls;
 mod tour;
 #[cfg(feature = "emulator")]
+mod trust;
+#[cfg(feature = "emulator")]
 mod tutorials;
 #[cfg(feature = "emulator")]
 mod ui;

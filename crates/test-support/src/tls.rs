@@ -1,24 +1,38 @@
-//! A mock server with TLS and a self-signed certificate, which handles one request per connection.
+//! A mock server with TLS, which handles one request per connection.
 
 use std::io::{BufReader, Write as _};
 use std::net::TcpListener;
 use std::sync::Arc;
 
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
 use crate::server::{MockResponse, ReceivedRequest, read_request};
 
-/// Starts the server and returns its URL; `handler` must return [`MockResponse::Raw`].
+/// Starts a server with a self-signed certificate, and returns its URL; `handler` must return [`MockResponse::Raw`].
 pub fn start_tls(handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + 'static) -> String {
     let certified = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).unwrap();
-    let key = rustls::pki_types::PrivateKeyDer::try_from(certified.signing_key.serialize_der()).unwrap();
+    start_tls_with(&certified.cert.pem(), &certified.signing_key.serialize_pem(), handler)
+}
+
+/// Like [`start_tls`], with this chain and key in PEM. The certificates may be invalid.
+pub fn start_tls_with(
+    chain: &str,
+    key: &str,
+    handler: impl Fn(&ReceivedRequest) -> MockResponse + Send + 'static,
+) -> String {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let chain = CertificateDer::pem_slice_iter(chain.as_bytes()).map(Result::unwrap);
+    let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).unwrap();
+    let certified = CertifiedKey::new(chain.collect(), provider.key_provider.load_private_key(key).unwrap());
+
     let config = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()
-        .with_single_cert(vec![certified.cert.der().clone()], key)
-        .unwrap();
+        .with_cert_resolver(Arc::new(SingleCertAndKey::from(certified)));
     let config = Arc::new(config);
 
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();

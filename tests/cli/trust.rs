@@ -1,0 +1,309 @@
+//! Which servers are trusted, and which of them get credentials, for every way to send a request.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use agencysh_test_support::tls::start_tls_with;
+
+use crate::running_cluster::RunningCluster;
+use crate::server::{MockServer, json, redirect};
+use crate::support::{Folder, agencysh, assert_contains, output_of, program};
+
+/// Expressions that send a request to `url`, which is also the target of the run.
+const TO_THE_TARGET: &[&str] = &[
+    "agency::current().get(`x`)",
+    "arango::version()",
+    "cluster::current().servers()",
+];
+
+/// Expressions that send a request to `url` with the trust settings of the run.
+const WITH_SETTINGS_OF_RUN: &[&str] = &[
+    "http::get(url)",
+    "http::download(url, `downloaded`)",
+    "agency::connect(#{ endpoints: url }).get(`x`)",
+    "arango::reconnect(url)",
+    "cluster::adopt(#{ agents: [url] }).find(`agent1`).request(`GET`, `/`)",
+    "cluster::adopt(snapshot).agency().get(`x`)",
+];
+
+/// The same for arangosh's API, which verifies only if there is a CA.
+const OF_ARANGOSH: &[&str] = &[
+    "internal::download(url)",
+    "request::get(url)",
+    "connection::reconnect(url)",
+];
+
+/// Expressions that send a request to `url`, and trust the file `ca`.
+const WITH_OWN_CA: &[&str] = &[
+    "http::get(url, #{ ca_file: ca })",
+    "agency::connect(#{ endpoints: url, ca_file: ca }).get(`x`)",
+    "arango::reconnect(url, #{ ca_file: ca })",
+    "cluster::adopt(#{ agents: [url], ca_file: ca }).agency().get(`x`)",
+];
+
+fn recorded(name: &str) -> String {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/recordings/certificates");
+    std::fs::read_to_string(folder.join(name)).unwrap()
+}
+
+/// Joins the certificates with these names, which are separated by commas.
+fn bundle(names: &str) -> String {
+    names.split(',').map(|name| recorded(&format!("{name}.pem"))).collect()
+}
+
+/// A TLS server that counts its requests, and a CA file for its clients.
+struct Setup {
+    folder: Folder,
+    url: String,
+    ca: String,
+    requests: Arc<AtomicUsize>,
+}
+
+impl Setup {
+    fn new(chain: &str, trusted: &str) -> Self {
+        let requests = Arc::new(AtomicUsize::new(0));
+        let counter = Arc::clone(&requests);
+        let url = start_tls_with(&bundle(chain), &recorded("server.key"), move |_| {
+            counter.fetch_add(1, Ordering::SeqCst);
+            crate::server::respond(401, &[("Connection", "close")], "{}")
+        });
+
+        let folder = Folder::new();
+        let ca = folder.file("ca.pem", bundle(trusted));
+        Self {
+            folder,
+            url: url.replace("127.0.0.1", "localhost"),
+            ca,
+            requests,
+        }
+    }
+
+    /// Returns whether a request has arrived since the last call.
+    fn was_reached(&self) -> bool {
+        self.requests.swap(0, Ordering::SeqCst) > 0
+    }
+
+    /// Checks for each expression whether its request arrives.
+    fn assert_reach(&self, options: &[&str], expressions: &[&str], expected: bool, row: &str) {
+        let requests = Arc::clone(&self.requests);
+        let witness = MockServer::start(move |_| json(200, &(requests.swap(0, Ordering::SeqCst) > 0).to_string()));
+
+        let mut script = String::from(
+            r#"import "arangosh/internal" as internal;
+            import "arangosh/request" as request;
+            import "arangosh/arango" as connection;
+            let url = env::args()[0];
+            let ca = env::args()[1];
+            let agent = #{ name: "agent1", instanceRole: "agent", url: url, endpoint: url, upAndRunning: true };
+            let snapshot = #{ instanceCount: 1, arangods: [agent] };"#,
+        );
+        for expression in expressions {
+            script += &format!(
+                "try {{ {expression}; }} catch {{}} print(http::get(`{}`).body);\n",
+                witness.url
+            );
+        }
+
+        let command = ["eval", &script, &self.url, &self.ca];
+        let result = output_of(program().current_dir(self.folder.path()).args(options).args(command));
+        assert_eq!(result.stdout.lines().count(), expressions.len(), "{}", result.stderr);
+        for (expression, arrived) in expressions.iter().zip(result.stdout.lines()) {
+            assert_eq!(arrived, expected.to_string(), "{row}: {options:?} {expression}");
+        }
+    }
+}
+
+#[test]
+fn no_way_to_send_a_request_accepts_a_certificate_that_curl_refuses() {
+    for row in recorded("table.tsv").lines().skip(1) {
+        let [chain, trusted, curl, reason] = row.split('\t').collect::<Vec<_>>().try_into().unwrap();
+        let is_accepted = curl == "accepts" && reason == "-";
+        let setup = Setup::new(chain, trusted);
+
+        let target = ["--endpoint", &setup.url, "--ca-file", &setup.ca];
+        setup.assert_reach(
+            &target,
+            &[TO_THE_TARGET, WITH_SETTINGS_OF_RUN, OF_ARANGOSH].concat(),
+            is_accepted,
+            row,
+        );
+        setup.assert_reach(&["--endpoint=none", "--insecure"], WITH_OWN_CA, is_accepted, row);
+
+        for command in [&["get", "Plan"][..], &["status"], &["dump"]] {
+            let result = output_of(program().current_dir(setup.folder.path()).args(target).args(command));
+            assert_eq!(
+                setup.was_reached(),
+                is_accepted,
+                "{row}: {command:?}: {}",
+                result.stderr
+            );
+            if !is_accepted && command[0] == "get" {
+                assert!(result.stderr.contains(reason), "{row}: {}", result.stderr);
+            }
+        }
+    }
+}
+
+#[test]
+fn only_the_api_of_arangosh_accepts_any_certificate_and_only_without_a_ca() {
+    let setup = Setup::new("server", "other-root");
+    setup.assert_reach(&["--endpoint=none"], WITH_SETTINGS_OF_RUN, false, "no CA");
+    setup.assert_reach(&["--endpoint=none"], OF_ARANGOSH, true, "no CA");
+    setup.assert_reach(
+        &["--endpoint=none", "--ca-file", &setup.ca],
+        OF_ARANGOSH,
+        false,
+        "another CA",
+    );
+    setup.assert_reach(
+        &["--endpoint=none", "--insecure"],
+        WITH_SETTINGS_OF_RUN,
+        true,
+        "insecure",
+    );
+}
+
+#[test]
+fn a_program_named_arangosh_verifies_only_with_a_ca() {
+    let setup = Setup::new("server", "other-root");
+    let link = setup.folder.path().join("arangosh");
+    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_agencysh"), &link).unwrap();
+
+    for (options, expected) in [(&[][..], true), (&["--ca-file", &setup.ca][..], false)] {
+        let mut command = std::process::Command::new(&link);
+        command
+            .env_clear()
+            .args(["--server.endpoint", &setup.url])
+            .args(options);
+        command
+            .args(["--javascript.execute-string", "db._version()"])
+            .output()
+            .unwrap();
+        assert_eq!(setup.was_reached(), expected, "{options:?}");
+    }
+}
+
+#[test]
+fn verify_depth_limits_the_intermediate_authorities() {
+    let setup = Setup::new("below-second,second,intermediate", "root");
+    for (depth, expected) in [(1, false), (2, true)] {
+        let call = format!("http::get(url, #{{ ca_file: ca, verify_depth: {depth} }})");
+        setup.assert_reach(&["--endpoint=none"], &[&call], expected, "two intermediates");
+    }
+}
+
+#[test]
+fn the_command_line_outranks_the_environment() {
+    let setup = Setup::new("server", "other-root");
+    let arguments = ["get", "Plan", "--endpoint", &setup.url, "--ca-file", &setup.ca];
+    let result = output_of(program().env("AGENCYSH_INSECURE", "true").args(arguments));
+    assert_contains(&result.stderr, "not signed by a trusted authority");
+
+    for variable in ["AGENCYSH_USERNAME", "AGENCYSH_JWT_SECRET_FILE", "AGENCYSH_JWT_TOKEN"] {
+        let server = MockServer::start(|_| json(401, "{}"));
+        let arguments = ["get", "Plan", "--endpoint", &server.url, "--jwt-token", "given"];
+        output_of(program().env(variable, "exported").args(arguments));
+        assert_eq!(
+            server.requests()[0].header("authorization"),
+            Some("bearer given"),
+            "{variable}"
+        );
+    }
+}
+
+#[test]
+fn credentials_reach_only_the_servers_that_they_are_meant_for() {
+    // Each server redirects to the URL in its query, and otherwise responds with the credentials that it got.
+    let servers = [(); 3].map(|()| {
+        MockServer::start(|request| match request.target.split_once('?') {
+            Some((_, location)) => redirect(307, location),
+            None => json(200, request.header("authorization").unwrap_or("none")),
+        })
+    });
+    let [first, second, neighbour] = servers.each_ref().map(|server| server.url.as_str());
+    let [second, stranger] = [second, neighbour].map(|url| url.replace("127.0.0.1", "localhost"));
+
+    for (url, options, expected) in [
+        (first.to_owned(), "", "bearer target"),
+        (first.to_owned(), "jwt_token: ``", "none"),
+        (first.to_owned(), "headers: #{ Authorization: `own` }", "own"),
+        (first.to_owned(), "arangosh_defaults: true", "none"),
+        (neighbour.to_owned(), "", "none"),
+        (format!("{first}/?{second}"), "", "bearer target"),
+        (format!("{first}/?{neighbour}"), "", "none"),
+        (format!("{neighbour}/?{first}"), "", "none"),
+        (format!("{first}/?{neighbour}"), "jwt_token: `own`", "bearer own"),
+        (format!("{first}/?{second}"), "jwt_token: `own`", "bearer own"),
+        (format!("{first}/?{stranger}"), "jwt_token: `own`", "none"),
+        (format!("{first}/?{stranger}/?{first}"), "jwt_token: `own`", "none"),
+    ] {
+        let code = format!("print(http::get(`{url}`, #{{ {options} }}).body)");
+        let result = agencysh(&[
+            "--endpoint",
+            first,
+            "--endpoint",
+            &second,
+            "--jwt-token=target",
+            "eval",
+            &code,
+        ]);
+        assert_eq!(result.stdout.trim(), expected, "{code}: {}", result.stderr);
+    }
+}
+
+#[test]
+fn every_client_of_a_topology_has_the_secret_of_the_command_line() {
+    let folder = Folder::new();
+    let secret = folder.file("secret", "s3cret");
+    let cluster = RunningCluster::start(&["--agents", "1", "--tls", "--jwt-secret-file", &secret]);
+    let text = std::fs::read_to_string(cluster.file()).unwrap();
+    let topology = folder.file("topology.json", text.replace(&secret, "/no/such/secret"));
+
+    let code = r#"
+        let path = "/_api/agency/config";
+        for cluster in [cluster::current(), cluster::adopt(cluster::current().snapshot())] {
+            print(cluster.find("agent1").request("GET", path).code);
+        }
+        let url = cluster::current().find("agent1").url;
+        print(http::get(url + path).code);
+        print(agency::connect(#{ endpoints: url }).request("GET", path).code);"#;
+    let result = agencysh(&["--topology", &topology, "--jwt-secret-file", &secret, "eval", code]);
+    assert_eq!(result.stdout, "200\n".repeat(4), "{}", result.stderr);
+}
+
+#[test]
+fn each_reconnect_logs_in() {
+    let logins = AtomicUsize::new(0);
+    let server = MockServer::start(move |request| {
+        let is_refused = request.target == "/_open/auth" && logins.fetch_add(1, Ordering::SeqCst) > 0;
+        if is_refused {
+            json(401, "{}")
+        } else {
+            json(200, r#"{"jwt": "a.b.c"}"#)
+        }
+    });
+
+    let code = "for i in 0..2 { print(arango::reconnect(env::args()[0], #{ username: `ann`, password: `old` })); }";
+    let result = agencysh(&["--endpoint=none", "eval", code, &server.url]);
+    assert_eq!(result.stdout, "true\n");
+    assert_contains(&result.stderr, "arango.refused");
+}
+
+#[test]
+fn the_paths_in_a_snapshot_obey_the_file_system_root() {
+    let folder = Folder::new();
+    for member in ["arangods[0].logFile", "rootDir", "caFile"] {
+        let code = format!(
+            "let snapshot = cluster::current().snapshot(); snapshot.{member} = `/etc/passwd`; cluster::adopt(snapshot)"
+        );
+        let result = agencysh(&[
+            "--embedded=1",
+            "--fs-root",
+            folder.path().to_str().unwrap(),
+            "eval",
+            &code,
+        ]);
+        assert_contains(&result.stderr, "permission.files");
+    }
+}
