@@ -166,6 +166,33 @@ fn a_forwarded_follower_shows_its_copy_and_names_the_leader() {
 }
 
 #[test]
+fn an_agent_without_its_data_is_reported_in_any_order_of_the_endpoints() {
+    let (_cluster, leader, urls) = healthy_cluster();
+    let endpoint = with_internal_addresses(&urls[2]).replace("http://", "tcp://");
+    let config = json!({"term": 0, "leaderId": "", "commitIndex": 0, "configuration":
+        {"id": "AGNT-new", "endpoint": endpoint, "pool": {"AGNT-new": endpoint}, "agency size": 3}});
+    let empty = MockServer::start(move |request| match &*request.target {
+        "/_api/agency/config" => respond(200, &[], &config.to_string()),
+        _ => respond(503, &[], r#"{"message":"No leader"}"#),
+    });
+    let port = forward(&urls[0]);
+
+    for (first, second) in [(&empty.url, &port.url), (&port.url, &empty.url)] {
+        let folder = Folder::new();
+        let dump = folder.path_of("dump.zip");
+        run(first, &format!("--endpoint {second} dump --output {dump}"));
+
+        for status in [
+            run(first, &format!("--endpoint {second} status")),
+            agencysh(&["status", &dump]),
+        ] {
+            assert_output(&status, 5, &leader, "");
+            assert_output(&status, 5, "--agency.disaster-recovery-id", "");
+        }
+    }
+}
+
+#[test]
 fn without_a_quorum_the_tree_of_a_living_agent_is_shown() {
     let (cluster, _, urls) = healthy_cluster();
     for agent in cluster.servers_with(Role::Agent).unwrap() {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use agencysh_client::client::has_complete_pool;
 use agencysh_client::{AgencyClient, AgencyRequest, Agent, MAX_AGENTS, parse_agents};
 
 use super::options::DumpTarget;
@@ -9,7 +10,7 @@ use super::options::DumpTarget;
 /// Maximum duration of the discovery.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The agency's members as the first responding agent lists them, or else the client's endpoints. Takes at most 5 s.
+/// The agency's members as the first responding member lists them, or else the client's endpoints. Takes at most 5 s.
 pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarget> {
     let endpoints = client.endpoints();
     let attempt_timeout = timeout.min(DISCOVERY_TIMEOUT).div_f64(endpoints.len().max(1) as f64);
@@ -39,7 +40,7 @@ pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarg
     agents
 }
 
-/// The members in the configuration of one agent; `None` without a plausible response.
+/// The members in the configuration of one agent; `None` without a plausible and complete list.
 fn pool_members(probe: &AgencyClient, url: &str) -> Option<Vec<Agent>> {
     let request = AgencyRequest {
         method: "GET",
@@ -48,8 +49,9 @@ fn pool_members(probe: &AgencyClient, url: &str) -> Option<Vec<Agent>> {
         headers: &[],
     };
     let config = probe.send_to_agent(url, &request).ok()?.body;
-    let members = parse_agents(&serde_json::from_slice(&config).ok()?);
-    (1..=MAX_AGENTS).contains(&members.len()).then_some(members)
+    let config = serde_json::from_slice(&config).ok()?;
+    let members = parse_agents(&config);
+    (has_complete_pool(&config) && (1..=MAX_AGENTS).contains(&members.len())).then_some(members)
 }
 
 fn target(id: Option<String>, url: String) -> DumpTarget {

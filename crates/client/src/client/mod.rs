@@ -69,7 +69,7 @@ pub use request::{AgencyRequest, is_read_only_request};
 pub(crate) use response::excerpt;
 pub use response::{MAX_RESPONSE_DEPTH, truncated};
 pub use route::{Route, agents_of_pool};
-pub use status::{Agent, AgentHealth, Health, MAX_AGENTS, parse_agents};
+pub use status::{Agent, AgentHealth, Health, MAX_AGENTS, has_complete_pool, parse_agents};
 pub use watch::{PollEntry, PollResult, READ_INTERVAL, json_excerpt};
 pub use write::{Outcome, WriteOutcome};
 

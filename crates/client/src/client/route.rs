@@ -16,7 +16,9 @@ use agencysh_model::{AgentState, Agents, Gap};
 use serde_json::Value as Json;
 
 use super::retry::{ApiCall, AttemptError, RetryBudget};
-use super::status::{CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, STATE_PATH, leader_id, parse_agents};
+use super::status::{
+    CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, STATE_PATH, has_complete_pool, leader_id, parse_agents,
+};
 use super::{AgencyClient, Agent, ClientError, Result, finish};
 use crate::http::{Endpoint, Response};
 
@@ -91,13 +93,43 @@ impl Contact {
 }
 
 impl AgencyClient {
-    /// The first given endpoint that responds as an agent.
+    /// The first endpoint that responds as a member of the agency. The response of an agent that has not joined, or of
+    /// another kind of server, counts only if no member responds.
     pub(super) fn first_contact(&self) -> Result<Contact> {
-        let response = finish(self.request(&ApiCall::get(CONFIG_PATH), &self.budget()))?;
-        Ok(Contact {
-            config: response.json()?,
-            endpoint: response.endpoint,
-        })
+        let first = finish(self.request(&ApiCall::get(CONFIG_PATH), &self.budget())).and_then(|response| {
+            Ok(Contact {
+                config: response.json()?,
+                endpoint: response.endpoint,
+            })
+        });
+        let is_outsider = match &first {
+            Ok(contact) => !has_complete_pool(&contact.config),
+            Err(error) => matches!(error, ClientError::NotAnAgent { .. }),
+        };
+        if !is_outsider {
+            return first;
+        }
+
+        let others = self.contacts_except(&self.inner.endpoints.current())?;
+        let Some(member) = others.into_iter().find(|contact| has_complete_pool(&contact.config)) else {
+            return first;
+        };
+        self.inner.endpoints.promote(member.endpoint.clone());
+        Ok(member)
+    }
+
+    /// The agents that respond at the other given endpoints.
+    fn contacts_except(&self, asked: &Endpoint) -> Result<Vec<Contact>> {
+        let remaining = self
+            .inner
+            .options
+            .endpoints
+            .iter()
+            .filter(|endpoint| *endpoint != asked);
+        let environment = self.control().environment();
+        let results = environment.map_concurrently(remaining, |endpoint| self.contact(endpoint, HEALTH_TIMEOUT));
+        self.control().check()?;
+        Ok(results.into_iter().flatten().collect())
     }
 
     /// The agents at the given endpoints if those are forwarded ports; none if the pool's addresses can be used.
@@ -120,15 +152,8 @@ impl AgencyClient {
             _ => {}
         }
 
-        let given = &self.inner.options.endpoints;
-        let remaining = given.iter().filter(|endpoint| **endpoint != first.endpoint);
-        let environment = self.control().environment();
-        let results = environment.map_concurrently(remaining, |endpoint| self.contact(endpoint, HEALTH_TIMEOUT));
-        self.control().check()?;
-
-        // agents that do not respond are left out
         let mut contacts = vec![first.clone()];
-        contacts.extend(results.into_iter().flatten());
+        contacts.extend(self.contacts_except(&first.endpoint)?);
         Ok(contacts)
     }
 
@@ -228,8 +253,8 @@ impl AgencyClient {
             .iter()
             .find(|contact| contact.is_leader() && contact.id() == agents.leader_id.as_deref());
         if let Some(leader) = leader {
-            // a follower would redirect to the leader's internal address
-            if agents.is_indirect {
+            // A follower may redirect to an internal address, and a deposed leader would serve its stale tree.
+            if agents.is_indirect || first.is_leader() && first.id() != leader.id() {
                 self.inner.endpoints.promote(leader.endpoint.clone());
             }
             return Ok((agents, Route::Leader));
@@ -270,7 +295,9 @@ impl AgencyClient {
             let endpoint = agent["Endpoint"].as_str().unwrap_or_default().to_owned();
             let status = agent["Status"].as_str().unwrap_or("unknown");
             let problem = (status != "GOOD").then(|| format!("the coordinator reports it as {status}"));
-            AgentState::reported((*id).clone(), endpoint, leader.clone(), problem)
+            // An agent that follows no leader is GOOD too, with an empty `Leader`.
+            let followed = leader.clone().filter(|_| agent["Leader"] != "");
+            AgentState::reported((*id).clone(), endpoint, followed, problem)
         });
 
         // The coordinator got the tree from a leader, so a report that names no leader is incomplete.
@@ -349,7 +376,10 @@ impl AgencyClient {
 /// All members of the pool, if these agents have all responded and the pool has further members.
 pub fn agents_of_pool(asked: &[AgentState]) -> Option<Agents> {
     let contacts: Vec<Contact> = asked.iter().map(Contact::of_agent).collect::<Option<_>>()?;
-    let members = parse_agents(&contacts.first()?.config);
+    let members = contacts
+        .iter()
+        .map(|contact| parse_agents(&contact.config))
+        .max_by_key(Vec::len)?;
     (members.len() > asked.len()).then(|| agents_behind(&contacts, members))
 }
 
@@ -365,7 +395,17 @@ fn agents_behind(contacts: &[Contact], members: Vec<Agent>) -> Agents {
     let leader_contact = witness.filter(|contact| contact.is_leader());
 
     let states = members.into_iter().map(|Agent { id, endpoint, .. }| {
-        if let Some(contact) = contacts.iter().find(|contact| contact.id() == Some(&id)) {
+        // An agent that has lost its data has a new id, but still the endpoint of the member.
+        let at_endpoint = || {
+            contacts
+                .iter()
+                .find(|contact| contact.config["configuration"]["endpoint"] == endpoint)
+        };
+        if let Some(contact) = contacts
+            .iter()
+            .find(|contact| contact.id() == Some(&id))
+            .or_else(at_endpoint)
+        {
             return AgentState::new(id, endpoint, Ok(contact.config.clone().into()));
         }
         match leader_contact {

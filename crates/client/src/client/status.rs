@@ -70,7 +70,7 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn leader_and_term(&self) -> Result<(Option<Agent>, Option<u64>)> {
-        let config = self.config(None)?;
+        let config = self.first_contact()?.config;
         let leader = parse_agents(&config).into_iter().find(|agent| agent.is_leader);
         Ok((leader, config.get("term").and_then(Value::as_u64)))
     }
@@ -167,7 +167,7 @@ impl AgencyClient {
     /// # Errors
     /// [`ClientError`].
     pub fn agents(&self) -> Result<Vec<Agent>> {
-        self.agents_in(&self.config(None)?)
+        self.agents_in(&self.first_contact()?.config)
     }
 
     pub(super) fn agents_in(&self, config: &Value) -> Result<Vec<Agent>> {
@@ -261,6 +261,12 @@ pub(super) fn leader_id(config: &Value) -> Option<&str> {
         .get("leaderId")
         .and_then(Value::as_str)
         .filter(|id| !id.is_empty())
+}
+
+/// Returns whether an agent's configuration lists all members. An agent that has lost its data knows only itself.
+pub fn has_complete_pool(config: &Value) -> bool {
+    let size = config["configuration"]["agency size"].as_u64();
+    size.is_none_or(|size| parse_agents(config).len() as u64 >= size)
 }
 
 /// The members of the agency in a configuration, sorted by id.

@@ -6,7 +6,7 @@ use agencysh_model::{AgentState, Node, Snapshot, Tree};
 
 use crate::Impact::{Blocked, Degraded, Note};
 use crate::finding::Problem;
-use crate::words::{count, listed, shown};
+use crate::words::{count, listed, shown, word};
 
 // Ids that the overview refers to.
 pub(crate) const AGENCY_WITHOUT_LEADER: &str = "agency-without-leader";
@@ -79,11 +79,19 @@ fn agency_without_leader(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
         )
     };
 
+    // An agent that has lost its data knows nothing of the others, which may well have a leader.
+    let size = reference(snapshot).and_then(|agent| settings(agent).at("agency size").number());
+    let next_step = if size > Some(agents.len() as u64) {
+        "give the endpoints of the other agents, which this one has not joined; start those that are down"
+    } else {
+        "start the missing agents"
+    };
+
     let consequence = "nothing fails over, and no database or collection can be created or dropped";
     Some(
         Blocked
             .at(&tree.node("/_api/agency/config"), consequence, cause)
-            .next("start the missing agents"),
+            .next(next_step),
     )
 }
 
@@ -113,13 +121,41 @@ fn agent_astray(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
     let mut problems = Vec::new();
     for agent in &snapshot.agents.agents {
-        if agent.reachable && agent.leader_id.as_ref() != Some(leader) {
+        if let Some(problem) = agent_without_data(snapshot, agent) {
+            problems.push(problem);
+        } else if agent.reachable && agent.leader_id.as_ref() != Some(leader) {
             let followed = agent.leader_id.as_deref().unwrap_or("no leader");
             let cause = format!("{} follows {followed}, the majority follows {leader}", agent.id);
             problems.push(Degraded.at(&location(tree, agent), ONE_AGENT_LESS, cause));
         }
     }
     problems
+}
+
+/// The problem of an agent that runs at the endpoint of a member, but under an id that the leader does not know.
+fn agent_without_data(snapshot: &Snapshot, agent: &AgentState) -> Option<Problem> {
+    let members = pool(snapshot.agents.leader()?);
+    let new_id = settings(agent)
+        .at("id")
+        .string()
+        .filter(|id| !members.contains_key(id))?;
+    let own_endpoint = settings(agent).at("endpoint").string();
+    let (former_id, endpoint) = members
+        .into_iter()
+        .find(|(id, endpoint)| *id == agent.id || Some(*endpoint) == own_endpoint)?;
+
+    let cause = format!(
+        "the agent at {endpoint} runs as {new_id} instead of {former_id}, as after the loss of its data directory"
+    );
+    let next_step = format!(
+        "restart it with its former directory, or with an empty one and --agency.disaster-recovery-id {}",
+        word(former_id)
+    );
+    Some(
+        Degraded
+            .at(&location(&snapshot.tree, agent), ONE_AGENT_LESS, cause)
+            .next(next_step),
+    )
 }
 
 struct Lag {

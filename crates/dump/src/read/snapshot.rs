@@ -44,6 +44,8 @@ impl Dump {
             agents.push(AgentState::new(id, agent.url.clone(), config));
         }
 
+        agents.sort_by(|a, b| a.id.cmp(&b.id));
+
         // through a forwarded port, only some agents were asked
         let whole_pool = agents_of_pool(&agents);
         let leader = whole_pool.as_ref().and_then(Agents::leader);
