@@ -6,7 +6,7 @@
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::{Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, paths};
 
-use crate::words::{count, duration, listed, names, plain, server_with_state, word};
+use crate::words::{bring_back, count, duration, listed, names, plain, server_with_state, word};
 
 #[derive(Debug)]
 pub(crate) struct Wait {
@@ -167,10 +167,8 @@ fn server_lock(tree: &Tree, id: &str) -> Option<Wait> {
 /// Names a server that the job needs; `None` if its health is GOOD.
 fn wait_for_good_server(snapshot: &Snapshot, id: &str) -> Option<Wait> {
     let server = snapshot.tree.server(id);
-    (!server.is_good()).then(|| {
-        Wait::new(format!("it needs {}", server_with_state(snapshot, id)))
-            .next(format!("start {} again", server.name()))
-    })
+    (!server.is_good())
+        .then(|| Wait::new(format!("it needs {}", server_with_state(snapshot, id))).next(bring_back(snapshot, &[id])))
 }
 
 fn open_subjobs(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
@@ -285,8 +283,8 @@ fn queued_failover(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
         return None;
     }
 
-    let leader = names(snapshot, shard.leader());
-    let next_step = format!("start {leader} again; if its data is lost for good: agencysh shard failover");
+    let recovery = bring_back(snapshot, &[shard.leader()?]);
+    let next_step = format!("{recovery}; if its data is lost for good: agencysh shard failover");
     Some(Wait::new("no follower that can take over has all writes").next(next_step))
 }
 
@@ -310,7 +308,7 @@ fn wait_for_new_follower(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
     let mut servers = shard.planned().into_iter().map(|id| snapshot.tree.server(id));
     let restart = servers
         .find(|server| server.is_failed())
-        .map(|server| format!("start {} again, or ", server.name()))
+        .map(|server| format!("{}, or ", bring_back(snapshot, &[server.id])))
         .unwrap_or_default();
     Some(Wait::new("no DB-server is free to take a new replica").next(format!("{restart}add a DB-server")))
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh_agency::{Value, json};
-use agencysh_model::{HealthStatus, Job, Role, Snapshot, Tree};
+use agencysh_model::{HealthStatus, Job, Role, Server, Snapshot, Tree};
 
 /// Number of names in a list before the rest is only counted.
 const MAX_LISTED: usize = 5;
@@ -104,11 +104,49 @@ pub(crate) fn servers_with_state(snapshot: &Snapshot, ids: &[&str]) -> String {
     listed(servers)
 }
 
-/// The advice to start these servers.
-pub(crate) fn start_again(snapshot: &Snapshot, ids: &[&str]) -> String {
-    let mut names: Vec<&str> = ids.iter().map(|id| snapshot.tree.server(id).name()).collect();
-    names.sort_unstable();
-    format!("start {} again", listed(names))
+/// The advice for bringing these servers back. Usually that is to start them.
+pub(crate) fn bring_back(snapshot: &Snapshot, ids: &[&str]) -> String {
+    let mut servers: Vec<_> = ids.iter().map(|id| snapshot.tree.server(id)).collect();
+    servers.sort_by_key(Server::name);
+
+    let (mut stopped, mut steps) = (Vec::new(), Vec::new());
+    for server in servers {
+        match advice_if_running(snapshot, &server) {
+            Some(step) => steps.push(step),
+            None => stopped.push(server.name()),
+        }
+    }
+    if !stopped.is_empty() {
+        steps.insert(0, format!("start {} again", listed(stopped)));
+    }
+    steps.join("; ")
+}
+
+/// The advice for bringing back any one of these servers.
+pub(crate) fn bring_back_one(snapshot: &Snapshot, ids: &[&str]) -> String {
+    let servers = || ids.iter().map(|id| snapshot.tree.server(id));
+    if servers().any(|server| advice_if_running(snapshot, &server).is_some()) {
+        let steps: Vec<String> = ids.iter().map(|id| bring_back(snapshot, &[*id])).collect();
+        return steps.join(", or ");
+    }
+
+    let names: Vec<&str> = servers().map(|server| server.name()).collect();
+    format!("start {} again", names.join(" or "))
+}
+
+/// The advice for a missing server at whose endpoint a process is running already.
+fn advice_if_running(snapshot: &Snapshot, server: &Server<'_>) -> Option<String> {
+    let name = server.name();
+    if let Some(replacement) = server.replacement() {
+        return Some(format!(
+            "start {name} with its former data directory (another server, {}, now runs at its endpoint {})",
+            replacement.name(),
+            server.endpoint()?
+        ));
+    }
+
+    let responds = snapshot.tree.liveness().responding.contains(server.id);
+    responds.then(|| format!("check the connection from {name} to the agency (the server is running)"))
 }
 
 /// The full name of the collection that a job names, or its id if the collection was dropped.

@@ -9,13 +9,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_control::Stop;
+use agencysh_control::{RunControl, Stop};
 use agencysh_os::{POLL_INTERVAL, lock};
 use time::OffsetDateTime;
 use time::macros::format_description;
 
 use super::fetch::{FetchedAgent, Fetcher, SourceAgent, new_record};
 use super::filter::SecretMasker;
+use super::liveness::record_liveness;
 use super::manifest::{self, Manifest};
 use super::options::{AgentProcessState, DumpDestination, DumpOptions, DumpTarget};
 use super::pack::{DumpWriter, NamedPart};
@@ -94,7 +95,7 @@ pub fn dump_agency(
         test: options.test.clone(),
         started,
         ended: utc_time(client.control().environment().system_now()),
-        agents: Vec::new(),
+        ..Manifest::default()
     };
 
     let mut parts = Vec::new();
@@ -104,6 +105,12 @@ pub fn dump_agency(
         responding_agents += usize::from(fetched.responded);
         manifest.agents.push(fetched.record);
         parts.extend(fetched.parts);
+    }
+
+    let client = client.with_control(fetcher.control.clone());
+    let task = || record_liveness(&client, options.request_timeout, &mut manifest);
+    for started in run_tasks([task], &fetcher.control, check)? {
+        started.map_err(unwritable)?;
     }
 
     check()?;
@@ -149,21 +156,40 @@ fn fetch_all(
         received,
     });
 
+    let tasks = sources.map(|source| move || fetch_or_skip(fetcher, &source));
+    let fetched = run_tasks(tasks, &fetcher.control, || {
+        let counts: Vec<u64> = received.iter().map(|count| count.load(Ordering::Relaxed)).collect();
+        on_progress(DumpProgress {
+            agents,
+            received: &counts,
+        });
+        check()
+    })?;
+    Ok(fetched.into_iter().map(|started| started?).collect())
+}
+
+/// Runs each task on its own thread, and calls `poll` every few milliseconds. If that fails, `control` is stopped.
+/// A task has an error if its thread could not be started.
+fn run_tasks<T: Send>(
+    tasks: impl IntoIterator<Item = impl FnOnce() -> T + Send>,
+    control: &RunControl,
+    mut poll: impl FnMut() -> Result<(), Stop>,
+) -> Result<Vec<io::Result<T>>> {
     // a simulation must be repeatable, but the order in which threads run is not
-    if fetcher.control.environment().simulation().is_some() {
-        return Ok(sources.map(|source| fetch_or_skip(fetcher, &source)).collect());
+    if control.environment().simulation().is_some() {
+        return Ok(tasks.into_iter().map(|task| Ok(task())).collect());
     }
 
     // nothing is sent: the channel disconnects when the last thread has ended
     let (running, all_finished) = channel::<()>();
     std::thread::scope(|scope| {
         let mut threads = Vec::new();
-        for source in sources {
+        for task in tasks {
             let running = running.clone();
             let work = move || {
                 // dropped when the thread ends, even by a panic
                 let _running = running;
-                fetch_or_skip(fetcher, &source)
+                task()
             };
             let thread = std::thread::Builder::new().name("agencysh-dump".to_owned());
             threads.push(thread.spawn_scoped(scope, work));
@@ -172,30 +198,25 @@ fn fetch_all(
 
         let mut stopped = None;
         loop {
-            let counts: Vec<u64> = received.iter().map(|count| count.load(Ordering::Relaxed)).collect();
-            on_progress(DumpProgress {
-                agents,
-                received: &counts,
-            });
+            if stopped.is_none()
+                && let Err(stop) = poll()
+            {
+                // tells the threads to stop; the loop still waits for them
+                control.stop_run(stop.clone());
+                stopped = Some(stop);
+            }
             if all_finished.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Disconnected) {
                 break;
             }
-            if stopped.is_none()
-                && let Err(stop) = check()
-            {
-                // tells the threads to stop; the loop still waits for them
-                fetcher.control.stop_run(stop.clone());
-                stopped = Some(stop);
-            }
         }
 
-        let fetched = threads
+        let results = threads
             .into_iter()
-            .map(|thread| thread?.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .map(|thread| Ok(thread?.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))))
             .collect();
         match stopped {
             Some(stop) => Err(stop.into()),
-            None => Ok(fetched),
+            None => Ok(results),
         }
     })
 }

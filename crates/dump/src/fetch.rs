@@ -114,9 +114,9 @@ const CONFIG: FileRequest = get("agencyConfig", "/_api/agency/config");
 const STATE: FileRequest = get("agencyState", "/_api/agency/state");
 /// The state of the leading agent, through a coordinator.
 const COORDINATOR_STATE: FileRequest = get("agencyState", "/_api/cluster/agency-dump");
-/// The tree of the leader.
+/// The tree of the leader. Naming one key that begins with a dot makes the agent return all such keys.
 const READ: FileRequest = FileRequest {
-    body: "[[\"/\"]]",
+    body: r#"[["/","/arango/.license"]]"#,
     ..get("agencyPlan", "/_api/agency/read")
 };
 /// The tree of any agent. A follower's tree is older than its log.

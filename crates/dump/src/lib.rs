@@ -6,6 +6,7 @@
 //!
 //! * `options`: agents, destination, format, timeouts
 //! * `create`, `fetch`: request and store
+//! * `liveness`: checks the DB-servers and coordinators
 //! * `filter`: masks secrets
 //! * `pack`: zip, gzip, or a directory
 //! * `manifest`: `manifest.json`
@@ -20,6 +21,7 @@ mod entry;
 mod error;
 mod fetch;
 mod filter;
+mod liveness;
 mod manifest;
 mod options;
 mod pack;

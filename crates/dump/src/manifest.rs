@@ -1,5 +1,6 @@
 //! The manifest of a dump.
 
+use agencysh_model::{Agents, LivenessReport};
 use serde::{Deserialize, Serialize};
 
 /// File name of the manifest.
@@ -25,6 +26,10 @@ pub struct Manifest {
     pub ended: String,
     /// The agents.
     pub agents: Vec<AgentRecord>,
+    /// The result of checking the DB-servers and coordinators, if they were checked.
+    pub liveness: Option<LivenessReport>,
+    /// In a dump through a coordinator, its report on the agents.
+    pub reported_agents: Option<Agents>,
 }
 
 /// One agent of a dump.

@@ -19,6 +19,7 @@ mod availability;
 pub mod collection;
 mod history;
 pub mod job;
+mod liveness;
 mod lock;
 pub mod log;
 mod maintenance;
@@ -40,6 +41,7 @@ pub use availability::Outage;
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
 pub use history::{Gap, Revision};
 pub use job::{Job, JobKind, JobState};
+pub use liveness::LivenessReport;
 pub use lock::Lock;
 pub use log::{
     CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogImplementation, LogName, LogPlan, LogPlanConfig,

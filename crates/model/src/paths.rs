@@ -26,6 +26,9 @@ pub const MAINTENANCE: &str = "/arango/Supervision/Maintenance";
 /// The timestamp at which the lock for creating a hot backup expires.
 pub const HOT_BACKUP_LOCK: &str = "/arango/Target/HotBackup/Create";
 
+/// The end of the licence, in Unix seconds. A read returns keys that begin with a dot only if it names one of them.
+pub const LICENCE_EXPIRY: &str = "/arango/.license/features/expires";
+
 /// State of the replication between data centres, which arangosync keeps outside of `/arango`.
 pub const REPLICATION_STATE: &str = "/arangodb/arangosync/synchronizationState";
 

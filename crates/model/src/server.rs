@@ -175,7 +175,19 @@ impl<'a> Server<'a> {
     /// The evidence from a live check that the server is down, if any. The server's health record shows a crash only
     /// after a few seconds, and not at all while the supervision is not running.
     pub fn silence(&self) -> Option<&'a str> {
-        self.tree.silent_servers.get(self.id).map(String::as_str)
+        self.tree.liveness().silent.get(self.id).map(String::as_str)
+    }
+
+    /// The `GOOD` server that has taken the endpoint of this one. A server that starts without its data gets a new id.
+    pub fn replacement(&self) -> Option<Server<'a>> {
+        let endpoint = self.endpoint()?;
+        let mut records = self.tree.node(paths::HEALTH).unrecorded().children();
+        let (id, _) = records.find(|(id, record)| {
+            *id != self.id
+                && record.at("Status").unrecorded().string() == Some("GOOD")
+                && self.tree.server(id).endpoint() == Some(endpoint)
+        })?;
+        Some(self.tree.server(id))
     }
 
     /// The persisted health status, except that a [silent](Self::silence) server is `BAD` instead of `GOOD`.

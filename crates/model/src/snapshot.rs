@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use agencysh_agency::Value;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{Gap, Tree, paths};
 
@@ -34,7 +34,7 @@ pub struct Snapshot {
 }
 
 /// The members of the agency.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 pub struct Agents {
     /// The id of the leader, as reported by a majority or by the agents reachable through a forwarded port.
     pub leader_id: Option<String>,
@@ -45,7 +45,7 @@ pub struct Agents {
 }
 
 /// The state that an agent reports.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 pub struct AgentState {
     /// Such as `AGNT-` and a UUID.
     pub id: String,

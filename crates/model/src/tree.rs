@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 
 use crate::availability::settling_ends;
 use crate::parts::MissingParts;
-use crate::{Node, ServerId, Transaction, paths};
+use crate::{LivenessReport, Node, ServerId, Transaction, paths};
 
 /// Snapshot of the whole tree, in which `arango` is a child of the root. Clones share the data.
 ///
@@ -24,8 +24,7 @@ pub struct Tree {
     missing: Arc<MissingParts>,
     index: Arc<TreeIndex>,
     reads: Option<Arc<Mutex<Reads>>>,
-    /// The evidence that a server is down, keyed by server id.
-    pub(crate) silent_servers: Arc<BTreeMap<String, String>>,
+    liveness: Arc<LivenessReport>,
 }
 
 /// Look-ups that would otherwise take a search for each shard; each is built on first use.
@@ -96,13 +95,17 @@ impl Tree {
         }
     }
 
-    /// Returns a copy that records which servers a live check found to be down. `silent` maps their ids to the
-    /// evidence.
-    pub fn with_silent_servers(&self, silent: BTreeMap<String, String>) -> Self {
+    /// Returns a copy whose servers are judged by this report as well as by their health records.
+    pub fn with_liveness(&self, report: LivenessReport) -> Self {
         Self {
-            silent_servers: Arc::new(silent),
+            liveness: Arc::new(report),
             ..self.clone()
         }
+    }
+
+    /// The result of checking the servers. It is empty if they were not checked.
+    pub fn liveness(&self) -> &LivenessReport {
+        &self.liveness
     }
 
     /// The root of the agency.
@@ -177,7 +180,7 @@ impl Tree {
             missing: Arc::clone(&self.missing),
             index,
             reads: None,
-            silent_servers: Arc::clone(&self.silent_servers),
+            liveness: Arc::clone(&self.liveness),
         })
     }
 

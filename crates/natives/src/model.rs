@@ -8,7 +8,7 @@ use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, State};
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
-use agencysh_model::{Agents, Server, Snapshot, Tree, paths};
+use agencysh_model::{Agents, LivenessReport, Server, Snapshot, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
@@ -171,7 +171,7 @@ fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
 /// Reads these paths, or else the whole tree, and adds what the backend knows about the servers.
 fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[ImmutableString]) -> Result<Snapshot> {
     let wanted: Vec<&str> = match wanted {
-        [] => vec![paths::ROOT],
+        [] => vec![paths::ROOT, paths::LICENCE_EXPIRY],
         _ => wanted
             .iter()
             .map(ImmutableString::as_str)
@@ -186,7 +186,10 @@ fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[Immut
         .filter(|server| server.state != State::Running);
     let silent = down.filter_map(|server| Some((server.id?, format!("it is {}", server.state))));
     Ok(Snapshot {
-        tree: tree.with_silent_servers(silent.collect()),
+        tree: tree.with_liveness(LivenessReport {
+            silent: silent.collect(),
+            ..LivenessReport::default()
+        }),
         now: Some(cluster.control().environment().system_now()),
         ..Snapshot::default()
     })

@@ -46,7 +46,11 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
     }
 
     let source = session.source(&source)?;
-    let snapshot = source.snapshot()?;
+    let mut snapshot = source.snapshot()?;
+    let unchecked = match &source {
+        Source::Live(client) => client.check_servers(&mut snapshot)?,
+        Source::Dump(_) => Vec::new(),
+    };
 
     let mut ids = Vec::new();
     for name in given {
@@ -58,9 +62,13 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
         ids.push(id);
     }
 
+    for (id, evidence) in &snapshot.tree.liveness().silent {
+        session.note(&format!("{} {evidence}", snapshot.tree.server(id).name()));
+    }
+
     let verdict = match &source {
         Source::Dump(_) => recorded_verdict(&snapshot, &ids),
-        Source::Live(client) => live_verdict(session, client, &snapshot, &ids)?,
+        Source::Live(client) => live_verdict(session, client, &snapshot, &ids, &unchecked)?,
     };
     report(session, &listed(given), &ids, &verdict)?;
 
@@ -103,20 +111,26 @@ fn known_names(snapshot: &Snapshot) -> Vec<&str> {
     servers.chain(agents).collect()
 }
 
-/// Decides from the tree alone. If the tree may be stale, no restart is allowed.
+/// Decides from the snapshot alone. If it may be stale, no restart is allowed.
 fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> Verdict {
+    // The server has only just died, so its failover has not happened yet.
+    if let Some(id) = ids.iter().find(|id| snapshot.tree.server(id).silence().is_some()) {
+        return Verdict::Unknown(format!("{} itself is down", names(snapshot, [*id])));
+    }
+
     match (can_restart(snapshot, ids), snapshot.gaps.first()) {
         (Verdict::Yes, Some(gap)) => Verdict::Unknown(format!("{} cannot be read", gap.what)),
         (verdict, _) => verdict,
     }
 }
 
-/// Asks the servers first: a health record stays `GOOD` for some seconds after its server has died.
+/// Also considers the `unchecked` servers: a health record stays `GOOD` for some seconds after its server has died.
 fn live_verdict(
     session: &Session<'_>,
     client: &AgencyClient,
     snapshot: &Snapshot,
     ids: &[&str],
+    unchecked: &[String],
 ) -> NativeResult<Verdict> {
     let agents = &snapshot.agents;
     let is_agent = |id: &&str| agents.agents.iter().any(|agent| agent.id == *id);
@@ -137,33 +151,17 @@ fn live_verdict(
         );
         return Ok(Verdict::Unknown(reason));
     }
-    if by_records != Verdict::Yes || ids.iter().all(is_agent) {
+    if by_records != Verdict::Yes || ids.iter().all(is_agent) || unchecked.is_empty() {
         return Ok(by_records);
     }
 
-    let mut snapshot = snapshot.clone();
-    let unchecked = client.check_servers(&mut snapshot)?;
-    let mut silent = Vec::new();
-    for server in snapshot.tree.known_servers() {
-        if let Some(evidence) = server.silence() {
-            session.note(&format!("{} {evidence}", server.name()));
-            silent.push(server.id);
-        }
-    }
-
-    // The server has only just died, so its failover has not happened yet.
-    if let Some(id) = ids.iter().find(|id| silent.contains(id)) {
-        return Ok(Verdict::Unknown(format!("{} itself is down", names(&snapshot, [*id]))));
-    }
-    if unchecked.is_empty() {
-        return Ok(can_restart(&snapshot, ids));
-    }
+    let silent = &snapshot.tree.liveness().silent;
     if agents.is_indirect && silent.is_empty() && !snapshot.tree.maintenance(snapshot.now).is_active() {
-        return verdict_of_supervision(session, client, &snapshot, ids);
+        return verdict_of_supervision(session, client, snapshot, ids);
     }
     Ok(Verdict::Unknown(format!(
         "{} cannot be asked from here, and no heartbeats can be read; try again at the leading agent",
-        names(&snapshot, unchecked.iter().map(String::as_str))
+        names(snapshot, unchecked.iter().map(String::as_str))
     )))
 }
 

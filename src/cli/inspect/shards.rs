@@ -109,7 +109,8 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
     let is_whole = snapshot.tree.is_whole();
     let default_limit = if session.is_text() { DEFAULT_LIMIT } else { usize::MAX };
     let limit = args.limit.unwrap_or(default_limit);
-    let unharmed = if is_whole { "ok" } else { "unknown" };
+    let is_verified = snapshot.tree.liveness().unverified.is_empty();
+    let unharmed = if is_whole && is_verified { "ok" } else { "unknown" };
     let listing = Listing {
         session,
         overview: &overview,

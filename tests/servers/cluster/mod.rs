@@ -6,6 +6,7 @@ mod collections;
 mod data;
 mod databases;
 mod documents;
+mod incidents;
 mod jobs;
 mod leadership;
 mod logs;

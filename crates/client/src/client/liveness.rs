@@ -3,13 +3,12 @@
 //! A server that does not respond may only be out of reach from this machine, so its heartbeats decide. The check waits
 //! for a heartbeat to change instead of comparing it with the local time, as the clocks may differ.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, paths};
+use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, LivenessReport, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, paths};
 use serde_json::{Value as Json, json};
 
-use super::retry::RetryBudget;
+use super::retry::{ApiCall, RetryBudget};
 use super::{AgencyClient, ClientError, Result, finish};
 use crate::http::{Endpoint, HttpError, Request};
 
@@ -35,6 +34,8 @@ enum Liveness {
     Unresponsive,
     /// The server cannot be probed from this machine.
     Unknown,
+    /// The server has not responded, and its health record cannot be trusted either.
+    Unverified,
 }
 
 impl Liveness {
@@ -44,26 +45,30 @@ impl Liveness {
 }
 
 impl AgencyClient {
-    /// Checks the DB-servers and coordinators that have not `FAILED`, and marks those that are down as
-    /// [silent](Server::silence) in the snapshot. Returns the ids of the servers whose state could not be determined.
+    /// Checks the DB-servers and coordinators, and adds a [`LivenessReport`] to the snapshot. Returns the ids of the
+    /// servers that could not be checked, and for which the health records have to do.
     ///
     /// # Errors
     /// The deadline has passed.
     pub fn check_servers(&self, snapshot: &mut Snapshot) -> Result<Vec<String>> {
         let Snapshot { tree, agents, gaps, .. } = &*snapshot;
-        let alive = tree.known_servers().into_iter().filter(Server::is_alive);
-        let mut servers: Vec<_> = alive.map(|server| (server, Liveness::Unknown)).collect();
+        let monitored = tree
+            .known_servers()
+            .into_iter()
+            .filter(|server| server.status().is_some());
+        let mut servers: Vec<_> = monitored.map(|server| (server, Liveness::Unknown)).collect();
         if servers.is_empty() || self.recorded.is_some() {
             return Ok(Vec::new());
         }
 
         // Only the leader has the heartbeats. They are read first, so that the time of the probes counts as waiting.
         let has_asked_agents = agents.agents.iter().any(|agent| agent.term.is_some());
-        let heartbeats = if has_asked_agents && gaps.is_empty() {
-            self.heartbeats()?
-        } else {
-            None
-        };
+        let is_at_leader = has_asked_agents && gaps.is_empty();
+        let heartbeats = if is_at_leader { self.heartbeats()? } else { None };
+        // An agency without a supervision and without heartbeats is a copy, to which no server belongs.
+        if agents.is_supervision_disabled() && heartbeats.as_ref().is_some_and(Json::is_null) {
+            return Ok(servers.iter().map(|(server, _)| server.id.to_owned()).collect());
+        }
         let budget = self.budget();
 
         // Behind a forwarded port, the registered addresses are unreachable or belong to other servers.
@@ -75,6 +80,14 @@ impl AgencyClient {
             .iter()
             .any(|(server, liveness)| *liveness == Liveness::Alive && server.role() == Some(Role::DbServer));
 
+        let mut report = LivenessReport::default();
+        for (server, liveness) in &servers {
+            if server.is_failed() && *liveness == Liveness::Alive {
+                report.responding.insert(server.id.to_owned());
+            }
+        }
+        servers.retain(|(server, _)| !server.is_failed());
+
         if let Some(first) = heartbeats {
             let missed = if is_network_open {
                 MISSED_HEARTBEATS
@@ -82,23 +95,69 @@ impl AgencyClient {
                 MISSED_HEARTBEATS_ALONE
             };
             self.watch_heartbeats(&first, heartbeat_interval(tree) * missed, &budget, &mut servers)?;
+        } else if agents.is_indirect && !has_asked_agents && !is_network_open {
+            self.probe_through_coordinator(&mut servers)?;
         }
 
-        let (mut silent, mut unchecked) = (BTreeMap::new(), Vec::new());
+        let mut unchecked = Vec::new();
         for (server, liveness) in servers {
-            let evidence = match liveness {
-                Liveness::Alive => continue,
-                Liveness::Down(evidence) => evidence,
-                Liveness::Unresponsive if is_network_open => "does not respond".to_owned(),
-                Liveness::Unresponsive | Liveness::Unknown => {
-                    unchecked.push(server.id.to_owned());
-                    continue;
+            let id = server.id.to_owned();
+            match liveness {
+                Liveness::Alive => {}
+                Liveness::Down(evidence) => {
+                    report.silent.insert(id, evidence);
                 }
-            };
-            silent.insert(server.id.to_owned(), evidence);
+                Liveness::Unresponsive if is_network_open => {
+                    report.silent.insert(id, "does not respond".to_owned());
+                }
+                doubt if server.is_good() && (is_at_leader || doubt == Liveness::Unverified) => {
+                    report.unverified.insert(id);
+                }
+                _ => unchecked.push(id),
+            }
         }
-        snapshot.tree = tree.with_silent_servers(silent);
+        snapshot.add_liveness(report);
         Ok(unchecked)
+    }
+
+    /// Lets the coordinator ask the doubtful DB-servers for their version.
+    fn probe_through_coordinator(&self, servers: &mut [(Server<'_>, Liveness)]) -> Result<()> {
+        let mut doubtful: Vec<_> = servers
+            .iter_mut()
+            .filter(|(server, liveness)| liveness.is_in_doubt() && server.role() == Some(Role::DbServer))
+            .collect();
+
+        for chunk in doubtful.chunks_mut(MAX_PARALLEL_PROBES) {
+            let ids: Vec<&str> = chunk.iter().map(|(server, _)| server.id).collect();
+            let results = self
+                .control()
+                .environment()
+                .map_concurrently(ids, |id| self.relayed_probe(id));
+            for ((_, liveness), result) in chunk.iter_mut().zip(results) {
+                *liveness = result?;
+            }
+        }
+        Ok(())
+    }
+
+    fn relayed_probe(&self, id: &str) -> Result<Liveness> {
+        let target = format!("/_admin/cluster/nodeVersion?ServerID={id}");
+        let call = ApiCall {
+            attempt_timeout: Some(PROBE_TIMEOUT),
+            ..ApiCall::get(&target)
+        };
+        match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
+            Ok(_) => Ok(Liveness::Alive),
+            Err(error @ ClientError::Stopped(_)) => Err(error),
+            // The coordinator does not offer this route, or not to this user.
+            Err(
+                ClientError::NotAnAgent { .. }
+                | ClientError::Unauthorized { .. }
+                | ClientError::Rejected { status: 403, .. },
+            ) => Ok(Liveness::Unknown),
+            // The cause may also be the coordinator or the agency, so this does not prove that the server is down.
+            Err(_) => Ok(Liveness::Unverified),
+        }
     }
 
     fn probe_servers(&self, tree: &Tree, servers: &mut [(Server<'_>, Liveness)]) -> Result<()> {
@@ -159,6 +218,9 @@ impl AgencyClient {
                     *liveness = Liveness::Alive;
                 } else if *liveness == Liveness::Unresponsive && is_over {
                     *liveness = Liveness::Down("does not respond and sends no heartbeats".to_owned());
+                } else if is_over && latest.is_null() {
+                    // The servers may all be running, and still be waiting for the former leader.
+                    *liveness = Liveness::Unverified;
                 } else if is_over {
                     *liveness = Liveness::Down("sends no heartbeats".to_owned());
                 }
@@ -167,7 +229,7 @@ impl AgencyClient {
         Ok(())
     }
 
-    /// The latest heartbeat of each server, by id. `None` if they cannot be read, or if a new leader has none yet.
+    /// The latest heartbeat of each server, by id, or null if the leader has had none. `None` if they cannot be read.
     fn heartbeats(&self) -> Result<Option<Json>> {
         let client = self.clone().with_timeout(self.timeout().min(PROBE_TIMEOUT));
         let results = match client.transient(&[json!([paths::HEARTBEATS])]) {
@@ -176,9 +238,8 @@ impl AgencyClient {
             Ok(results) => results,
         };
         let heartbeats = results.first().and_then(|tree| tree.pointer(paths::HEARTBEATS));
-        Ok(heartbeats
-            .filter(|all| all.as_object().is_some_and(|all| !all.is_empty()))
-            .cloned())
+        let heartbeats = heartbeats.filter(|all| all.as_object().is_some_and(|all| !all.is_empty()));
+        Ok(Some(heartbeats.cloned().unwrap_or_default()))
     }
 }
 

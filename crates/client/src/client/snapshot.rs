@@ -7,7 +7,7 @@ use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;
 
 /// The paths that make up the tree of a cluster.
-const CLUSTER_PATHS: [&str; 2] = [paths::ROOT, paths::REPLICATION_STATE];
+const CLUSTER_PATHS: [&str; 3] = [paths::ROOT, paths::LICENCE_EXPIRY, paths::REPLICATION_STATE];
 
 impl AgencyClient {
     /// Reads the whole tree of the cluster in one request, without asking the other agents.

@@ -7,7 +7,7 @@ use agencysh_model::{Role, Snapshot, Tree, paths};
 
 use crate::Impact::{Note, Unavailable};
 use crate::finding::Problem;
-use crate::words::{listed, server_with_state, servers_with_state, start_again};
+use crate::words::{bring_back, listed, server_with_state, servers_with_state};
 
 checks! {
     "tree-incomplete": Cluster => tree_incomplete;
@@ -56,11 +56,7 @@ fn active_failover_leader_failed(snapshot: &Snapshot, tree: &Tree) -> Option<Pro
         server_with_state(snapshot, leader.id)
     );
     let problem = Unavailable.at(&node, "no data can be written", cause);
-    Some(
-        problem
-            .servers([leader.id])
-            .next(format!("start {} again", leader.name())),
-    )
+    Some(problem.servers([leader.id]).next(bring_back(snapshot, &[leader.id])))
 }
 
 fn coordinators_down(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
@@ -78,7 +74,7 @@ fn coordinators_down(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
         "clients have no coordinator to connect to",
         cause,
     );
-    Some(problem.of_cluster().next(start_again(snapshot, &ids)).servers(ids))
+    Some(problem.of_cluster().next(bring_back(snapshot, &ids)).servers(ids))
 }
 
 fn version_unsupported(_: &Snapshot, tree: &Tree) -> Option<Problem> {

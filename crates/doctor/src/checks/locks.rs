@@ -10,7 +10,7 @@ use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
 use crate::repair::server::{START_FAILOVER, has_missed_failover};
-use crate::words::{duration, listed, plain, shown, word};
+use crate::words::{bring_back, duration, listed, plain, shown, word};
 
 // Ids that the overview refers to.
 pub(crate) const SUPERVISION_MAINTENANCE: &str = "supervision-maintenance";
@@ -152,7 +152,8 @@ fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem>
 
     let mut next_step = format!("agencysh server maintenance {} off", word(name));
     if has_missed_failover(&snapshot.tree, &server) {
-        next_step = format!("start {name} again; or, for a failover: {next_step}; and then: {START_FAILOVER}");
+        let recovery = bring_back(snapshot, &[server.id]);
+        next_step = format!("{recovery}; or, for a failover: {next_step}; and then: {START_FAILOVER}");
     }
 
     let cause = format!("it is in maintenance until {}", end.string().unwrap_or("that is ended"));

@@ -6,7 +6,7 @@ use super::{Entry, NO_ACCESS, NO_WRITES, NOT_AS_REQUESTED, REPLICA_LESS};
 use crate::Impact::{Degraded, Leftover, Note, Unavailable};
 use crate::Step;
 use crate::finding::Problem;
-use crate::words::{count, listed, names, plain, server_with_state, servers_with_state, start_again};
+use crate::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state};
 
 checks! {
     "log-without-leader": Logs if has_database => without_leader, Replicas;
@@ -43,7 +43,7 @@ fn unavailable(snapshot: &Snapshot, log: &Log<'_>, node: &Node<'_>, consequence:
 
     let cause = format!("{cause}, without {}", servers_with_state(snapshot, &down));
     let problem = Unavailable.at(node, consequence, cause).of_log(log);
-    problem.next(start_again(snapshot, &down)).servers(down)
+    problem.next(bring_back(snapshot, &down)).servers(down)
 }
 
 /// The reasons that the supervision gives for not acting.
@@ -83,7 +83,7 @@ fn leader_gone(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     if let Outage::LeaderDown(_) = log.outage()? {
         let cause = format!("the leader is {}", server_with_state(snapshot, leader.id));
         let problem = Unavailable.at(&node, NO_ACCESS, cause).of_log(log).servers([leader.id]);
-        return Some(problem.next(start_again(snapshot, &[leader.id])));
+        return Some(problem.next(bring_back(snapshot, &[leader.id])));
     }
 
     let cause = if leader.reboot_id().is_none() {
@@ -326,7 +326,7 @@ fn unready_participant(snapshot: &Snapshot, log: &Log<'_>, id: &str) -> Option<P
     if server.is_down() {
         let cause = format!("a participant is {}", server_with_state(snapshot, id));
         let problem = Degraded.at(&status, REPLICA_LESS, cause).of_log(log).servers([id]);
-        return Some(problem.next(start_again(snapshot, &[id])));
+        return Some(problem.next(bring_back(snapshot, &[id])));
     }
 
     let reason = if status.is_empty() {

@@ -13,7 +13,7 @@ use agencysh_model::{
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note};
 use crate::finding::Problem;
-use crate::words::{collection_of_job, duration, listed, server_with_state, shown, word};
+use crate::words::{bring_back, collection_of_job, duration, listed, server_with_state, shown, word};
 use crate::{Step, repair};
 
 checks! {
@@ -70,8 +70,9 @@ fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
     }
 
     let next_step = format!(
-        "start {name} again; if it is lost for good, and once it has no shard: agencysh server remove {name}",
-        name = word(server.name())
+        "{}; if it is lost for good, and once it has no shard: agencysh server remove {}",
+        bring_back(snapshot, &[server.id]),
+        word(server.name())
     );
     Some(
         Degraded

@@ -13,7 +13,7 @@ use crate::finding::Problem;
 use crate::repair::server::START_FAILOVER;
 use crate::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
 use crate::waiting::why_waiting;
-use crate::words::{count, names, plain, server_with_state, servers_with_state, start_again, word};
+use crate::words::{bring_back, bring_back_one, count, names, plain, server_with_state, servers_with_state, word};
 
 checks! {
     "shard-on-failed-server": Shards if has_no_log => on_failed_server, Replicas;
@@ -111,13 +111,13 @@ fn has_only_copy(shard: &Shard<'_>, server: &str) -> bool {
 /// The problem of a shard with a planned server that is down.
 fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let tree = &snapshot.tree;
-    let (name, state) = (tree.server(lost).name(), server_with_state(snapshot, lost));
+    let (recovery, state) = (bring_back(snapshot, &[lost]), server_with_state(snapshot, lost));
     if shard.leader() != Some(lost) {
         let problem = Degraded.at(&shard.plan(), REPLICA_LESS, format!("a follower is planned on {state}"));
         return problem
             .of_shard(shard)
             .servers([lost])
-            .next(format!("start {name} again, or add a DB-server"));
+            .next(format!("{recovery}, or add a DB-server"));
     }
 
     let mut successors = shard.complete_copies();
@@ -126,21 +126,17 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
     let (cause, next_step) = if has_only_copy(shard, lost) {
         (
             format!("the only copy is on {state}"),
-            format!("start {name} again, or restore a backup"),
+            format!("{recovery}, or restore a backup"),
         )
     } else if successors.is_empty() {
         let cause = format!("the leader is {state}, and no running follower is known to have all writes");
-        let others = shard
-            .complete_copies()
-            .into_iter()
-            .filter(|id| *id != lost)
-            .map(|id| tree.server(id).name());
-        let holders: Vec<&str> = [name].into_iter().chain(others).collect();
+        let others = shard.complete_copies().into_iter().filter(|id| *id != lost);
+        let holders: Vec<&str> = [lost].into_iter().chain(others).collect();
         (
             cause,
             format!(
-                "start {} again; if the data there is lost for good: {failover}",
-                holders.join(" or ")
+                "{}; if the data there is lost for good: {failover}",
+                bring_back_one(snapshot, &holders)
             ),
         )
     } else {
@@ -166,11 +162,11 @@ fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
         return None;
     }
 
-    let name = word(server.name());
+    let (name, recovery) = (word(server.name()), bring_back(snapshot, &[id]));
     Some(if server.has_maintenance(snapshot.now) {
-        format!("start {name} again; or agencysh server maintenance {name} off, then {START_FAILOVER}")
+        format!("{recovery}; or agencysh server maintenance {name} off, then {START_FAILOVER}")
     } else {
-        format!("start {name} again; or {START_FAILOVER}")
+        format!("{recovery}; or {START_FAILOVER}")
     })
 }
 
@@ -192,7 +188,7 @@ fn failed_replica(snapshot: &Snapshot, shard: &Shard<'_>, id: &str) -> Problem {
     if matches!(shard.outage(), Some(Outage::WaitsForFollowers(ids)) if ids.iter().any(|awaited| awaited == id)) {
         let cause = format!("writes wait for the follower on {state}, whose failover has not begun");
         let problem = Unavailable.at(&shard.plan(), NO_WRITES, cause).of_shard(shard);
-        let next_step = missed_failover_advice(snapshot, id).unwrap_or_else(|| start_again(snapshot, &[id]));
+        let next_step = missed_failover_advice(snapshot, id).unwrap_or_else(|| bring_back(snapshot, &[id]));
         return problem.servers([id]).next(next_step);
     }
     if !is_replaced(shard, id) {
@@ -451,7 +447,7 @@ fn write_concern_unmet(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<Problem
     };
     let problem = problem.of_shard(shard);
     if !down.is_empty() {
-        return Some(problem.next(start_again(snapshot, &down)));
+        return Some(problem.next(bring_back(snapshot, &down)));
     }
 
     // A client may raise the write concern together with the replication factor.

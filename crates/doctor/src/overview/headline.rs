@@ -19,6 +19,7 @@ const NO_LEADER: &str = "the agency has no leader";
 pub(super) fn headline(snapshot: &Snapshot, problems: &[Problem], collections: &[CollectionHealth]) -> String {
     let findings: Vec<&Finding> = problems.iter().map(|problem| &problem.finding).collect();
     let degraded = degraded_collections(collections);
+    let unverified = &snapshot.tree.liveness().unverified;
 
     if findings.iter().any(|finding| finding.impact == Impact::Unavailable) {
         let parts = [
@@ -27,6 +28,9 @@ pub(super) fn headline(snapshot: &Snapshot, problems: &[Problem], collections: &
             Vec::from_iter(degraded),
         ];
         format!("Unavailable: {}", parts.concat().join("; "))
+    } else if !unverified.is_empty() {
+        let servers = count(unverified.len(), "server");
+        format!("Cannot tell whether anything is unavailable: nothing confirms the health of {servers}")
     } else if snapshot.is_starting() && !problems.iter().any(Problem::is_harmful) {
         "The cluster is still starting".to_owned()
     } else if snapshot.tree.is_whole() {

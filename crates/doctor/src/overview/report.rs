@@ -115,7 +115,7 @@ pub struct ServerHealth {
     pub name: String,
     /// The role, or `None` if neither the Plan nor the id shows it.
     pub role: Option<Role>,
-    /// `GOOD`, `BAD` or `FAILED`; `UNCLEAR` without a valid health record.
+    /// `GOOD`, `BAD` or `FAILED`; `UNCLEAR` without a valid health record, or if nothing confirms it.
     pub status: String,
     /// The time at which the server stopped being `GOOD`.
     #[serde(serialize_with = "unix_seconds")]

@@ -30,6 +30,7 @@ pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
             role,
             status: server
                 .status()
+                .filter(|_| !tree.liveness().unverified.contains(server.id))
                 .map_or_else(|| "UNCLEAR".to_owned(), |status| status.to_string()),
             since: unhealthy_since(&server),
             endpoint: server.endpoint().map(str::to_owned),
@@ -37,7 +38,7 @@ pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
             reboot_id: server.reboot_id(),
             shards: shards.get(server.id).copied().unwrap_or_default(),
             logs: logs.get(server.id).copied().unwrap_or_default(),
-            notes: notes(&server, snapshot.now),
+            notes: notes(&server, snapshot),
         });
     }
 
@@ -73,14 +74,22 @@ fn replica_counts<'a>(
     counts
 }
 
-fn notes(server: &Server<'_>, now: Option<SystemTime>) -> Vec<String> {
+fn notes(server: &Server<'_>, snapshot: &Snapshot) -> Vec<String> {
     let mut notes = Vec::from_iter(server.silence().map(str::to_owned));
+    if server.is_failed()
+        && let Some(replacement) = server.replacement()
+    {
+        notes.push(format!("{} now runs at its endpoint", replacement.name()));
+    } else if snapshot.tree.liveness().responding.contains(server.id) {
+        notes.push("responds, but its heartbeats do not reach the agency".to_owned());
+    }
+
     let state = server.health().at("SyncStatus").string();
     if let Some(state) = state.filter(|_| server.is_good() && !server.is_serving()) {
         notes.push(state.to_owned());
     }
 
-    if server.has_maintenance(now) {
+    if server.has_maintenance(snapshot.now) {
         let end = |parent| server.entry(parent).at("Until").string();
         let end = end("Target/MaintenanceDBServers").or_else(|| end("Current/MaintenanceDBServers"));
         let end = end.map(|end| format!(" until {end}")).unwrap_or_default();

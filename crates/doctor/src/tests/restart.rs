@@ -1,6 +1,6 @@
 //! States in which a restart is an outage.
 
-use agencysh_model::{Agents, Snapshot};
+use agencysh_model::{Agents, LivenessReport, Snapshot};
 use serde_json::{Value as Json, json};
 
 use super::{FUTURE, TestCluster, ids};
@@ -19,7 +19,10 @@ fn cluster(changes: Json) -> Snapshot {
 fn with_silent(snapshot: &Snapshot, id: &str) -> Snapshot {
     let silent = [(id.to_owned(), "does not respond".to_owned())];
     Snapshot {
-        tree: snapshot.tree.with_silent_servers(silent.into()),
+        tree: snapshot.tree.with_liveness(LivenessReport {
+            silent: silent.into(),
+            ..LivenessReport::default()
+        }),
         ..snapshot.clone()
     }
 }

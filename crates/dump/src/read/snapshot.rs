@@ -58,12 +58,14 @@ impl Dump {
             ),
         });
 
-        let agents = whole_pool.unwrap_or_else(|| Agents::new(agents));
-        let snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
-        Ok(Snapshot {
-            gaps: gap.into_iter().chain(log_gap).collect(),
-            ..snapshot
-        })
+        let reported = self.manifest().and_then(|manifest| manifest.reported_agents.clone());
+        let agents = reported.or(whole_pool).unwrap_or_else(|| Agents::new(agents));
+        let mut snapshot = Snapshot::of_dump(tree, self.time_taken(cancel)?, agents);
+        snapshot.gaps.extend(gap.into_iter().chain(log_gap));
+        if let Some(report) = self.manifest().and_then(|manifest| manifest.liveness.clone()) {
+            snapshot.add_liveness(report);
+        }
+        Ok(snapshot)
     }
 
     /// The time at which the dump was complete, if it has a manifest.

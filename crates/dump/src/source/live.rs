@@ -20,7 +20,7 @@ const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// See [`Source::snapshot_of`](super::Source::snapshot_of).
-pub(super) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot, ClientError> {
+pub(crate) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot, ClientError> {
     if let Some(recorded) = client.recorded_snapshot() {
         return Ok(recorded.clone());
     }
@@ -82,7 +82,11 @@ pub(super) fn read(client: &AgencyClient, paths: &[&str]) -> Result<(Value, Opti
 }
 
 /// A tree with at least `paths`, or with the whole cluster if there are none, and its log index if that is known.
-fn tree_by(client: &AgencyClient, route: &Route, paths: &[&str]) -> Result<(Value, Option<u64>), ClientError> {
+pub(crate) fn tree_by(
+    client: &AgencyClient,
+    route: &Route,
+    paths: &[&str],
+) -> Result<(Value, Option<u64>), ClientError> {
     match route {
         Route::Leader if paths.is_empty() => Ok((client.snapshot_of_tree()?.tree.root().clone(), None)),
         Route::Leader => Ok((client.read_value(paths)?, None)),

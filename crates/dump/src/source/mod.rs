@@ -4,7 +4,7 @@
 //! * `recorded`: a dump, at its end or at a moment of its log
 //! * `moment`: times and indexes as people write them
 
-mod live;
+pub(crate) mod live;
 mod moment;
 mod recorded;
 
@@ -100,7 +100,8 @@ impl Source {
         }
     }
 
-    /// As [`Self::snapshot`], followed by [`AgencyClient::check_servers`] for a running cluster.
+    /// As [`Self::snapshot`], followed by [`AgencyClient::check_servers`] for a running cluster. A dump has the result
+    /// of the check that was made when it was taken.
     ///
     /// # Errors
     /// As for [`Self::snapshot`].

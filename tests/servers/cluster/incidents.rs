@@ -1,0 +1,267 @@
+//! For each incident, the live `status` names the problem, and a dump of the same moment says the same.
+
+use std::time::Duration;
+
+use agencysh::AgencyClient;
+use agencysh::client::Endpoint;
+use agencysh::cluster::Role;
+use agencysh_doctor::{can_restart, overview};
+use agencysh_dump::source::Source;
+use agencysh_dump::{Dump, DumpDestination, DumpOptions, discover_agents, dump_agency};
+use agencysh_model::Snapshot;
+use serde_json::{Value, json};
+
+use crate::cluster::support::TestCluster;
+use crate::simulated;
+
+/// Seconds in which a dead server becomes FAILED and its shards fail over.
+const FAILOVER_SECONDS: u64 = 30;
+
+/// Seconds in which an election ends. The new leader changes no health record for much longer.
+const ELECTION_SECONDS: u64 = 10;
+
+/// A cluster in which the collection `carts` has one shard with one replica, and `products` has three replicas.
+struct Shop {
+    cluster: TestCluster,
+    /// The name of the shard of `carts`.
+    shard: String,
+    /// The DB-server with that shard.
+    holder: String,
+    /// A DB-server without it.
+    other: String,
+}
+
+impl Shop {
+    fn open() -> Self {
+        let cluster = TestCluster::start(simulated::options(3, 3, 1));
+        cluster.client.remove("Plan/Databases/d").unwrap();
+        cluster.client.remove("Plan/Collections/d").unwrap();
+        for (name, replicas) in [("carts", 1), ("products", 3)] {
+            let collection = json!({"name": name, "replicationFactor": replicas});
+            cluster.send_to_coordinator("POST", "/_api/collection", Some(collection));
+        }
+
+        let tree = cluster.client.snapshot_of_tree().unwrap().tree;
+        let shard = tree
+            .shards()
+            .find(|shard| shard.collection.full_name() == "_system/carts")
+            .unwrap();
+        let holder = shard.leader().unwrap().to_owned();
+        Self {
+            shard: shard.name.to_owned(),
+            other: cluster.dbservers().into_iter().find(|id| *id != holder).unwrap(),
+            holder,
+            cluster,
+        }
+    }
+
+    /// Lets simulated time pass.
+    fn advance(&self, seconds: u64) {
+        self.cluster
+            .control
+            .control()
+            .sleep(Duration::from_secs(seconds))
+            .unwrap();
+    }
+
+    fn set(&self, path: &str, value: Value) {
+        self.cluster.client.set(path, value).unwrap();
+    }
+
+    fn kill(&self, server: &str) {
+        self.cluster.control.kill(server).unwrap();
+    }
+
+    fn kill_agency_leader(&self) {
+        self.kill(&self.cluster.client.leader().unwrap().id);
+        self.advance(ELECTION_SECONDS);
+    }
+
+    /// Kills all servers, and starts the agents again.
+    fn lose_power(&self) {
+        let servers = self.cluster.control.servers().unwrap();
+        for server in &servers {
+            self.kill(&server.name);
+        }
+        for server in servers.iter().filter(|server| server.role == Role::Agent) {
+            self.cluster.control.restart(&server.name).unwrap();
+        }
+        self.advance(ELECTION_SECONDS);
+    }
+
+    fn move_carts(&self) {
+        let body = json!({"database": "_system", "collection": "carts", "shard": self.shard,
+            "fromServer": self.holder, "toServer": self.other});
+        self.cluster
+            .send_to_coordinator("POST", "/_admin/cluster/moveShard", Some(body));
+    }
+
+    #[track_caller]
+    fn assert_status(&self, expected: &str) {
+        self.assert_status_at(&self.cluster.client, expected);
+    }
+
+    #[track_caller]
+    fn assert_status_at(&self, client: &AgencyClient, expected: &str) {
+        let live = self.status(&Source::Live(client.clone()).checked_snapshot().unwrap());
+        assert!(live.to_string().contains(expected), "expected {expected:?}: {live:#}");
+
+        let folder = tempfile::tempdir().unwrap();
+        let options = DumpOptions::new(DumpDestination::Exactly(folder.path().join("dump.zip")));
+        let agents = discover_agents(client, Duration::MAX);
+        let taken = dump_agency(client, &agents, Vec::new(), &options, &|| Ok(()), &mut |_| {}).unwrap();
+        let cancel = client.control().cancel_check();
+        let dump = Dump::open(&taken.archive, &cancel).unwrap();
+        assert_eq!(self.status(&dump.snapshot(&cancel).unwrap()), live);
+    }
+
+    /// What `status`, `servers`, `shards` and `can-restart` show, without the causes, which contain ages.
+    fn status(&self, snapshot: &Snapshot) -> Value {
+        let overview = overview(snapshot, &[]);
+        let findings = overview.problems.iter().map(|problem| &problem.finding);
+        let findings: Value = findings
+            .map(|finding| json!([finding.id, finding.impact, finding.consequence, finding.next_step]))
+            .collect();
+        json!({
+            "headline": overview.headline, "findings": findings, "leader": snapshot.agents.leader_id,
+            "servers": overview.servers, "collections": overview.collections, "jobs": overview.jobs.len(),
+            "can_restart": format!("{:?}", can_restart(snapshot, &[&self.other])),
+        })
+    }
+}
+
+#[test]
+fn the_only_copy_is_lost() {
+    let shop = Shop::open();
+    shop.kill(&shop.holder);
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("again, or restore a backup");
+}
+
+#[test]
+fn a_server_has_failed_over() {
+    let shop = Shop::open();
+    shop.kill(&shop.other);
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("Nothing is unavailable, but");
+}
+
+#[test]
+fn a_move_hangs() {
+    let shop = Shop::open();
+    shop.cluster
+        .control
+        .partition(&[[&shop.holder], [&shop.other]])
+        .unwrap();
+    shop.move_carts();
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("locked by job");
+}
+
+#[test]
+fn no_server_is_free_for_a_clean_out() {
+    let shop = Shop::open();
+    let body = json!({"server": shop.other});
+    shop.cluster
+        .send_to_coordinator("POST", "/_admin/cluster/cleanOutServer", Some(body));
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("jobs-failed");
+}
+
+#[test]
+fn the_maintenance_is_left_on_and_hides_a_death() {
+    let shop = Shop::open();
+    shop.set("Supervision/Maintenance", json!("2999-01-01T00:00:00Z"));
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("supervision-maintenance");
+
+    shop.kill(&shop.holder);
+    shop.assert_status("has stopped responding");
+}
+
+#[test]
+fn the_quorum_is_lost_and_hides_a_death() {
+    let shop = Shop::open();
+    shop.kill_agency_leader();
+    shop.kill_agency_leader();
+    shop.assert_status("the agency has no leader");
+
+    shop.kill(&shop.holder);
+    shop.assert_status("has stopped responding");
+}
+
+#[test]
+fn a_server_dies_together_with_the_leader_of_the_agency() {
+    let shop = Shop::open();
+    shop.kill(&shop.holder);
+    shop.kill_agency_leader();
+    shop.assert_status("has stopped responding");
+}
+
+#[test]
+fn an_ordinary_election_raises_no_alarm() {
+    let shop = Shop::open();
+    let leader = shop.cluster.client.leader().unwrap().id;
+    shop.kill_agency_leader();
+    shop.cluster.control.restart(&leader).unwrap();
+    shop.advance(ELECTION_SECONDS);
+    shop.assert_status(r#""Nothing is unavailable""#);
+}
+
+#[test]
+fn only_the_agents_return_from_a_power_loss() {
+    let shop = Shop::open();
+    shop.lose_power();
+    shop.assert_status("clients have no coordinator");
+
+    // Behind a forwarded port, the servers cannot be asked.
+    let client = &shop.cluster.client;
+    let mut snapshot = Source::Live(client.clone()).snapshot().unwrap();
+    snapshot.agents.is_indirect = true;
+    client.check_servers(&mut snapshot).unwrap();
+    assert!(overview(&snapshot, &[]).headline.starts_with("Cannot tell"));
+    assert_eq!(snapshot.gaps.len(), 1);
+}
+
+#[test]
+fn a_coordinator_outlives_all_dbservers_and_the_leader_of_the_agency() {
+    let shop = Shop::open();
+    for id in shop.cluster.dbservers() {
+        shop.kill(&id);
+    }
+    shop.kill_agency_leader();
+
+    let coordinator = Endpoint::parse(&shop.cluster.control.frontend().unwrap().url).unwrap();
+    let options = AgencyClient::builder().endpoint(coordinator);
+    let client = options.build(shop.cluster.client.control().clone()).unwrap();
+    shop.assert_status_at(&client, "nothing confirms the health of 3 servers");
+}
+
+#[test]
+fn a_running_server_is_cut_off_from_the_agency() {
+    let shop = Shop::open();
+    let groups = [vec![&*shop.holder], vec!["agent1", "agent2", "agent3"]];
+    shop.cluster.control.partition(&groups).unwrap();
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("to the agency (the server is running)");
+}
+
+#[test]
+fn another_server_runs_at_the_endpoint_of_a_failed_one() {
+    let shop = Shop::open();
+    shop.kill(&shop.holder);
+    let path = |id| format!("Current/ServersRegistered/{id}/endpoint");
+    shop.set(
+        &path(&shop.holder),
+        shop.cluster.client.get(&path(&shop.other)).unwrap().unwrap(),
+    );
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("with its former data directory");
+}
+
+#[test]
+fn the_licence_has_expired() {
+    let shop = Shop::open();
+    shop.set(".license", json!({"features": {"expires": 1}}));
+    shop.assert_status("licence-expired");
+}
