@@ -155,3 +155,37 @@ describe('others', () => it('three', () => {}));",
     let result = test(&folder, &["--simulated=1,1,1"]);
     assert_contains(&result.stdout, "3 tests: 1 passed, 2 unsupported");
 }
+
+#[test]
+fn only_what_came_before_a_failure_makes_a_test_unsupported() {
+    let cleanup = "errors::finally(|| assert(false), || inert(1));";
+    for (script, code) in [
+        ("fn test_a() { assert(false); } fn tear_down() { inert(1); }", 1),
+        (
+            "fn test_a() {} fn set_up() { throw 1; } fn tear_down() { inert(1); throw 2; }",
+            1,
+        ),
+        ("fn test_a() { assert::soft(|| assert(false)); inert(1); }", 1),
+        ("fn test_a() { CLEANUP }", 1),
+        ("fn test_a() { errors::finally(|| [][1], || inert(1)); }", 1),
+        ("fn test_a() {} fn set_up_all() { CLEANUP }", 1),
+        ("fn test_a() {} fn tear_down_all() { CLEANUP }", 1),
+        ("fn test_a() {} CLEANUP", 1),
+        (
+            "fn test_a() { js::finally(|| js::assert_equal(1, 2), || inert(1)); }",
+            1,
+        ),
+        (
+            "fn test_a() { js::finally(|| assert(false), || { inert(1); throw `second`; }); }",
+            1,
+        ),
+        ("fn test_a() { try { CLEANUP } catch {} throw `a consequence`; }", 8),
+        ("fn test_a() { inert(1); assert::soft(|| assert(false)); }", 8),
+        ("fn test_a() { assert(false); } fn set_up() { inert(1); }", 8),
+        ("fn test_a() { assert(false); } fn set_up_all() { inert(1); }", 8),
+    ] {
+        let result = test(&folder_with(&script.replace("CLEANUP", cleanup)), &["--no-dump"]);
+        assert_eq!(result.code, Some(code), "{script}: {result:?}");
+        assert_contains(&result.stdout, "does not support the failure point");
+    }
+}

@@ -1,10 +1,11 @@
 //! Functions as values, and calls that adapt the number of arguments.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use agencysh_macros::natives;
+use agencysh_runtime::NativeContext;
 use agencysh_runtime::link::LinkedFunction;
-use rhai::{Dynamic, FnPtr, ImmutableString, Module};
+use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Module};
 
 use crate::class::{Class, call_built_in_class};
 use crate::coercion::{function_name, to_integer, to_string, type_of};
@@ -93,6 +94,31 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
             &format!("{} is not a function", type_of(function)),
         )),
     }
+}
+
+/// An extension of a run that lets the test runner tell what happened before an error from what happened after it.
+#[derive(Debug, Default)]
+pub struct FinallyHook(pub OnceLock<AroundFinally>);
+
+/// Gets the error of a `try` block and the `finally` block. It has to call that block, and return its result.
+type AroundFinally = fn(&NativeContext, &EvalAltResult, &dyn Fn() -> Result) -> Result;
+
+impl FinallyHook {
+    /// Calls `cleanup` after an action that had this `result`: through the hook if there is one and the action failed.
+    ///
+    /// # Errors
+    /// Those of `cleanup`.
+    pub fn call(run: &NativeContext, result: &Result, cleanup: &dyn Fn() -> Result) -> Result {
+        match (result, run.extension::<Self>().0.get()) {
+            (Err(error), Some(hook)) => hook(run, error, cleanup),
+            _ => cleanup(),
+        }
+    }
+}
+
+fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {
+    let run = crate::run_of(ctx)?;
+    FinallyHook::call(&run, result, &|| call(ctx, block, None, Vec::new()))
 }
 
 /// [`call`] for a function pointer of Rhai.
@@ -325,7 +351,7 @@ pub mod natives {
     /// ```
     fn finally(ctx: &Call, action: Dynamic, cleanup: Dynamic) -> Result {
         let result = call(ctx, &action, None, Vec::new());
-        drop(call(ctx, &cleanup, None, Vec::new())?);
+        drop(call_finally_block(ctx, &result, &cleanup)?);
         result
     }
 
@@ -343,7 +369,7 @@ pub mod natives {
     /// ```
     fn overriding_finally(ctx: &Call, action: Dynamic, cleanup: Dynamic) -> Result {
         let result = call(ctx, &action, None, Vec::new());
-        let replacement = call(ctx, &cleanup, None, Vec::new())?;
+        let replacement = call_finally_block(ctx, &result, &cleanup)?;
         // `cleanup` must not swallow an exit, a timeout or an interrupt
         let ends_run = result.as_ref().is_err_and(|error| !error.unwrap_inner().is_catchable());
         if replacement.is_unit() || ends_run {

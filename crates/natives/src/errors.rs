@@ -1,5 +1,6 @@
 //! `errors`: error maps and ArangoDB's error numbers.
 
+use agencysh_js::FinallyHook;
 use agencysh_runtime::error::{format_error, is_error_map};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::ExitRequest;
@@ -197,10 +198,14 @@ pub(super) mod natives {
     #[options("left_behind")]
     fn finally(ctx: &Call, run: &Run, action: FnPtr, cleanup: FnPtr, options: CallOptions) -> Result<Dynamic> {
         let left_behind = options.string("left_behind")?;
-        let result = action.call_within_context(ctx, ()).map_err(NativeError::from);
+        let result = action.call_within_context::<Dynamic>(ctx, ());
 
         let clean_up = || run.control.clean_up(|| cleanup.call_within_context::<Dynamic>(ctx, ()));
-        match run.extension::<ExitRequest>().postponed(result.is_err(), clean_up) {
+        let exit = run.extension::<ExitRequest>();
+        let cleaned = FinallyHook::call(run, &result, &|| exit.postponed(result.is_err(), clean_up));
+
+        let result = result.map_err(NativeError::from);
+        match cleaned {
             Ok(_) => result,
             Err(error) => Err(failed_cleanup(run, result.err(), error.into(), left_behind)),
         }

@@ -29,6 +29,7 @@ pub(crate) fn failure(incident: Incident) -> Failure {
 
     Failure {
         phase: Phase::Cluster,
+        came_first: false,
         error: ScriptError::new(kind, incident.message),
         sections: sections.collect(),
     }

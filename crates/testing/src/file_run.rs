@@ -20,7 +20,7 @@ use crate::isolation::StateSnapshot;
 use crate::protocols::{self, FileOptions};
 use crate::runner::{Runner, TestFile};
 use crate::script::TestScript;
-use crate::test_execution::skip_reason;
+use crate::test_execution::{skip_reason, unsupported_after_failure};
 use crate::test_host::TestHost;
 use crate::{
     ClusterRequirements, Event, Failure, FileResult, Observer, Phase, TestResult, TestSettings, Verdict,
@@ -208,7 +208,7 @@ impl<'a> FileRun<'a> {
             (!self.is_kept && self.runner.interruption().is_none()).then_some(counts)
         });
         self.result.start += begin.elapsed().saturating_sub(suites_duration);
-        self.note_unsupported(&host.host);
+        self.note_unsupported(&host.host, loaded.as_ref().err().map(Box::as_ref));
 
         if adds_tests {
             tests.extend(self.added_tests(script, &host.suites[awaited..]));
@@ -298,7 +298,7 @@ impl<'a> FileRun<'a> {
             let end = remaining.iter().position(|test| host.suite_of(test) != host.suite);
             let tests = &remaining[..end.unwrap_or(remaining.len())];
 
-            self.note_unsupported(&host.host);
+            self.note_unsupported(&host.host, None);
             let outside_suite = self.unsupported.clone();
             let mut suite = SuiteRun {
                 file: &mut *self,
@@ -458,13 +458,16 @@ impl<'a> FileRun<'a> {
         }
 
         let result = protocols::run_setup(&host.host, host.path, host.script, &self.options, host.settings);
-        self.note_unsupported(&host.host);
+        let failure = result
+            .err()
+            .map(|error| host.host.failure(Phase::Load, *error, host.settings));
+        self.note_unsupported(&host.host, failure.as_ref());
         self.result.output += &host.host.take_output();
-        if let Err(error) = result {
-            if error.kind != SKIPPED_KIND {
+        if let Some(failure) = failure {
+            if failure.error.kind != SKIPPED_KIND {
                 self.keep_cluster(&host.host);
             }
-            return Err(host.host.failure(Phase::Load, *error, host.settings).into());
+            return Err(failure.into());
         }
 
         // the data written in this phase is meant to stay, and the phase may end with a crash
@@ -633,9 +636,15 @@ impl<'a> FileRun<'a> {
         }
     }
 
-    /// Records the unsupported features that were requested since the last test or hook.
-    fn note_unsupported(&mut self, host: &TestHost) {
-        self.unsupported.extend(Clusters::take_unsupported(host.context()));
+    /// Records the unsupported features that were requested since the last test or hook, unless they came after the
+    /// `failure` with which that code has ended.
+    fn note_unsupported(&mut self, host: &TestHost, failure: Option<&Failure>) {
+        let features = Clusters::take_unsupported(host.context());
+        if failure.is_some_and(|failure| failure.came_first) {
+            self.result.notes.extend(unsupported_after_failure(features));
+        } else {
+            self.unsupported.extend(features);
+        }
     }
 
     /// Reports a phase as unsupported if it needed a feature that is neither in any result nor in `earlier`.
@@ -692,7 +701,7 @@ impl sequence::Suite for SuiteRun<'_, '_> {
     fn set_up_all(&mut self) -> Option<Failure> {
         let (failure, duration) = self.host.call_hook(Phase::SetUpAll, None);
         self.file.result.set_up_all += duration;
-        self.file.note_unsupported(&self.host.host);
+        self.file.note_unsupported(&self.host.host, failure.as_ref());
         self.file.result.output += &self.host.host.take_output();
         if failure.is_none() {
             self.host.last = cluster_checks::take_snapshot(&self.host.host);
@@ -726,7 +735,7 @@ impl sequence::Suite for SuiteRun<'_, '_> {
         self.file.result.tear_down_all += duration;
 
         let earlier = self.file.unsupported.clone();
-        self.file.note_unsupported(&self.host.host);
+        self.file.note_unsupported(&self.host.host, failure.as_ref());
         let Some(failure) = failure else {
             return self.file.report_remaining_unsupported(Phase::TearDownAll, &earlier);
         };

@@ -18,7 +18,7 @@ pub enum Verdict {
     Flaky,
     /// Failed.
     Failed,
-    /// It needs something that the emulator does not support, so it has neither passed nor failed.
+    /// It needs something that the emulator does not support, and had not failed before it asked for that.
     Unsupported,
     /// Not run, or skipped by the test itself.
     Skipped,
@@ -93,6 +93,8 @@ pub struct Failure {
     pub error: ScriptError,
     /// Further text, such as the stacks of a server.
     pub sections: Vec<Section>,
+    /// True if it came before any unsupported feature that its test or hook has asked for.
+    pub(crate) came_first: bool,
 }
 
 impl Failure {
@@ -102,6 +104,7 @@ impl Failure {
             phase,
             error,
             sections: Vec::new(),
+            came_first: false,
         }
     }
 }

@@ -24,11 +24,14 @@ impl FileHost<'_> {
             let mut unsupported = inherited.clone();
             // a failure point of an earlier test counts even if this one clears it
             unsupported.extend(Clusters::take_unsupported(self.host.context()));
+            let began_supported = unsupported.is_empty();
             let passed = self.attempt(name, &begin, &mut result);
             unsupported.extend(Clusters::take_unsupported(self.host.context()));
 
-            // a skip is kept unless the test itself has hit a limitation of the emulator
-            if result.skip_reason.is_none() || unsupported != *inherited {
+            if !passed && began_supported && result.failures.iter().any(|failure| failure.came_first) {
+                result.notes.extend(unsupported_after_failure(unsupported));
+            } else if result.skip_reason.is_none() || unsupported != *inherited {
+                // a skip is kept unless the test itself has hit a limitation of the emulator
                 result.unsupported = unsupported.into_iter().collect();
             }
             result.attempts += 1;
@@ -116,11 +119,7 @@ impl FileHost<'_> {
             has_passed
         });
 
-        let checks = host
-            .end_test()
-            .into_iter()
-            .map(|error| Failure::new(Phase::Check, error));
-        let failures: Vec<Failure> = checks.chain(failures).collect();
+        let failures: Vec<Failure> = host.end_test().into_iter().chain(failures).collect();
         if settings.marks {
             let written = test_markers::write_end_marker(host, name);
             result.notes.extend(written.err().map(|error| with_causes(&error)));
@@ -263,6 +262,13 @@ fn verdict(result: &TestResult, passed: bool) -> Verdict {
         (_, Verdict::Passed) => Verdict::Flaky,
         _ => Verdict::Failed,
     }
+}
+
+/// Notes about unsupported features that cannot have caused a failure, because they came after it.
+pub(crate) fn unsupported_after_failure(features: impl IntoIterator<Item = String>) -> impl Iterator<Item = String> {
+    features
+        .into_iter()
+        .map(|feature| format!("the emulator does not support {feature}, but an error came before that"))
 }
 
 /// The test or hook with this name in a suite that a file has added.

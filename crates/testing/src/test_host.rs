@@ -10,7 +10,7 @@ use std::sync::Arc;
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
 use agencysh_control::Stop;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::test::{LoadPhase, SuiteCounts, TestFailure, TestRegistry, TestSuite};
+use agencysh_natives::test::{LoadPhase, SuiteCounts, TestFailure, TestRegistry, TestSuite, failure_order};
 use agencysh_runtime::Permission;
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use agencysh_runtime::script::{ScriptError, TimeoutTrace};
@@ -90,6 +90,7 @@ impl TestHost {
     pub(crate) fn call(&self, name: &str, code: Code<'_>, limit: TimeLimit) -> HostResult<Dynamic> {
         let context = self.context();
         context.extension::<TimeoutTrace>().begin_run();
+        failure_order::begin(context);
         // if this call times out, the error must not show what an earlier call was waiting for
         self.test_registry().take_interrupted_wait();
 
@@ -139,6 +140,8 @@ impl TestHost {
     /// Converts a script error to a failure. After a timeout, the failure also shows what the servers are doing.
     pub(crate) fn failure(&self, phase: Phase, error: ScriptError, settings: &TestSettings) -> Failure {
         let mut failure = Failure::new(phase, error);
+        failure.came_first = failure_order::came_first(self.context(), &failure.error);
+
         let may_debug = self.context().require(Permission::Processes).is_ok();
         if failure.error.kind == TIMEOUT_KIND && may_debug {
             let monitor = IncidentMonitor::new(settings.output_directory.clone());
@@ -182,7 +185,7 @@ impl TestHost {
     }
 
     /// Ends the test and returns the failures of its soft checks.
-    pub(crate) fn end_test(&self) -> Vec<ScriptError> {
+    pub(crate) fn end_test(&self) -> Vec<Failure> {
         let failures = self.test_registry().end();
         failures
             .into_iter()
@@ -190,9 +193,13 @@ impl TestHost {
             .collect()
     }
 
-    fn explain_check(&self, failure: TestFailure) -> ScriptError {
+    fn explain_check(&self, failure: TestFailure) -> Failure {
         let error = EvalAltResult::ErrorRuntime(failure.error.into(), failure.position);
-        self.explain(&error, &failure.source.unwrap_or_default())
+        let error = self.explain(&error, &failure.source.unwrap_or_default());
+        Failure {
+            came_first: failure.came_first,
+            ..Failure::new(Phase::Check, error)
+        }
     }
 }
 

@@ -37,7 +37,7 @@ class _Record:
     of_test: set[str] = field(default_factory=set)
     #: whether the function of the current test has been called
     has_run: bool = False
-    #: whether the current test has been reported as unsupported
+    #: whether the current test has been reported as failed or unsupported
     is_reported: bool = False
     #: whether the next report has a failure that the emulator's limits do not explain
     keeps_failure: bool = False
@@ -110,7 +110,7 @@ def apply_to(item: pytest.Item, report: pytest.TestReport) -> None:
 
     if state.of_test and is_final and not state.keeps_failure:
         _change_outcome(item, report, sorted(state.of_test))
-    state.is_reported |= is_final and bool(state.of_test)
+    state.is_reported |= report.failed or (is_final and bool(state.of_test))
     state.keeps_failure = False
 
     if report.when == "teardown":
