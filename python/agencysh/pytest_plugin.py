@@ -213,6 +213,8 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_sessionfinish(session: pytest.Session) -> None:
+    unsupported.require_a_pass(session)
+
     # not loaded means not used
     sessions = sys.modules.get("agencysh._pytest.session")
     if sessions is not None:

@@ -19,7 +19,7 @@ use crate::values::from_json;
 ///
 /// ``passed``, ``flaky`` (passed after a retry), ``failed``, ``unsupported`` (by the emulator), ``skipped``: numbers
 /// of tests. ``failures``: number of failed tests and of failures outside of tests. ``success``: whether nothing failed
-/// or is unsupported. ``duration``: in seconds.
+/// or is unsupported, and a test has passed. ``duration``: in seconds.
 /// ``stopped``: ``"interrupted"`` or ``"deadline"`` if that stopped the run, otherwise None.
 ///
 /// ``files`` is a list of dicts:
@@ -77,7 +77,7 @@ impl TestRun {
         self.0.failures()
     }
 
-    /// Returns whether nothing failed or is unsupported, and the deadline did not stop the run.
+    /// Returns whether a test passed, nothing failed or is unsupported, and the deadline did not stop the run.
     #[getter]
     fn success(&self) -> bool {
         self.0.succeeded()

@@ -175,15 +175,9 @@ fn a_single_server_is_started_without_the_options_of_a_cluster() {
     folder.file("b_test.rhai", "fn cluster() { #{ agents: 1 } }\nfn test_b() {}");
 
     // The agent does not support the runner's request for the databases.
-    let args = [
-        "--arangod",
-        &arangod,
-        "--single",
-        "--allow-unsupported",
-        "--show-output",
-    ];
+    let args = ["--arangod", &arangod, "--single", "--show-output"];
     let result = crate::support::test(&folder, &args);
-    assert_succeeds(&result);
+    assert_eq!(result.code, Some(8), "{result:?}");
     assert_contains(&result.stdout, "all checked");
     assert_contains(&result.stdout, "1 skipped");
 }

@@ -87,8 +87,9 @@ fn what_is_unsupported_outside_of_tests_counts_for_those_that_depend_on_it() {
         ),
     ] {
         let result = test(&folder_with(&script), &["--no-dump", "--allow-unsupported"]);
+        let code = if totals.starts_with("0 passed") { 8 } else { 0 };
         assert!(
-            result.code == Some(0) && result.stdout.contains(totals),
+            result.code == Some(code) && result.stdout.contains(totals),
             "{script}: {result:?}"
         );
     }

@@ -61,9 +61,10 @@ fn an_unsupported_test_counts_as_failed_unless_it_is_allowed() {
         fn test_a() { cluster::current().leader().request("PUT", "/_admin/debug/failat/x"); }"#;
     let scripts = Scripts::new(&[("a_test.rhai", script)]);
 
-    for (allow_unsupported, code, verdict, totals) in [
-        (false, 101, "... UNSUPPORTED", "0 passed; 1 failed; 0 ignored"),
-        (true, 0, "... ignored, unsupported", "0 passed; 0 failed; 1 ignored"),
+    // Either run fails, because nothing passes.
+    for (allow_unsupported, verdict, totals) in [
+        (false, "... UNSUPPORTED", "0 passed; 1 failed; 0 ignored"),
+        (true, "... ignored, unsupported", "0 passed; 0 failed; 1 ignored"),
     ] {
         let harness = Harness::new(scripts.0.path())
             .host(Host::builder().permissions(Permissions::all()))
@@ -72,7 +73,7 @@ fn an_unsupported_test_counts_as_failed_unless_it_is_allowed() {
                 ..TestSettings::default()
             });
         let mut output = Vec::new();
-        assert_eq!(harness.run(Vec::new(), &mut output), code);
+        assert_eq!(harness.run(Vec::new(), &mut output), 101);
 
         let output = String::from_utf8(output).unwrap();
         for part in [verdict, totals, "the failure point \"x\""] {
@@ -132,5 +133,5 @@ fn invalid_paths_and_options_are_reported() {
     assert!(String::from_utf8(output).unwrap().contains("/no/such/folder"));
     let (code, output) = Scripts::new(&[]).run(&["--fast"]);
     assert_eq!((code, output.as_str()), (101, "error: unknown option '--fast'\n"));
-    assert_eq!(Scripts::new(&[]).run(&[]).0, 0);
+    assert_eq!(Scripts::new(&[]).run(&[]).0, 101, "nothing has passed");
 }

@@ -110,7 +110,7 @@ fn a_missing_folder_is_an_error_and_an_empty_one_is_not() {
         .unwrap_err();
     assert_eq!(error.kind(), "test.not_found");
     let empty = run(&host, folder(&[]).path());
-    assert_eq!((empty.tests(), empty.succeeded()), (0, true));
+    assert_eq!((empty.tests(), empty.is_clean(), empty.succeeded()), (0, true, false));
 }
 
 /// Sends the name of each test that begins.

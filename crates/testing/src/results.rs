@@ -379,15 +379,15 @@ impl TestRun {
         results.filter(|result| result.verdict == Verdict::Unsupported).count()
     }
 
-    /// Returns whether all files have [succeeded](FileResult::succeeded) and the run was complete.
+    /// Returns whether the run [is clean](Self::is_clean) and a test has passed. Without one, it proves nothing.
     pub fn succeeded(&self) -> bool {
-        self.stopped.is_none() && self.files.iter().all(FileResult::succeeded)
+        self.is_clean() && self.count(Verdict::Passed) + self.count(Verdict::Flaky) > 0
     }
 
-    /// Returns whether there is a result other than a skip. A run without one proves nothing.
-    pub fn has_run_tests(&self) -> bool {
-        let mut results = self.files.iter().flat_map(FileResult::results);
-        results.any(|result| result.verdict != Verdict::Skipped)
+    /// Returns whether all files have [succeeded](FileResult::succeeded) and the run was complete. This is also true if
+    /// there were no tests, or all were skipped.
+    pub fn is_clean(&self) -> bool {
+        self.stopped.is_none() && self.files.iter().all(FileResult::succeeded)
     }
 
     /// Number of tests.

@@ -25,7 +25,7 @@ pub struct TestSettings {
     pub marks: bool,
     /// True if a file fails for leaving something behind even in its own cluster, which is stopped afterwards.
     pub strict: bool,
-    /// True if a run succeeds even with [unsupported](crate::Verdict::Unsupported) tests.
+    /// True if a run succeeds even with [unsupported](crate::Verdict::Unsupported) tests, if another one passes.
     pub allow_unsupported: bool,
     /// The checks for leftover objects that are skipped; see [`ISOLATION_CHECKS`](super::ISOLATION_CHECKS).
     pub skipped_checks: Vec<String>,

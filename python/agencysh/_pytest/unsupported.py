@@ -141,6 +141,17 @@ def status_of(report: pytest.TestReport) -> Optional[tuple[str, str, str]]:
     return (_CATEGORY, "U", _CATEGORY.upper()) if hasattr(report, _TEXT) else None
 
 
+def require_a_pass(session: pytest.Session) -> None:
+    """Fails a session with unsupported tests in which nothing has passed, even if such tests are allowed."""
+    terminal = session.config.pluginmanager.get_plugin("terminalreporter")
+    # a worker of xdist sees only some of the tests
+    if terminal is None or hasattr(session.config, "workerinput"):
+        return
+
+    if session.exitstatus == pytest.ExitCode.OK and terminal.stats.get(_CATEGORY) and not terminal.stats.get("passed"):
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
 def write_summary(terminal: Any) -> None:
     """Writes the unsupported tests with their causes and failures."""
     reports = terminal.stats.get(_CATEGORY, [])
@@ -156,3 +167,5 @@ def write_summary(terminal: Any) -> None:
 
     if any(report.failed for report in reports):
         terminal.write_line("--agencysh-allow-unsupported accepts a run without these tests")
+    elif reports and not terminal.stats.get("passed"):
+        terminal.write_line("no test has passed, so the run does not succeed")

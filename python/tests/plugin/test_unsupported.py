@@ -40,3 +40,12 @@ def test_what_the_emulator_lacks_is_neither_passed_nor_failed(suite, options, ex
     assert (result.ret, result.parseoutcomes()) == (exit_code, {"passed": 2, "unsupported": 4})
     result.stdout.fnmatch_lines(["unsupported: *inert*--agencysh-arangod*", "*ValueError: a consequence"])
     assert (suite.path / "report.xml").read_text().count(f"<{element} ") == 4
+
+
+def test_a_run_in_which_nothing_has_passed_does_not_succeed(suite):
+    suite.script(f"fn test_script() {{ {SET_POINT} }}")
+
+    result = suite.run("--agencysh-simulated", "--agencysh-allow-unsupported")
+
+    assert (result.ret, result.parseoutcomes()) == (1, {"unsupported": 1})
+    result.stdout.fnmatch_lines(["no test has passed*"])

@@ -282,8 +282,8 @@ fn exit_code(run: &TestRun) -> ExitCode {
         Some(StopReason::Deadline) => ExitCode::DEADLINE,
         Some(StopReason::FailFast) => ExitCode::FAILED,
         None if run.failures() > 0 => ExitCode::FAILED,
-        None if !run.succeeded() => ExitCode::UNSUPPORTED,
-        None if !run.has_run_tests() => ExitCode::NO_TESTS,
-        None => ExitCode::OK,
+        None if run.succeeded() => ExitCode::OK,
+        None if run.unsupported() > 0 => ExitCode::UNSUPPORTED,
+        None => ExitCode::NO_TESTS,
     }
 }

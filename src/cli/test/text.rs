@@ -199,11 +199,7 @@ impl TextReport {
         text += &slow_tests(run);
         text += &self.repeat.section(run);
 
-        let color = if run.succeeded() && run.has_run_tests() {
-            ansi::GREEN
-        } else {
-            ansi::RED
-        };
+        let color = if run.succeeded() { ansi::GREEN } else { ansi::RED };
         text += &format!("\n{}\n", self.painted(&totals(run), color));
         self.write(&text);
     }
@@ -259,7 +255,7 @@ fn totals(run: &TestRun) -> String {
 
     let counts = if run.tests() + outside_tests + unsupported_phases + skipped_files == 0 {
         "no tests found".to_owned()
-    } else if run.succeeded() && !run.has_run_tests() {
+    } else if run.is_clean() && !run.succeeded() && run.unsupported() == 0 {
         // The first part is "0 passed".
         format!("no test has run: {}", parts[1..].join(", "))
     } else {
@@ -315,6 +311,8 @@ fn unsupported_features(run: &TestRun) -> String {
     }
     if !is_allowed {
         text += "run these tests with --arangod PROGRAM, or accept a run without them with --allow-unsupported\n";
+    } else if run.is_clean() && !run.succeeded() {
+        text += "no test has passed, so the run does not succeed; run these tests with --arangod PROGRAM\n";
     }
     text
 }

@@ -45,7 +45,7 @@ const EXIT_FAILED: u8 = 101;
 /// `--quiet`, `--format`, `--color`, `--ignored`, `--include-ignored`.
 ///
 /// Cargo has no outcome for an [unsupported](Verdict::Unsupported) test. The totals count it as failed, or as ignored
-/// with [`TestSettings::allow_unsupported`].
+/// with [`TestSettings::allow_unsupported`]. A run in which nothing has passed fails, unless a filter left out tests.
 #[derive(Clone, derive_more::Debug)]
 #[debug("Harness({})", folder.display())]
 #[must_use]
@@ -143,8 +143,14 @@ impl Harness {
         let host = self.builder.clone().build()?;
         let run = host.tests(&files, settings, &selection, &reporter)?;
 
+        // Cargo passes a filter to all test programs, and nextest runs each test on its own.
+        let succeeded = run.succeeded() || (filtered_out > 0 && run.is_clean());
+
         let mut output = lock(&reporter.output);
-        let verdict = if run.succeeded() { "ok" } else { "FAILED" };
+        if !succeeded && run.is_clean() {
+            writeln!(output, "\nerror: no test has passed")?;
+        }
+        let verdict = if succeeded { "ok" } else { "FAILED" };
         let passed = run.count(Verdict::Passed) + run.count(Verdict::Flaky);
         let (failed, ignored) = if self.settings.allow_unsupported {
             (run.failures(), run.count(Verdict::Skipped) + run.unsupported())
@@ -157,7 +163,7 @@ impl Harness {
              {filtered_out} filtered out; finished in {:.2}s\n",
             run.duration.as_secs_f64(),
         )?;
-        Ok(run.succeeded())
+        Ok(succeeded)
     }
 
     /// All tests with their files. A file that cannot be read is listed with an empty test name.

@@ -30,6 +30,9 @@ pub fn report(run: &TestRun) -> String {
         }
     }
 
+    if run.is_clean() && !run.succeeded() {
+        text += "::error::no test has passed\n";
+    }
     text
 }
 

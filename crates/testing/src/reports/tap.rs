@@ -47,8 +47,8 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
     let _ = writeln!(text, "1..{count}");
     if run.stopped.is_some() {
         text += "Bail out! ended early\n";
-    } else if run.succeeded() && !run.has_run_tests() {
-        text += "Bail out! no test has run\n";
+    } else if run.is_clean() && !run.succeeded() {
+        text += "Bail out! no test has passed\n";
     }
     text
 }
