@@ -190,3 +190,25 @@ fn only_what_came_before_a_failure_makes_a_test_unsupported() {
         assert_contains(&result.stdout, "does not support the failure point");
     }
 }
+
+#[test]
+fn every_seed_counts_in_the_report() {
+    let folder = folder_with(
+        r#"fn set_up() { if cluster::current().seed == 4 { test::skip("not now"); } }
+        fn test_a() { if cluster::current().seed < 3 { inert(cluster::current().seed); } }
+        fn test_b() {}"#,
+    );
+
+    let result = test(&folder, &["--allow-unsupported", "--seed=1", "--seeds=4"]);
+    assert_eq!(result.code, Some(0), "{result:?}");
+    assert_in_order(
+        &result.stdout,
+        &[
+            "\"1\"",
+            "\"2\"",
+            "--seed 2",
+            "passed with 1 of 4 seeds",
+            "1 passed, 1 unsupported",
+        ],
+    );
+}

@@ -38,6 +38,7 @@ mod results;
 mod results_json;
 mod runner;
 mod script;
+mod seed_search;
 mod selection;
 mod settings;
 mod test_execution;

@@ -14,6 +14,7 @@ use crate::file_run::{FileRun, panicked_file, skipped_file};
 use crate::host::{HostFactory, HostResult, ServerRequest};
 use crate::isolation::LEFT_BEHIND_KIND;
 use crate::script::TestScript;
+use crate::seed_search::{self, ends_search};
 use crate::test_host::{TestHost, panic_error};
 use crate::{
     ClusterRequirements, Event, Failure, FileResult, Observer, Selection, StopReason, TestRun, TestSettings, file_tags,
@@ -216,7 +217,7 @@ impl<'a> Runner<'a> {
         result
     }
 
-    /// Runs a file with one seed after the other, until it fails. Only that run, or the last one, is reported.
+    /// Runs a file with one seed after the other, until it fails. Each test is reported once.
     fn run_with_seeds(&self, file: &TestFile, round: u32, observer: &dyn Observer) -> FileResult {
         let count = u64::from(self.settings.seeds.max(1));
         let first = self.seed.wrapping_add(u64::from(round - 1) * count);
@@ -224,20 +225,27 @@ impl<'a> Runner<'a> {
             return self.run_with_seed(file, round, first, observer);
         }
 
-        let mut tried = 0;
+        let (mut tried, mut passed) = (0, 0);
+        let mut earlier = None;
         let mut result = loop {
             let seed = first.wrapping_add(tried);
-            let result = self.run_with_seed(file, round, seed, &Unreported(observer));
+            let mut result = self.run_with_seed(file, round, seed, &Unreported(observer));
             tried += 1;
+            passed += u64::from(seed_search::has_passed(&result) && self.interruption().is_none());
+
+            seed_search::note_seed(&mut result);
+            if let Some(earlier) = earlier.take() {
+                seed_search::merge(&mut result, earlier);
+            }
 
             // a file with another backend, or with its own seed, runs the same way with every seed
             if tried == count || result.seed != Some(seed) || ends_search(&result) || self.skip_reason().is_some() {
                 break result;
             }
+            earlier = Some(result);
         };
 
-        if result.seed == Some(first.wrapping_add(tried - 1)) {
-            let passed = tried - u64::from(ends_search(&result));
+        if tried > 1 || result.seed == Some(first) {
             result
                 .notes
                 .push(format!("passed with {passed} of {tried} seeds from {first} on"));
@@ -333,11 +341,6 @@ impl<'a> Runner<'a> {
             skip_reason: selection.skip_reason(path).or_else(|| self.unmet_tag(path)),
         })
     }
-}
-
-/// Returns whether a result is final, so that the next seed must not be tried.
-fn ends_search(result: &FileResult) -> bool {
-    result.has_failed_once() || !result.succeeded()
 }
 
 /// Returns whether a file, or one of its tests, was skipped because of an earlier failure.

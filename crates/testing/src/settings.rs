@@ -19,7 +19,7 @@ pub struct TestSettings {
     /// Number of runs of each file.
     pub rounds: u32,
     /// How many seeds to try for each file on a simulated cluster; at least one. The first failure ends the search, and
-    /// only the last run is reported.
+    /// each test is reported once, with its worst result.
     pub seeds: u32,
     /// True if the start and the end of each test are written to the agency.
     pub marks: bool,
