@@ -212,3 +212,26 @@ fn every_seed_counts_in_the_report() {
         ],
     );
 }
+
+#[test]
+fn a_misspelt_option_does_not_excuse_a_failure() {
+    let folder = Folder::new();
+    folder.file(
+        "a_test.rhai",
+        r#"fn create(query, options) {
+            let json = options + #{ name: test::name() };
+            cluster::current().find("coordinator1").request("POST", "/_api/collection" + query, #{ json: json });
+            assert(false);
+        }
+        fn test_snake_case() { create("", #{ replication_factor: 1 }); }
+        fn test_typo() { create("", #{ numberOfShard: 2 }); }
+        fn test_query() { create("?waitforsync=true", #{}); }
+        fn test_real() { create("", #{ internalValidatorType: 2 }); }"#,
+    );
+
+    let result = test(&folder, &["--no-dump", "--simulated=1,1,1"]);
+    assert_in_order(
+        &result.stdout,
+        &["UNSUPPORTED a_test.rhai::test_real", "3 failed, 1 unsupported"],
+    );
+}

@@ -29,6 +29,34 @@ const ROUTINE_OPTIONS: [(&str, Option<&str>); 9] = [
     ("temp.path", None),
 ];
 
+/// Ignored options that are not reported as unsupported, because they only change how log lines look or are written.
+const LOG_FORMAT_OPTIONS: &[&str] = &[
+    "log.color",
+    "log.escape",
+    "log.escape-control-chars",
+    "log.escape-unicode-chars",
+    "log.force-direct",
+    "log.foreground-tty",
+    "log.hostname",
+    "log.ids",
+    "log.line-number",
+    "log.max-entry-length",
+    "log.max-queued-entries",
+    "log.prefix",
+    "log.process",
+    "log.request-parameters",
+    "log.role",
+    "log.shorten-filenames",
+    "log.structured-param",
+    "log.thread",
+    "log.thread-name",
+    "log.time-format",
+    "log.tty",
+    "log.use-json-format",
+    "log.use-local-time",
+    "log.use-microtime",
+];
+
 /// Supported options, with arangod's names.
 #[derive(Debug, Clone, Args)]
 pub(super) struct ArangodOptions {
@@ -287,7 +315,7 @@ pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<Str
     let mut options = ArangodOptions::from_arg_matches(&matches)?;
     for name in &ignored {
         let mut values = matches.get_many::<String>(name).into_iter().flatten();
-        if !values.all(|value| is_routine(name, value)) {
+        if !LOG_FORMAT_OPTIONS.contains(&name.as_str()) && !values.all(|value| is_routine(name, value)) {
             options.unsupported.push(name.clone());
         }
     }
@@ -335,7 +363,7 @@ mod tests {
 
     #[test]
     fn a_routine_option_with_another_value_is_unsupported() {
-        let line = "--http.trusted-origin x --query.tracking --server.telemetrics-api false --temp.path /t";
+        let line = "--http.trusted-origin x --query.tracking --server.telemetrics-api false --temp.path /t --log.ids";
         let (options, _) = parsed(line).unwrap();
         assert_eq!(options.unsupported, ["http.trusted-origin", "query.tracking"]);
     }

@@ -1,9 +1,10 @@
 //! The query parameters that the emulator serves. Any other one is recorded as unsupported.
 
 use super::RequestPath;
+use super::unsupported::is_misspelt;
 use crate::documents::REQUEST_PATH;
 
-/// The names in `query` that are not served for this path, except flags that are switched off.
+/// The names in `query` that are not served for this path, except misspelt ones and flags that are switched off.
 pub(super) fn unserved(path: &RequestPath, query: &str) -> Vec<String> {
     let Some(served) = served(path) else {
         return Vec::new();
@@ -12,7 +13,7 @@ pub(super) fn unserved(path: &RequestPath, query: &str) -> Vec<String> {
     let is_served = |name: &str| served.contains(&name) || (name == "serverId" && path.text.starts_with("/_admin/"));
 
     url::form_urlencoded::parse(query.as_bytes())
-        .filter(|(name, value)| !is_served(name) && !matches!(&**value, "false" | "0"))
+        .filter(|(name, value)| !is_served(name) && !is_misspelt(name, served) && !matches!(&**value, "false" | "0"))
         .map(|(name, _)| name.into_owned())
         .collect()
 }

@@ -110,14 +110,34 @@ pub(crate) fn note(entry: &str) {
     let _ = CURRENT_REQUEST.try_with(|request| request.add(entry));
 }
 
-/// Records each of the `given` members that is not `served`, as in `collection option 'schema'`.
+/// Records each of the `given` members that is not `served`, as in `collection option 'id'`, unless it is misspelt.
 pub(crate) fn note_unserved(subject: &str, given: impl IntoIterator<Item = impl AsRef<str>>, served: &[&str]) {
     for name in given {
         let name = name.as_ref();
-        if !served.contains(&name) {
+        if !served.contains(&name) && !is_misspelt(name, served) {
             note(&format!("{subject} '{name}'"));
         }
     }
+}
+
+/// Returns whether a name that is not `served` is the client's mistake, so that ArangoDB would not know it either.
+pub(super) fn is_misspelt(name: &str, served: &[&str]) -> bool {
+    // ArangoDB's options are in camel case.
+    if name.trim_start_matches('_').contains(['_', '-']) {
+        return true;
+    }
+
+    // Short names, such as `id` and `cid`, are similar by chance.
+    let max_typos = match name.len() {
+        0..=3 => 0,
+        4..=8 => 1,
+        _ => 2,
+    };
+    let name = name.to_ascii_lowercase();
+    served
+        .iter()
+        .filter(|known| known.len().abs_diff(name.len()) <= max_typos)
+        .any(|known| strsim::osa_distance(&known.to_ascii_lowercase(), &name) <= max_typos)
 }
 
 /// Forwards the entries in another server's response to the client of the current request, if there is one.
