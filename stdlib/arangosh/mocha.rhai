@@ -100,7 +100,7 @@ fn run() {
         }
 
         if test.body != () {
-            suite[name] = || js::call_on(js::last(test.groups).context, test.body);
+            suite[name] = || run_function(js::last(test.groups).context, test.body);
         } else if test::is_loading() {
             suite[name] = || test::skip("the spec skips it");
         } else {
@@ -143,9 +143,28 @@ private fn declare_group(title, body, is_skipped) {
 
 private fn add_hook(kind, hook) { innermost_group().hooks[kind].push(hook); }
 
+/// Calls a test or hook. If it has a parameter, that is `done`, which it has to call once before it returns.
+private fn run_function(context, body) {
+    if (js::property(body, "length") ?? 0) == 0 {
+        return js::call_on(context, body);
+    }
+
+    let outcomes = js::list();
+    js::call_on(context, body, |error| { outcomes.push(error); });
+    if outcomes.len == 0 {
+        throw js::error("done() was not called; tests and hooks are synchronous, so call it before returning");
+    }
+    if js::truthy(outcomes[0]) {
+        throw outcomes[0];
+    }
+    if outcomes.len > 1 {
+        throw js::error("done() was called more than once");
+    }
+}
+
 private fn run_hooks(group, kind) {
     for hook in group.hooks[kind] {
-        js::call_on(group.context, hook);
+        run_function(group.context, hook);
     }
 }
 

@@ -235,3 +235,30 @@ fn a_misspelt_option_does_not_excuse_a_failure() {
         &["UNSUPPORTED a_test.rhai::test_real", "3 failed, 1 unsupported"],
     );
 }
+
+#[test]
+fn a_function_of_mocha_that_takes_done_has_to_call_it() {
+    let folder = Folder::new();
+    folder.file(
+        "a-spec.js",
+        "function named(done) {}
+it('calls', (done) => done());
+it('bound', named.bind(null, 1));
+it('never', named);
+it('error', (done) => done(new Error('refused')));
+it('twice', (done) => { done(); done(); });
+describe('hook', () => { before((done) => {}); it('waits', () => {}); });",
+    );
+
+    let result = test(&folder, &["--no-dump", "--simulated=1,1,1"]);
+    assert_in_order(
+        &result.stdout,
+        &[
+            "was not called",
+            "refused",
+            "more than once",
+            "was not called",
+            "2 passed, 4 failed",
+        ],
+    );
+}

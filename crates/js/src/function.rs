@@ -145,6 +145,24 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
     pointer.call_raw(ctx, this.as_mut(), arguments).map(to_js)
 }
 
+/// The number of parameters of a script's function, without a rest parameter; `None` for other values.
+pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
+    if let Some(pointer) = function.read_lock::<FnPtr>() {
+        return match LinkedFunction::find(ctx, &pointer, 0) {
+            Some(linked) => Some(linked.parameters().len()),
+            None => parameter_count(ctx, &pointer, 0),
+        };
+    }
+
+    match &*JsObject::of(function)?.function()? {
+        Function::Bound {
+            function, arguments, ..
+        } => Some(function_length(ctx, function)?.saturating_sub(arguments.len())),
+        Function::Variadic { fixed, .. } => Some(*fixed),
+        _ => None,
+    }
+}
+
 /// Replaces the arguments after the first `fixed` ones with one array of them.
 fn collect_rest(arguments: &mut Vec<Dynamic>, fixed: usize) {
     arguments.resize(arguments.len().max(fixed), Dynamic::UNIT);

@@ -8,7 +8,8 @@ use rhai::{Dynamic, FnPtr, ImmutableString};
 use crate::class::class_name;
 use crate::coercion::{function_name, to_string, truthy};
 use crate::collection::{self, member, own_entries, own_keys, own_pairs, target_object};
-use crate::convert::{self, elements_of, to_js};
+use crate::convert::{self, elements_of, from_len, to_js};
+use crate::function::function_length;
 use crate::methods::call_method;
 use crate::modules::{has_own_property, has_property};
 use crate::null::is_nil;
@@ -44,6 +45,14 @@ fn of_any(ctx: &Call, value: Dynamic, key: &Dynamic) -> Result {
     if is_nil(&value) {
         return Err(no_properties(ctx, "read", &value, &to_string(ctx, key)?));
     }
+    if key
+        .read_lock::<ImmutableString>()
+        .is_some_and(|key| key.as_str() == "length")
+        && let Some(length) = function_length(ctx, &value)
+    {
+        return Ok(from_len(length));
+    }
+
     let value = to_js(value);
     match JsObject::of(&value) {
         Some(object) => properties::get(ctx, &object, key),
