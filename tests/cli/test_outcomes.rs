@@ -116,7 +116,7 @@ fn reports_say_success_only_with_exit_code_0() {
     let verdict = "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json";
     for selection in [["--filter", "nothing"], ["a_test.rhai::test_a", "a_test.rhai::test_b"]] {
         let result = test(&folder, &[selection, ["--legacy-reports=.", "--report=jsonl"]].concat());
-        assert_eq!((result.code, read(&folder, verdict).trim()), (Some(7), "false"));
+        assert_eq!((result.code, read(&folder, verdict).as_str()), (Some(7), "false"));
         assert_contains(result.stdout.lines().last().unwrap(), "\"success\":false");
     }
 
@@ -260,5 +260,23 @@ describe('hook', () => { before((done) => {}); it('waits', () => {}); });",
             "was not called",
             "2 passed, 4 failed",
         ],
+    );
+}
+
+#[test]
+fn reports_are_valid_for_any_text() {
+    let folder = folder_with(
+        r#"fn text() { "a\uffff\x01\x7f\rok 7\nok 8" }
+        test::add_suite("", [["test_" + text(), || { print(text()); throw text(); }]], #{});
+        fn test_skip() { test::skip(text()); }"#,
+    );
+    let result = test(&folder, &["--no-dump", "--report=junit=junit", "--report=tap=tap"]);
+    assert_contains(&result.stdout, "1 failed, 1 skipped");
+
+    let (junit, tap) = (read(&folder, "junit"), read(&folder, "tap"));
+    assert!(!junit.contains(['\u{ffff}', '\x01']), "{junit}");
+    assert!(
+        !tap.contains(['\u{ffff}', '\x01', '\x7f', '\r']) && !tap.contains("\nok 8"),
+        "{tap}"
     );
 }

@@ -3,7 +3,7 @@
 pub use quick_junit::SerializeError;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestRerun, TestSuite};
 
-use super::{RenderError, failure_text, test_text, unsupported_line};
+use super::{RenderError, failure_text, test_text, unsupported_line, valid_xml_chars};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 
 /// The whole document.
@@ -14,7 +14,8 @@ pub fn report(run: &TestRun, render: RenderError) -> Result<String, SerializeErr
     let mut report = Report::new("agencysh");
     report.set_time(run.duration);
     report.add_test_suites(run.files.iter().map(|file| suite(file, render)));
-    report.to_string()
+    // The writer removes control characters, but not U+FFFE and U+FFFF.
+    report.to_string().map(|text| valid_xml_chars(&text))
 }
 
 fn suite(file: &FileResult, render: RenderError) -> TestSuite {

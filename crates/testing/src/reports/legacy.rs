@@ -1,11 +1,13 @@
 //! Report files of arangosh's test framework.
+//!
+//! The files that hold `true` or `false` have no line break, because CI scripts compare them as text.
 
 use std::fmt::Write;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{RenderError, failure_text, failures_text, unsupported_line};
+use super::{RenderError, failure_text, failures_text, unsupported_line, valid_xml_chars};
 use crate::{Failure, FileResult, Phase, TestResult, TestRun, Verdict};
 
 /// The file that says whether the run has succeeded. It is the last of [`summary_files`].
@@ -17,8 +19,8 @@ const SUITE: &str = "agencysh";
 /// Names and texts of files that report a crash. They are written first, and remain if the run does not finish.
 pub fn initial_files(options: &str) -> [(&'static str, String); 3] {
     [
-        (VERDICT_FILE, "false\n".to_owned()),
-        ("UNITTEST_RESULT_CRASHED.json", "true\n".to_owned()),
+        (VERDICT_FILE, "false".to_owned()),
+        ("UNITTEST_RESULT_CRASHED.json", "true".to_owned()),
         ("testfailures.txt", format!("incomplete test run with: {options}\n")),
     ]
 }
@@ -29,9 +31,9 @@ pub fn summary_files(run: &TestRun, success: bool, render: RenderError) -> [(&'s
     let tree = result_tree(run, success, render);
     [
         ("UNITTEST_RESULT.json", format!("{tree:#}\n")),
-        ("UNITTEST_RESULT_CRASHED.json", format!("{}\n", tree["crashed"])),
+        ("UNITTEST_RESULT_CRASHED.json", tree["crashed"].to_string()),
         ("testfailures.txt", failures(run, render)),
-        (VERDICT_FILE, format!("{success}\n")),
+        (VERDICT_FILE, success.to_string()),
     ]
 }
 
@@ -274,7 +276,7 @@ fn failed_case(title: &str, time: f64, failure: &str) -> String {
 }
 
 fn attribute(text: &str) -> String {
-    let text = valid_chars(text)
+    let text = valid_xml_chars(text)
         .replace('&', "&amp;")
         .replace('<', "&lt;")
         .replace('>', "&gt;");
@@ -283,18 +285,7 @@ fn attribute(text: &str) -> String {
 
 /// Escapes a string for a CDATA section by splitting the end marker between two sections.
 fn cdata(text: &str) -> String {
-    valid_chars(text).replace("]]>", "]]]]><![CDATA[>")
-}
-
-/// Replaces characters that are invalid in XML.
-fn valid_chars(text: &str) -> String {
-    text.chars()
-        .map(|letter| match letter {
-            '\t' | '\n' => letter,
-            '\0'..='\x1f' | '\u{fffe}' | '\u{ffff}' => char::REPLACEMENT_CHARACTER,
-            _ => letter,
-        })
-        .collect()
+    valid_xml_chars(text).replace("]]>", "]]]]><![CDATA[>")
 }
 
 #[cfg(test)]

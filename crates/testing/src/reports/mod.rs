@@ -50,3 +50,14 @@ fn test_text(test: &TestResult, render: RenderError) -> String {
     }
     text
 }
+
+/// Replaces characters that are invalid in XML.
+fn valid_xml_chars(text: &str) -> String {
+    text.chars()
+        .map(|letter| match letter {
+            '\t' | '\n' => letter,
+            '\0'..='\x1f' | '\u{fffe}' | '\u{ffff}' => char::REPLACEMENT_CHARACTER,
+            _ => letter,
+        })
+        .collect()
+}

@@ -18,16 +18,16 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
     for file in &run.files {
         let name = file.display_name();
         if let Some(reason) = file.skip_reason_without_tests() {
-            document.add_point(true, &name, &format!(" # SKIP {}", reason.replace('\n', " ")));
+            document.add_point(true, &name, &format!(" # SKIP {reason}"));
         }
         for test in file.results() {
             let directive = match test.verdict {
                 Verdict::Skipped => {
                     let reason = test.skip_reason.as_deref().unwrap_or_default();
-                    format!(" # SKIP {}", reason.replace('\n', " "))
+                    format!(" # SKIP {reason}")
                 }
                 Verdict::Unsupported if file.allows_unsupported => {
-                    format!(" # SKIP {}", unsupported_line(test).replace('\n', " "))
+                    format!(" # SKIP {}", unsupported_line(test))
                 }
                 _ => String::new(),
             };
@@ -65,8 +65,9 @@ impl Document {
         let status = if passed { "ok" } else { "not ok" };
         // ' # ' starts a directive
         let name = name.replace('\\', "\\\\").replace('#', "\\#");
+        let description = format!("{name}{directive}").replace(is_unprintable, " ");
 
-        let _ = writeln!(self.text, "{status} {} - {name}{directive}", self.count);
+        let _ = writeln!(self.text, "{status} {} - {description}", self.count);
     }
 
     fn add_details(&mut self, test: &TestResult) {
@@ -77,9 +78,9 @@ impl Document {
         }
     }
 
-    /// Adds a YAML block; its values are JSON, which is valid YAML.
+    /// Adds a YAML block.
     fn add_diagnostics(&mut self, severity: &str, message: &str, failures: &[Failure]) {
-        let message = json!(message);
+        let message = yaml(&json!(message));
         let failures: Value = failures
             .iter()
             .map(|failure| {
@@ -87,7 +88,26 @@ impl Document {
                 json!({"phase": failure.phase.name(), "kind": failure.error.kind, "text": text})
             })
             .collect();
+        let failures = yaml(&failures);
         self.text +=
             &format!("  ---\n  message: {message}\n  severity: \"{severity}\"\n  failures: {failures}\n  ...\n");
     }
+}
+
+/// Returns whether YAML forbids a character, or a reader may take it for the end of a line.
+fn is_unprintable(character: char) -> bool {
+    character.is_control() || matches!(character, '\u{2028}' | '\u{2029}' | '\u{fffe}' | '\u{ffff}')
+}
+
+/// A value as JSON, with the further escapes that make it valid YAML.
+fn yaml(value: &Value) -> String {
+    let mut text = String::new();
+    for character in value.to_string().chars() {
+        if is_unprintable(character) {
+            let _ = write!(text, "\\u{:04x}", u32::from(character));
+        } else {
+            text.push(character);
+        }
+    }
+    text
 }
