@@ -304,3 +304,25 @@ fn servers_of_another_program_get_cluster_options() {
         result.stdout
     );
 }
+
+#[test]
+fn a_blocked_report_does_not_outlast_the_deadline() {
+    let folder = Folder::new();
+    let script = r#"fn test_a() { for line in 0..5000 { print("more than the buffer of a pipe holds"); } }"#;
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+    nix::unistd::mkfifo(&folder.path().join("pipe"), nix::sys::stat::Mode::S_IRWXU).unwrap();
+
+    let children = ["junit=pipe", "jsonl=pipe", "junit", "jsonl"].map(|report| {
+        Command::new(env!("CARGO_BIN_EXE_agencysh"))
+            .current_dir(folder.path())
+            .args(["test", "--no-dump", "--deadline=2", "--report", report])
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .spawn()
+            .unwrap()
+    });
+    for mut child in children {
+        wait_until("end of the run", || child.try_wait().unwrap().is_some());
+        assert_eq!(child.wait().unwrap().code(), Some(124));
+    }
+}

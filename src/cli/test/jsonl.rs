@@ -3,73 +3,87 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::PathBuf;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use agencysh_natives::NativeContext;
 use agencysh_os::{atomic_file, lock};
 use agencysh_testing::reports::jsonl;
 
 use super::report::{ReportError, ReportOption, create_folder_of};
-use crate::cli::output;
+use super::write_limit::WriteLimit;
 use crate::host::testing::{Event, Observer, TestRun};
 
 /// Writes events to a file or stdout.
-#[derive(Default)]
 pub(super) struct JsonLines {
     /// `None` for stdout.
-    file: Option<(PathBuf, File)>,
-    /// The first write error. Nothing is written after it, so that a report with a gap does not look complete.
-    error: Mutex<Option<io::Error>>,
+    file: Option<ReportFile>,
+    limit: WriteLimit,
+}
+
+struct ReportFile {
+    path: PathBuf,
+    /// The first error replaces the file, so that a report with a gap does not look complete.
+    state: Mutex<io::Result<Arc<File>>>,
 }
 
 impl JsonLines {
     /// Creates the file of the option.
-    pub(super) fn open(option: &ReportOption, restrictions: &NativeContext) -> Result<Self, ReportError> {
-        let Some(path) = &option.file else {
-            return Ok(Self::default());
+    pub(super) fn open(
+        option: &ReportOption,
+        restrictions: &NativeContext,
+        limit: WriteLimit,
+    ) -> Result<Self, ReportError> {
+        let Some(path) = option.file.clone() else {
+            return Ok(Self { file: None, limit });
         };
 
-        let file = create_folder_of(path, restrictions).and_then(|()| atomic_file::open_output(path));
-        let file = file.map_err(|error| ReportError::File {
-            path: path.clone(),
-            error,
-        })?;
+        let target = path.clone();
+        let open = move || atomic_file::open_output(&target).map(Arc::new);
+        let state = match create_folder_of(&path, restrictions).and_then(|()| limit.run(open)) {
+            // A timeout is no usage error: the run ends like any stopped run, with its other reports.
+            Err(error) if error.kind() != io::ErrorKind::TimedOut => return Err(ReportError::File { path, error }),
+            opened => Mutex::new(opened),
+        };
         Ok(Self {
-            file: Some((path.clone(), file)),
-            error: Mutex::default(),
+            file: Some(ReportFile { path, state }),
+            limit,
         })
     }
 
-    fn write(&self, text: &str) {
-        let Some(mut file) = self.file.as_ref().map(|(_, file)| file) else {
-            return output::write(text);
+    fn write(&self, text: String) {
+        let Some(report) = &self.file else {
+            return self.limit.print(&text);
         };
 
-        let mut error = lock(&self.error);
-        if error.is_none() {
-            *error = file.write_all(text.as_bytes()).err();
+        let mut state = lock(&report.state);
+        let Ok(file) = state.as_ref().map(Arc::clone) else {
+            return;
+        };
+        if let Err(error) = self.limit.run(move || (&*file).write_all(text.as_bytes())) {
+            *state = Err(error);
         }
     }
 
     /// Writes the last line, with the totals. Fails if any line could not be written.
-    pub(super) fn end(&self, run: &TestRun, success: bool) -> Result<(), ReportError> {
-        self.write(&jsonl::last_line(run, success));
-        let Some((path, file)) = &self.file else { return Ok(()) };
-
-        let written = match lock(&self.error).take() {
-            Some(error) => Err(error),
-            None if file.metadata().is_ok_and(|metadata| metadata.is_file()) => file.sync_all(),
-            None => Ok(()),
+    pub(super) fn end(self, run: &TestRun, success: bool) -> Result<(), ReportError> {
+        self.write(jsonl::last_line(run, success));
+        let Some(ReportFile { path, state }) = self.file else {
+            return Ok(());
         };
-        written.map_err(|error| ReportError::File {
-            path: path.clone(),
-            error,
-        })
+
+        let written = self.limit.run(move || {
+            let file = state.into_inner().unwrap_or_else(PoisonError::into_inner)?;
+            if file.metadata()?.is_file() {
+                file.sync_all()?;
+            }
+            Ok(())
+        });
+        written.map_err(|error| ReportError::File { path, error })
     }
 }
 
 impl Observer for JsonLines {
     fn on_event(&self, event: Event<'_>) {
-        self.write(&jsonl::line(event));
+        self.write(jsonl::line(event));
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! * `options`, `paths`: the command line
 //! * `text`, `progress`, `repeat`, `list`: readable output; `report`, `jsonl`: where the machine-readable reports go
+//! * `write_limit`: ends writes that block
 //! * `last_failed`: the tests for `--failed`; `keep`: the clusters for `--keep`
 
 mod jsonl;
@@ -14,6 +15,7 @@ mod progress;
 mod repeat;
 mod report;
 mod text;
+mod write_limit;
 
 use std::path::{Path, PathBuf};
 
@@ -31,6 +33,7 @@ use paths::TestPaths;
 use repeat::RepeatCommand;
 use report::{ReportError, ReportFormat};
 use text::TextReport;
+use write_limit::WriteLimit;
 
 pub(super) use options::TestArgs;
 
@@ -134,7 +137,8 @@ fn run_files(
         return Ok(ExitCode::FAILED);
     }
 
-    let reports = begin_reports(options, args, paths, restrictions)?;
+    let limit = WriteLimit { ends_at };
+    let reports = begin_reports(options, args, paths, restrictions, limit)?;
     let run = reports.text.with_progress(|| runner.run(files, selection, &reports));
 
     let missing = match run.stopped {
@@ -147,12 +151,12 @@ fn run_files(
         code => code,
     };
 
-    let problems = write_reports(args, &reports.jsonl, &run, code == ExitCode::OK, restrictions);
+    let problems = write_reports(args, reports.jsonl, &run, code == ExitCode::OK, restrictions, limit);
     let updated = last_failed::update(&args.output_directory, &run, restrictions);
 
     reports.text.summary(&run);
     for problem in &problems {
-        output::eprintln(&format!("error: cannot write a report: {}", with_causes(problem)));
+        limit.eprintln(&format!("error: cannot write a report: {}", with_causes(problem)));
     }
     if let Err(error) = updated {
         let message = "cannot save the list of failed tests for --failed";
@@ -162,7 +166,7 @@ fn run_files(
 
     keep::wait(&run, ends_at);
     Ok(match code {
-        ExitCode::OK if !problems.is_empty() => ExitCode::FAILED,
+        ExitCode::OK if !problems.is_empty() => limit.exit_code().unwrap_or(ExitCode::FAILED),
         code => code,
     })
 }
@@ -173,6 +177,7 @@ fn begin_reports(
     args: &TestArgs,
     paths: &TestPaths,
     restrictions: &NativeContext,
+    limit: WriteLimit,
 ) -> CommandResult<LiveReports> {
     let argv = secrets::masked_arguments();
     if let Some(folder) = &args.legacy_reports {
@@ -181,25 +186,28 @@ fn begin_reports(
     }
 
     let jsonl = args.report.iter().filter(|report| report.format == ReportFormat::Jsonl);
-    let jsonl: Result<Vec<JsonLines>, _> = jsonl.map(|report| JsonLines::open(report, restrictions)).collect();
+    let jsonl: Result<Vec<JsonLines>, _> = jsonl
+        .map(|report| JsonLines::open(report, restrictions, limit))
+        .collect();
     let jsonl = jsonl.map_err(|problem| UsageError::option("--report", problem))?;
 
     // a report on stdout must not be mixed with readable text
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
     let repeat = RepeatCommand::new(argv, args, args.failed || paths.names_tests(), options.connection.seed);
-    let text = TextReport::new(options, args, repeat, to_stderr);
+    let text = TextReport::new(options, args, repeat, to_stderr, limit);
     Ok(LiveReports { text, jsonl })
 }
 
 /// Writes the reports of a finished run, and returns an error for each that fails.
 fn write_reports(
     args: &TestArgs,
-    jsonl: &[JsonLines],
+    jsonl: Vec<JsonLines>,
     run: &TestRun,
     success: bool,
     restrictions: &NativeContext,
+    limit: WriteLimit,
 ) -> Vec<ReportError> {
-    let written = args.report.iter().map(|report| report.write(run, restrictions));
+    let written = args.report.iter().map(|report| report.write(run, restrictions, limit));
     let mut problems: Vec<ReportError> = written.filter_map(Result::err).collect();
 
     // A missing report fails the run, so reports that state the overall result are written last.

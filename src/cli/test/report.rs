@@ -9,7 +9,8 @@ use agencysh_os::atomic_file;
 use agencysh_testing::reports::{github, junit, legacy, tap};
 use clap::ValueEnum;
 
-use crate::cli::{Reporter, output};
+use super::write_limit::WriteLimit;
+use crate::cli::Reporter;
 use crate::host::ScriptError;
 use crate::host::testing::TestRun;
 
@@ -68,7 +69,12 @@ impl FromStr for ReportOption {
 
 impl ReportOption {
     /// Writes the report of a finished run.
-    pub(super) fn write(&self, run: &TestRun, restrictions: &NativeContext) -> Result<(), ReportError> {
+    pub(super) fn write(
+        &self,
+        run: &TestRun,
+        restrictions: &NativeContext,
+        limit: WriteLimit,
+    ) -> Result<(), ReportError> {
         let text = match self.format {
             ReportFormat::Junit => junit::report(run, render)?,
             ReportFormat::Tap => tap::report(run, render),
@@ -76,11 +82,13 @@ impl ReportOption {
             ReportFormat::Jsonl => return Ok(()),
         };
         let Some(file) = &self.file else {
-            output::write(&text);
+            limit.print(&text);
             return Ok(());
         };
 
-        let written = create_folder_of(file, restrictions).and_then(|()| atomic_file::write_output(file, text));
+        let target = file.clone();
+        let write = move || atomic_file::write_output(&target, text);
+        let written = create_folder_of(file, restrictions).and_then(|()| limit.run(write));
         written.map_err(|error| ReportError::File {
             path: file.clone(),
             error,

@@ -12,6 +12,7 @@ use agencysh_os::lock;
 use super::TestArgs;
 use super::progress::Progress;
 use super::repeat::RepeatCommand;
+use super::write_limit::WriteLimit;
 use crate::cli::output::{ansi, plural};
 use crate::cli::{GlobalOptions, Reporter, output};
 use crate::host::testing::{Event, Failure, FileResult, Observer, StopReason, TestResult, TestRun, Timeline, Verdict};
@@ -35,12 +36,19 @@ pub(super) struct TextReport {
     repeat: RepeatCommand,
     /// Set when another report uses stdout.
     to_stderr: bool,
+    limit: WriteLimit,
     /// This lock also keeps the lines of parallel files from being interleaved.
     progress: Mutex<Progress>,
 }
 
 impl TextReport {
-    pub(super) fn new(options: &GlobalOptions, args: &TestArgs, repeat: RepeatCommand, to_stderr: bool) -> Self {
+    pub(super) fn new(
+        options: &GlobalOptions,
+        args: &TestArgs,
+        repeat: RepeatCommand,
+        to_stderr: bool,
+        limit: WriteLimit,
+    ) -> Self {
         let is_colored = if to_stderr {
             options.colors_stderr()
         } else {
@@ -52,6 +60,7 @@ impl TextReport {
             show_output: args.show_output,
             repeat,
             to_stderr,
+            limit,
             progress: Mutex::default(),
         }
     }
@@ -86,9 +95,9 @@ impl TextReport {
             return;
         };
         if self.to_stderr {
-            output::eprintln(without_newline);
+            self.limit.eprintln(without_newline);
         } else {
-            output::write(text);
+            self.limit.print(text);
         }
     }
 
