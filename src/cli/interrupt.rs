@@ -42,15 +42,25 @@ pub(super) fn is_pressed() -> bool {
 
 /// Makes Ctrl-C interrupt the scripts of a host.
 pub(super) fn on_ctrl_c(handle: InterruptHandle) {
+    let second = handle.clone();
+    on_ctrl_c_with_cleanups(move || handle.interrupt(), move || second.abort_cleanup());
+}
+
+/// Sets the handlers for the first and the second Ctrl-C. The second exits unless `abort_cleanups` returns true.
+pub(super) fn on_ctrl_c_with_cleanups(
+    interrupt: impl Fn() + Send + 'static,
+    abort_cleanups: impl Fn() -> bool + Send + 'static,
+) {
     let has_interrupted = AtomicBool::new(false);
     on_signal(move |_| {
         if !EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
             has_interrupted.store(true, Ordering::SeqCst);
-            handle.interrupt();
-        } else if has_interrupted.swap(false, Ordering::SeqCst) && handle.stop_reason().is_none() {
-            // A cleanup is running. If it ends rather than the process, its error says what it leaves behind.
-            handle.abort();
-        } else {
+            return interrupt();
+        }
+
+        // If a cleanup ends rather than the process, its error says what it leaves behind.
+        let has_aborted = has_interrupted.swap(false, Ordering::SeqCst) && abort_cleanups();
+        if !has_aborted {
             exit_interrupted();
         }
     });
@@ -71,12 +81,7 @@ pub(super) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
 
 /// Sets the handler for the first Ctrl-C; the second Ctrl-C exits the process.
 pub(super) fn on_first_ctrl_c(handler: impl Fn() + Send + 'static) {
-    on_signal(move |_| {
-        if EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
-            exit_interrupted();
-        }
-        handler();
-    });
+    on_ctrl_c_with_cleanups(handler, || false);
 }
 
 fn exit_interrupted() -> ! {

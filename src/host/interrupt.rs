@@ -48,6 +48,16 @@ impl InterruptHandle {
         lock(&self.test_runs).retain(|known| !Arc::ptr_eq(&known.0, &run.0));
     }
 
+    /// After [`Self::interrupt`], ends a cleanup that is still running. Returns whether there was one.
+    #[cfg(feature = "cli")]
+    pub(crate) fn abort_cleanup(&self) -> bool {
+        let is_cleaning_up = self.stop_reason().is_none();
+        if is_cleaning_up {
+            self.abort();
+        }
+        is_cleaning_up
+    }
+
     /// Why the current run has to end, if it has to.
     #[cfg(feature = "cli")]
     pub(crate) fn stop_reason(&self) -> Option<Stop> {
@@ -73,6 +83,16 @@ impl TestRunCancelHandle {
             .iter()
             .filter_map(Weak::upgrade)
             .for_each(|host| host.interrupt());
+    }
+
+    /// After [`Self::cancel`], ends the cleanups that are still running. Returns whether there was one.
+    #[cfg(feature = "cli")]
+    pub(crate) fn abort_cleanups(&self) -> bool {
+        let mut has_aborted = false;
+        for host in lock(&self.0.hosts).iter().filter_map(Weak::upgrade) {
+            has_aborted |= host.abort_cleanup();
+        }
+        has_aborted
     }
 
     /// Returns whether the run has been cancelled.

@@ -326,3 +326,26 @@ fn a_blocked_report_does_not_outlast_the_deadline() {
         assert_eq!(child.wait().unwrap().code(), Some(124));
     }
 }
+
+#[test]
+fn a_second_signal_ends_a_cleanup_and_says_what_is_left_behind() {
+    let folder = Folder::new();
+    let script = r#"fn hang(step) { fs::write(step, ""); loop {} }
+        fn test_a() { errors::finally(|| hang("action"), || hang("cleanup"), #{ left_behind: "it " + "stays" }); }"#;
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+    let child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
+        .current_dir(folder.path())
+        .args(["test", "--no-dump"])
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+
+    for step in ["action", "cleanup"] {
+        wait_until(step, || folder.path().join(step).exists());
+        kill(pid_of(&child), Signal::SIGTERM).unwrap();
+    }
+
+    let output = child.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(130));
+    assert_contains(&String::from_utf8_lossy(&output.stdout), "it stays");
+}

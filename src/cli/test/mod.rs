@@ -109,8 +109,8 @@ fn run_files(
     }
 
     let cancel = runner.cancel_handle();
-    let handler = cancel.clone();
-    interrupt::on_first_ctrl_c(move || handler.cancel());
+    let (first, second) = (cancel.clone(), cancel.clone());
+    interrupt::on_ctrl_c_with_cleanups(move || first.cancel(), move || second.abort_cleanups());
     // with --watch, Ctrl-C may have come between two runs
     if interrupt::is_pressed() {
         cancel.cancel();
