@@ -168,6 +168,22 @@ fn only_what_came_before_a_failure_makes_a_test_unsupported() {
         ),
         ("fn test_a() { assert::soft(|| assert(false)); inert(1); }", 1),
         ("fn test_a() { CLEANUP }", 1),
+        (
+            "fn test_a() { try { assert::equal(1, 2); } catch (e) { inert(1); throw e; } }",
+            1,
+        ),
+        (
+            "fn test_a() { try { js::assert_equal(1, 2); } catch (e) { e = js::caught(e); inert(1); throw e; } }",
+            1,
+        ),
+        (
+            "fn test_a() { js::finally(|| { throw js::object(#{ a: 1 }); }, || inert(1)); }",
+            1,
+        ),
+        (
+            "fn test_a() { try { assert(false); } catch {} inert(1); assert(false); }",
+            8,
+        ),
         ("fn test_a() { errors::finally(|| [][1], || inert(1)); }", 1),
         ("fn test_a() {} fn set_up_all() { CLEANUP }", 1),
         ("fn test_a() {} fn tear_down_all() { CLEANUP }", 1),

@@ -193,6 +193,8 @@ pub mod natives {
     /// assert(js::instance_of(error, "TypeError"));
     /// ```
     fn caught(ctx: &Call, error: Dynamic) -> Result {
+        crate::function::report_caught_assertion(ctx, &error)?;
+
         let map = error.read_lock::<Map>().map(|map| map.clone()).unwrap_or_default();
         let text = |key: &str| map.get(key).and_then(|text| text.clone().into_string().ok());
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use agencysh_macros::natives;
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::link::LinkedFunction;
-use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Module};
+use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Map, Module};
 
 use crate::class::{Class, call_built_in_class};
 use crate::coercion::{function_name, to_integer, to_string, type_of};
@@ -114,6 +114,22 @@ impl FinallyHook {
             _ => cleanup(),
         }
     }
+}
+
+/// Shows a failed assertion to the [`FinallyHook`], since the `catch` block may clean up and throw it again.
+pub(crate) fn report_caught_assertion(ctx: &Call, thrown: &Dynamic) -> Result<()> {
+    let kind = match JsObject::of(thrown) {
+        Some(object) => object.own_property("kind"),
+        None => thrown.read_lock::<Map>().and_then(|map| map.get("kind").cloned()),
+    };
+    let kind = kind.and_then(|kind| kind.into_string().ok()).unwrap_or_default();
+    if !kind.starts_with("assert.") {
+        return Ok(());
+    }
+
+    let run = crate::run_of(ctx)?;
+    let error = EvalAltResult::ErrorRuntime(thrown.clone(), ctx.call_position());
+    FinallyHook::call(&run, &Err(error.into()), &|| Ok(Dynamic::UNIT)).map(drop)
 }
 
 fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {

@@ -14,6 +14,8 @@ use std::any::TypeId;
 use agencysh_runtime::prelude::*;
 use rhai::Module;
 
+use crate::test::failure_order::note_assertion;
+
 /// An optional message that precedes the description of the failure.
 type Message = Option<ImmutableString>;
 
@@ -51,10 +53,12 @@ impl Failure {
 
 /// Finishes the assertion that `ctx` is calling, and throws its failure if there is one.
 fn conclude(ctx: &Call, message: Message, failure: Option<Failure>) -> Result<()> {
-    match failure {
-        Some(failure) => Err(failure.into_error(ctx.fn_name(), message.as_deref())),
-        None => Ok(()),
-    }
+    let Some(failure) = failure else { return Ok(()) };
+
+    let run = crate::NativeContext::of(ctx)?;
+    let error = failure.into_error(ctx.fn_name(), message.as_deref());
+    note_assertion(&run, error.message());
+    Err(error)
 }
 
 /// Adds `assert(condition, message?)`.
@@ -69,7 +73,9 @@ pub(crate) fn register_assert(module: &mut Module) {
                     return Ok(());
                 };
                 let message = values.get(1).map(ToString::to_string);
-                Err(failure.into_error("is_true", message.as_deref()))
+                let error = failure.into_error("is_true", message.as_deref());
+                note_assertion(run, error.message());
+                Err(error)
             })
         });
     }

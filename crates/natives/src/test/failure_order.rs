@@ -1,6 +1,6 @@
 //! Finds out whether code failed before it asked the emulator for an unsupported feature. Such a failure counts.
 //!
-//! The runner sees an error only when the code has ended, so soft checks and `finally` blocks are observed here.
+//! The runner sees an error only when the code has ended, so assertions and `finally` blocks are observed here.
 
 use std::sync::Mutex;
 
@@ -8,13 +8,13 @@ use agencysh_js::FinallyHook;
 use agencysh_os::lock;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::{EngineError, EngineResult, NativeContext, into_plain};
-use rhai::{Dynamic, EvalAltResult};
+use rhai::{Dynamic, EvalAltResult, Map};
 
 use super::SKIPPED_KIND;
 use crate::cluster::Clusters;
 use crate::errors::natives::normalize;
 
-/// The last error that entered a `finally` block while nothing was unsupported. The script may yet catch it.
+/// The last error that was observed while nothing was unsupported. The script may yet catch it.
 #[derive(Default)]
 struct EarlyError(Mutex<Vec<Fingerprint>>);
 
@@ -23,7 +23,7 @@ struct EarlyError(Mutex<Vec<Fingerprint>>);
 enum Fingerprint {
     /// The message of a thrown value.
     Message(String),
-    /// The kind of one of Rhai's own errors, whose messages are rewritten.
+    /// The kind of an error whose message is written later: one of Rhai's own, or a thrown map or array.
     Kind(String),
     /// An error that certainly ends the code, such as a timeout.
     Uncatchable,
@@ -34,8 +34,16 @@ impl Fingerprint {
     fn of(error: &EvalAltResult) -> Option<Self> {
         match error.unwrap_inner() {
             EvalAltResult::ErrorRuntime(thrown, _) => {
-                let error = normalize(into_plain(thrown.flatten_clone()));
+                let thrown = into_plain(thrown.flatten_clone());
+                let lacks_message = thrown
+                    .read_lock::<Map>()
+                    .map_or(thrown.is_array(), |map| !map.contains_key("message"));
+
+                let error = normalize(thrown);
                 let text = |key: &str| error.get(key).map(Dynamic::to_string).unwrap_or_default();
+                if lacks_message {
+                    return Some(Self::Kind(text("kind")));
+                }
                 (text("kind") != SKIPPED_KIND).then(|| Self::Message(text("message")))
             }
             other if other.is_catchable() => Some(Self::Kind(EngineError::kind_of(&other.to_string()).into())),
@@ -73,6 +81,22 @@ pub(super) fn unsupported_so_far(run: &NativeContext) -> Vec<String> {
         agencysh_client::unsupported::add(&run.control, entry.clone());
     }
     entries
+}
+
+/// Notes that an assertion has just failed. The script may catch the error, clean up, and throw it again.
+pub(crate) fn note_assertion(run: &NativeContext, message: &str) {
+    if run.extension::<FinallyHook>().0.get().is_none() {
+        return;
+    }
+
+    let error = Fingerprint::Message(message.to_owned());
+    let early = run.extension::<EarlyError>();
+    if unsupported_so_far(run).is_empty() {
+        *lock(&early.0) = vec![error];
+    } else {
+        // This is a new error, even if an early one had the same message.
+        lock(&early.0).retain(|known| *known != error);
+    }
 }
 
 fn around_finally(
