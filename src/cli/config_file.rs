@@ -25,8 +25,9 @@ pub(super) enum ConfigFileError {
     Unreadable { file: PathBuf, error: io::Error },
     #[error("configuration files include each other too deeply: '{}'", .file.display())]
     TooManyIncludes { file: PathBuf },
-    #[error("{}:{line}: expected [section], NAME = VALUE, @include FILE or a comment, not '{text}'", .file.display())]
-    MalformedLine { file: PathBuf, line: usize, text: String },
+    // The line is not quoted, because it may be meant to give a password.
+    #[error("{}:{line}: expected [section], NAME = VALUE, @include FILE or a comment", .file.display())]
+    MalformedLine { file: PathBuf, line: usize },
     #[error("{}:{line}: there is no option '{name}'{hint}", .file.display())]
     UnknownOption {
         file: PathBuf,
@@ -96,7 +97,6 @@ impl ConfigFiles {
                 return Err(ConfigFileError::MalformedLine {
                     file: path.to_owned(),
                     line: number,
-                    text: line.to_owned(),
                 });
             };
             let name = match name.trim() {

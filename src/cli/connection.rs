@@ -277,7 +277,7 @@ impl ConnectionArgs {
     /// Members of `env::options()` that describe the connection; no secrets.
     pub(super) fn to_json(&self) -> serde_json::Value {
         serde_json::json!({
-            "endpoint": self.endpoint,
+            "endpoint": self.endpoint.iter().map(|url| without_credentials(url, true)).collect::<Vec<_>>(),
             "topology": self.topology,
             "embedded": self.embedded.map(servers_json),
             "simulated": self.simulated.map(servers_json),
@@ -409,7 +409,7 @@ impl ConnectionArgs {
             }
             Target::Running { .. } => {
                 let given = self.endpoints().and_then(|(_, all)| all.into_iter().next());
-                summary.endpoint = given.map(|endpoint| endpoint.trim().to_owned());
+                summary.endpoint = given.map(|endpoint| without_credentials(endpoint.trim(), true));
                 summary.exists = true;
             }
             _ => {}

@@ -306,7 +306,7 @@ fn parse_and_run(command: &mut clap::Command, argv: Vec<OsString>) -> clap::erro
 /// Prints an error of the command line, the help or the version, and returns the exit code.
 fn print_clap_error(error: &clap::Error) -> ExitCode {
     let code = ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
-    match error.print() {
+    match secrets::print_masked(error) {
         // The user asked for the help, and it could not be written.
         Err(lost) if code == ExitCode::OK && lost.kind() != ErrorKind::BrokenPipe => ExitCode::FAILED,
         _ => code,

@@ -4,6 +4,7 @@
 
 use std::fmt::Display;
 
+use agencysh_logging::secrets::mask;
 use agencysh_natives::{escape_control_characters, escape_within_lines, with_causes};
 use agencysh_runtime::difference::without_middle;
 use agencysh_runtime::script::FoldedFrame;
@@ -50,7 +51,7 @@ impl Reporter {
     pub(super) fn without_location(&self, error: &HostError, hint: Option<&str>) {
         let help = hint.map(|hint| Level::HELP.message(hint));
         self.show(&[Level::ERROR
-            .primary_title(escape_within_lines(&with_causes(error)))
+            .primary_title(escape_within_lines(&mask(&with_causes(error))))
             .id(error.kind().to_owned())
             .elements(help)]);
     }
@@ -68,6 +69,7 @@ impl Reporter {
     }
 
     fn render_escaped(&self, error: &ScriptError, escape: fn(&str) -> String, calls: Calls) -> String {
+        let error = &error.clone().without_secrets();
         let message = escape(&error.message);
 
         // The differences that an assertion lists are printed below its source line.
@@ -107,7 +109,7 @@ impl Reporter {
     /// Prints an error in the command line.
     pub(super) fn usage_error(&self, error: &dyn Display) {
         let group = Level::ERROR
-            .primary_title(error.to_string())
+            .primary_title(mask(&error.to_string()))
             .element(Level::HELP.message("`agencysh help options` lists the shared options"));
         self.show(&[group]);
     }
@@ -115,7 +117,9 @@ impl Reporter {
     /// Prints an error message.
     pub(super) fn message(&self, message: &str, hint: Option<&str>) {
         let help = hint.map(|hint| Level::HELP.message(hint));
-        self.show(&[Level::ERROR.primary_title(escape_within_lines(message)).elements(help)]);
+        self.show(&[Level::ERROR
+            .primary_title(escape_within_lines(&mask(message)))
+            .elements(help)]);
     }
 
     fn show(&self, groups: &[Group<'_>]) {

@@ -107,7 +107,7 @@ pub(super) fn run_words(host: &Host, reporter: &Reporter, name: &str, words: Vec
 /// Prints the help of a command in the REPL, or an error in its arguments, and returns the exit code.
 pub(super) fn report_usage(error: &clap::Error) -> ExitCode {
     // a closed output is not an error
-    let _ = error.print();
+    let _ = super::secrets::print_masked(error);
     if error.use_stderr() {
         ExitCode::USAGE
     } else {

@@ -1,12 +1,9 @@
 //! The command line without its secrets, for output that ends up in the log of a CI system.
 
-use agencysh_client::http::mask_credentials;
+use agencysh_logging::secrets::{self, MASK, has_secret_value, mask_endpoint};
 
 use super::argv::split_option;
 use super::config_file::ConfigFiles;
-
-/// Options whose value is a secret.
-const SECRET_OPTIONS: [&str; 3] = ["--server.password", "--jwt-token", "--server.jwt-token"];
 
 /// Options whose value is a URL, even if it has no scheme.
 const ENDPOINT_OPTIONS: [&str; 2] = ["--endpoint", "--server.endpoint"];
@@ -14,13 +11,21 @@ const ENDPOINT_OPTIONS: [&str; 2] = ["--endpoint", "--server.endpoint"];
 const DEFINE: &str = "--define";
 const SERVER_OPTION: &str = "--server-option";
 
-/// Stands for a secret.
-const MASK: &str = "SECRET";
-
 /// The arguments of this process, with their secrets masked.
 pub(super) fn masked_arguments() -> Vec<String> {
     let arguments = std::env::args_os().skip(1);
     mask(arguments.map(|argument| argument.to_string_lossy().into_owned()))
+}
+
+/// Prints the help, or an error that may quote an argument.
+pub(super) fn print_masked(error: &clap::Error) -> std::io::Result<()> {
+    let text = error.to_string();
+    let masked = secrets::mask(&text);
+    if !error.use_stderr() || masked == text {
+        return error.print();
+    }
+    super::output::eprintln(masked.trim_end());
+    Ok(())
 }
 
 fn mask(arguments: impl Iterator<Item = String>) -> Vec<String> {
@@ -34,14 +39,14 @@ fn mask(arguments: impl Iterator<Item = String>) -> Vec<String> {
     for word in &words {
         let option = masked.last().map_or("", String::as_str);
         let is_endpoint = ENDPOINT_OPTIONS.contains(&option);
-        masked.push(if SECRET_OPTIONS.contains(&option) {
+        masked.push(if takes_secret(option) {
             MASK.to_owned()
         } else if option == DEFINE {
             // A configuration file can make any definition a secret, or a part of one.
             format!("{}={MASK}", split_option(word).0)
         } else if option == SERVER_OPTION
             && let Some((name, _)) = word.split_once('=')
-            && (name.ends_with("secret") || name.ends_with("password"))
+            && has_secret_value(name)
         {
             format!("{name}={MASK}")
         } else if is_arangosh_option(option) {
@@ -61,10 +66,15 @@ fn separate_value(argument: String) -> Vec<String> {
     };
 
     let may_hide_secret = value.contains('@') && (is_arangosh_option(option) || ENDPOINT_OPTIONS.contains(&option));
-    if may_hide_secret || [DEFINE, SERVER_OPTION].contains(&option) || SECRET_OPTIONS.contains(&option) {
+    if may_hide_secret || [DEFINE, SERVER_OPTION].contains(&option) || takes_secret(option) {
         return vec![option.to_owned(), value.to_owned()];
     }
     vec![argument]
+}
+
+/// Returns whether a word is an option whose value is a secret. Those that only ask for one take no such value.
+fn takes_secret(word: &str) -> bool {
+    word.starts_with("--") && !word.contains('=') && !word.contains("ask-") && has_secret_value(word)
 }
 
 /// Returns whether a word is an option in arangosh's spelling, in whose value `@NAME@` is replaced.
@@ -75,9 +85,9 @@ fn is_arangosh_option(word: &str) -> bool {
 /// Masks user and password in a word such as `http://root:secret@localhost:8529`.
 pub(super) fn without_credentials(word: &str, is_endpoint: bool) -> String {
     if is_endpoint || word.contains("://") {
-        mask_credentials(word)
+        mask_endpoint(word)
     } else {
-        word.to_owned()
+        secrets::mask(word)
     }
 }
 

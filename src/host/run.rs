@@ -334,7 +334,7 @@ impl Host {
         if !self.builder.uses_cli_option_names {
             hints::replace_option_names(&mut error);
         }
-        error.into()
+        error.without_secrets().into()
     }
 
     pub(super) fn native_error(&self, error: NativeError) -> HostError {
@@ -559,7 +559,7 @@ impl Host {
             (Err(HostError::Script(mut error)), Some(failure)) => {
                 error.message = format!("{}; {failure}", error.message);
                 error.context.insert("cleanup".to_owned(), failure.into());
-                Err(HostError::Script(error))
+                Err(error.without_secrets().into())
             }
             (outcome, _) => outcome,
         }

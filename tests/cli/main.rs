@@ -75,6 +75,7 @@ mod sanitizer_reports;
 mod script_commands;
 mod scripts_page;
 #[cfg(feature = "emulator")]
+mod secrets;
 mod simulation;
 mod support;
 mod terminal;

@@ -7,6 +7,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 use std::sync::Mutex;
 
+use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::argument::wrong_type;
 use agencysh_runtime::prelude::*;
 
@@ -59,12 +60,6 @@ pub(crate) fn inherited_environment(run: &Run) -> BTreeMap<OsString, OsString> {
     let mut environment = run.extension::<Environment>().for_child_processes();
     environment.retain(|name, _| run.can_read_variable(&name.to_string_lossy()));
     environment
-}
-
-fn is_secret(option: &str) -> bool {
-    ["passwd", "password", "secret"]
-        .iter()
-        .any(|word| option.contains(word))
 }
 
 /// Options of the host, for `env::options`.
@@ -244,7 +239,7 @@ pub(super) mod natives {
     /// ```
     fn options(run: &Run) -> Result<Map> {
         let options = run.extension::<HostOptions>();
-        let shown = options.0.iter().filter(|(name, _)| !is_secret(name));
+        let shown = options.0.iter().filter(|(name, _)| !is_secret_name(name));
         Ok(shown
             .map(|(name, value)| (name.as_str().into(), from_json(value.clone())))
             .collect())

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use agencysh_logging::secrets::mask;
+
 use crate::prelude::*;
 use crate::tree::open_tree;
 use crate::{DataHandle, HandleContent, compact};
@@ -27,7 +29,8 @@ pub type Equality<'a> = &'a mut dyn FnMut(&Dynamic, &Dynamic) -> bool;
 
 /// Formats a value on one line, omitting the middle if it is longer than `max_chars` characters.
 pub fn abbreviated(value: &Dynamic, max_chars: usize) -> String {
-    without_middle(&compact(value), max_chars)
+    // A secret could not be recognized once its name has been cut off.
+    without_middle(&mask(&compact(value)), max_chars)
 }
 
 /// Formats a value briefly, so that two fit on one line.

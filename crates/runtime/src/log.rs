@@ -6,6 +6,7 @@ use std::time::SystemTime;
 
 use agencysh_logging::TopicLevels;
 use agencysh_logging::queue::{LogQueue, QueuedLine};
+use agencysh_logging::secrets::mask;
 
 use crate::NativeContext;
 use crate::prelude::*;
@@ -89,7 +90,7 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
 /// Passes one message to the sink, unless the output limit is exceeded.
 fn write_record(run: &Run, sink: &LogFunction, level: LogLevel, topic: &str, message: &Dynamic) {
     let text = message.read_lock::<ImmutableString>().map(|text| text.to_string());
-    let message = text.unwrap_or_else(|| compact(message));
+    let message = mask(&text.unwrap_or_else(|| compact(message)));
     if run.count_output(message.len()) {
         sink(&LogRecord {
             time: run.control.environment().system_now(),
@@ -133,7 +134,7 @@ pub fn log_queued_lines(run: &NativeContext) {
                 time,
                 level,
                 topic: topic.name().to_owned(),
-                message: text,
+                message: mask(&text),
             });
         }
     }

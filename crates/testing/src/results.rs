@@ -102,7 +102,7 @@ impl Failure {
     pub fn new(phase: Phase, error: ScriptError) -> Self {
         Self {
             phase,
-            error,
+            error: error.without_secrets(),
             sections: Vec::new(),
             came_first: false,
         }

@@ -4,6 +4,7 @@ use std::fs::{File, Permissions};
 use std::os::unix::fs::{FileTypeExt, OpenOptionsExt, PermissionsExt};
 use std::path::PathBuf;
 
+use agencysh_logging::secrets::{is_secret_name, mask};
 use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 use rustyline::Editor;
 use rustyline::history::FileHistory;
@@ -17,9 +18,6 @@ use crate::host::Session;
 
 /// Maximum number of entries.
 pub(super) const MAX_ENTRIES: usize = 2000;
-
-/// Entries with these words may contain a secret and are not recorded.
-const SECRET_WORDS: &[&str] = &["secret", "password", "passwd", "token", "jwt"];
 
 /// Shorter secrets would match harmless entries.
 const MIN_SECRET_LENGTH: usize = 4;
@@ -59,8 +57,10 @@ impl History {
 
     /// Appends an entry immediately, as parallel sessions share the file.
     pub(super) fn add(&mut self, editor: &mut Editor<LineHelper, FileHistory>, session: &Session, entry: &str) {
-        let lower = entry.to_lowercase();
-        let is_secret = SECRET_WORDS.iter().any(|word| lower.contains(word))
+        let is_secret = entry
+            .split(|letter: char| !letter.is_alphanumeric())
+            .any(is_secret_name)
+            || mask(entry) != entry
             || has_password_argument(session, entry)
             || self.secrets.iter().any(|secret| entry.contains(secret.as_str()));
         let is_exit = ReplCommand::parse(entry).is_some_and(|command| command.is_exit());

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use agencysh_client::{AgencyClient, ClientError, truncated};
+use agencysh_logging::secrets::mask_endpoint;
 use agencysh_natives as natives;
 use rhai::Dynamic;
 
@@ -368,7 +369,7 @@ impl<'o> EntryRunner<'o> {
         let connected = self.session.borrow_mut().connect(*agency);
         connected.map_err(UsageError::of)?;
         self.target = TargetSummary {
-            endpoint: Some(url.to_owned()),
+            endpoint: Some(mask_endpoint(url)),
             user: self.target.user.take(),
             exists: true,
             ..TargetSummary::default()

@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use agencysh_logging::secrets::mask_endpoint;
+
 use url::{Position, Url};
 
 /// Port of an endpoint without one.
@@ -51,19 +53,6 @@ impl EndpointError {
     /// The stable dotted name.
     pub fn kind(&self) -> &'static str {
         "endpoint.invalid"
-    }
-}
-
-/// Replaces user and password by `SECRET` in an endpoint or URL such as `http://root:pw@localhost:8529`.
-pub fn mask_credentials(text: &str) -> String {
-    // A password may contain `/` and `@` without escapes, so it ends only at the last `@`.
-    let Some((before, host)) = text.rsplit_once('@') else {
-        return text.to_owned();
-    };
-    match before.split_once("://") {
-        Some((scheme, _)) if scheme.ends_with("file") || scheme.ends_with("unix") => text.to_owned(),
-        Some((scheme, _)) => format!("{scheme}://SECRET@{host}"),
-        None => format!("SECRET@{host}"),
     }
 }
 
@@ -117,12 +106,12 @@ impl Endpoint {
             "unix" if !rest.is_empty() => return Ok(Self::Unix { path: rest.into() }),
             "unix" => {
                 return Err(EndpointError::Address {
-                    text: mask_credentials(text),
+                    text: mask_endpoint(text),
                 });
             }
             _ => {
                 return Err(EndpointError::Scheme {
-                    text: mask_credentials(text),
+                    text: mask_endpoint(text),
                 });
             }
         };
@@ -142,10 +131,10 @@ impl Endpoint {
 
         match address.map(|(host, port)| (host, port.unwrap_or(default_port))) {
             None | Some((_, 0)) => Err(EndpointError::Address {
-                text: mask_credentials(text),
+                text: mask_endpoint(text),
             }),
             Some((host, _)) if host == "0.0.0.0" || host == "[::]" => Err(EndpointError::AnyAddress {
-                text: mask_credentials(text),
+                text: mask_endpoint(text),
             }),
             Some((host, port)) => Ok(Self::Tcp {
                 host,

@@ -23,7 +23,7 @@ use pem::PemError;
 use transport::{PollingTransport, to_ureq_error};
 
 pub use client::HttpClient;
-pub use endpoint::{Endpoint, EndpointError, mask_credentials};
+pub use endpoint::{Endpoint, EndpointError};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use message::{Auth, MAX_BODY_BYTES, Request, Response};

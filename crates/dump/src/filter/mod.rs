@@ -15,6 +15,7 @@ mod tests;
 use std::io::{self, Write};
 use std::sync::Arc;
 
+use agencysh_logging::secrets::is_secret_name;
 pub use secrets::SecretMasker;
 use secrets::{MASK, escape_length};
 
@@ -379,7 +380,7 @@ impl Masker {
         if names::holds_credentials(name) {
             self.credentials_depth.get_or_insert(self.open.len());
         }
-        self.is_secret_next = names::is_secret(name) || self.credentials_depth.is_some() && names::is_credential(name);
+        self.is_secret_next = is_secret_name(name) || self.credentials_depth.is_some() && names::is_credential(name);
     }
 
     /// Processes non-JSON text, stopping where an incomplete secret may begin. Returns the number of bytes processed.

@@ -247,9 +247,9 @@ fn has_secret(value: &Value, hidden: bool) -> bool {
         Value::String(text) => hidden && text != "***" || text.contains("opensesame"),
         Value::Number(_) => hidden,
         Value::Array(items) => items.iter().any(|item| has_secret(item, hidden)),
-        Value::Object(members) => members.iter().any(|(key, item)| {
-            key.contains("opensesame") || has_secret(item, hidden || names::is_secret(key.as_bytes()))
-        }),
+        Value::Object(members) => members
+            .iter()
+            .any(|(key, item)| key.contains("opensesame") || has_secret(item, hidden || is_secret_name(key))),
         _ => false,
     }
 }

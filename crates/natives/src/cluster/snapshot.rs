@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::prelude::*;
 use serde_json::{Value, json};
 
@@ -9,8 +10,6 @@ use super::{Cluster, Role, Server, State, port_of};
 
 /// The text that replaces a secret.
 const MASKED: &str = "***";
-/// Keys of secrets whose names contain neither `secret` nor `password`.
-const SECRET_KEYS: [&str; 5] = ["JWT", "authHeaders", "jwt", "jwtFiles", "restKeyFile"];
 
 const VERSION: i64 = 2;
 
@@ -149,8 +148,7 @@ fn mask_secrets(value: &mut Value) {
     match value {
         Value::Object(members) => {
             for (key, value) in members.iter_mut().filter(|(_, value)| !value.is_null()) {
-                let is_secret = key.contains("secret") || key.contains("password");
-                if is_secret || SECRET_KEYS.contains(&key.as_str()) {
+                if is_secret_name(key) || key == "restKeyFile" {
                     *value = MASKED.into();
                 } else {
                     mask_secrets(value);
@@ -179,7 +177,7 @@ fn mask_arguments(items: &mut [Value]) {
 }
 
 fn is_secret_option(name: &str) -> bool {
-    name.contains("jwt-secret") || name.contains("password")
+    !name.contains('/') && is_secret_name(name)
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use agencysh_control::Stop;
+use agencysh_logging::secrets::{MASK, has_secret_value, mask};
 use serde_json::{Map, Value, json};
 
 use super::stdlib::SOURCE_PREFIX;
@@ -22,6 +23,30 @@ pub struct Location {
     pub column: Option<usize>,
     /// Source text of the line.
     pub text: Option<String>,
+}
+
+impl Location {
+    /// Masks the secrets in the line, and keeps the column at the same token.
+    fn mask_secrets(&mut self) {
+        let Some(text) = &mut self.text else { return };
+        let masked = mask(text);
+        if masked != *text {
+            let before = |column: usize| text.chars().take(column.saturating_sub(1)).collect::<String>();
+            self.column = self.column.map(|column| mask(&before(column)).chars().count() + 1);
+            *text = masked;
+        }
+    }
+}
+
+/// Masks the secrets in the value of a member.
+fn mask_member(name: &str, value: &mut Value) {
+    match value {
+        Value::String(text) if has_secret_value(name) => MASK.clone_into(text),
+        Value::String(text) => *text = mask(text),
+        Value::Array(items) => items.iter_mut().for_each(|item| mask_member(name, item)),
+        Value::Object(members) => members.iter_mut().for_each(|(name, value)| mask_member(name, value)),
+        _ => {}
+    }
 }
 
 impl fmt::Display for Location {
@@ -80,6 +105,21 @@ impl fmt::Display for ScriptError {
 }
 
 impl ScriptError {
+    /// Masks passwords, tokens and keys in all parts. The errors that a host returns are masked already.
+    #[must_use]
+    pub fn without_secrets(mut self) -> Self {
+        self.message = mask(&self.message);
+        self.hint = self.hint.as_deref().map(mask);
+        self.cause = Cause::chain(self.causes().map(mask).collect::<Vec<_>>());
+        self.context
+            .iter_mut()
+            .for_each(|(name, value)| mask_member(name, value));
+
+        let calls = self.trace.iter_mut().flat_map(|frame| &mut frame.location);
+        calls.chain(&mut self.location).for_each(Location::mask_secrets);
+        self
+    }
+
     /// Creates an error with a kind and a message.
     pub fn new(kind: impl Into<String>, message: impl Into<String>) -> Self {
         Self {

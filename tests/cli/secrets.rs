@@ -1,0 +1,115 @@
+//! Plants a secret wherever a user can give one, and searches all that the program prints or writes.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use crate::repl::Repl;
+use crate::support::{Folder, agencysh_in, assert_contains, embedded, output_of, program};
+
+const PLANTED: &str = "hunter2xyz";
+
+/// Each of these fails, with the secret in its source line.
+const STATEMENTS: [&str; 11] = [
+    r#"http::get("http://root:hunter2xyz@127.0.0.1:x")"#,
+    r#"http::get("x?access_token=hunter2xyz")"#,
+    r#"http::get("x", #{ jwt_token: "hunter2xyz" })"#,
+    r#"http::get("x", #{ headers: #{ authorization: "bearer hunter2xyz" } })"#,
+    r#"agency::connect(#{ endpoints: [], username: "root", password: "hunter2xyz" })"#,
+    r#"arango::reconnect("ftp://h", "_system", "root", "hunter2xyz")"#,
+    r#"cluster::launch(#{ agents: 2, jwt_secret: "hunter2xyz" })"#,
+    r#"cluster::launch(#{ agents: 2, arguments: ["--server.jwt-secret", "hunter2xyz"] })"#,
+    r#"throw jwt::server_token("hunter2xyz")"#,
+    r#"let login = #{ password: "hunter2xyz" }; log::warn(login); throw login"#,
+    r#"assert::equal(#{ password: "hunter2xyz" }, #{ password: "hunter2xyz!" })"#,
+];
+
+fn assert_clean(place: &str, bytes: impl AsRef<[u8]>) {
+    let text = String::from_utf8_lossy(bytes.as_ref());
+    // Our JSON Web Tokens begin with `eyJ0`.
+    assert!(!text.contains(PLANTED) && !text.contains("eyJ0"), "{place}: {text}");
+}
+
+/// Searches all files below a path, also inside archives, and returns their number.
+fn assert_files_clean(path: &Path) -> usize {
+    if let Ok(entries) = std::fs::read_dir(path) {
+        return entries.map(|entry| assert_files_clean(&entry.unwrap().path())).sum();
+    }
+    if let Ok(mut archive) = zip::ZipArchive::new(std::fs::File::open(path).unwrap()) {
+        let unpacked = Folder::new();
+        archive.extract(unpacked.path()).unwrap();
+        return assert_files_clean(unpacked.path());
+    }
+    assert_clean(&path.to_string_lossy(), std::fs::read(path).unwrap());
+    1
+}
+
+#[test]
+fn no_secret_is_printed_or_written() {
+    let cluster = embedded(1, 0, 0);
+    let agent = cluster.agent_urls().unwrap().remove(0);
+    let url = agent.replace("//", &format!("//root:{PLANTED}@"));
+
+    let inputs = Folder::new();
+    let file = inputs.file("hidden", PLANTED);
+    let config = inputs.file("a.conf", format!("[server]\npassword = {PLANTED}\n"));
+    let malformed = inputs.file("b.conf", format!("[server]\npassword {PLANTED}\n"));
+    let topology = inputs.file("t.json", format!(r#"{{"agents": "{url}"}}"#));
+    let tests = STATEMENTS.iter().enumerate();
+    let tests: String = tests
+        .map(|(number, code)| format!("fn test_{number}() {{ {code} }}\n"))
+        .collect();
+    let tests = inputs.file("a_test.rhai", tests);
+
+    // Words with an upper-case name are environment variables.
+    let run = |line: &str| {
+        let folder = Folder::new();
+        let (variables, words): (Vec<_>, Vec<_>) = line.split(' ').partition(|word| word.starts_with("AGENCYSH_"));
+        let variables = variables.iter().filter_map(|word| word.split_once('='));
+        let output = output_of(program().current_dir(folder.path()).envs(variables).args(words));
+        assert_clean(line, format!("{}{}", output.stdout, output.stderr));
+        (output, assert_files_clean(folder.path()))
+    };
+
+    for way in [
+        format!("--endpoint {agent} --jwt-token {PLANTED}"),
+        format!("--endpoint {agent} --jwt-secret-file {file}"),
+        format!("--endpoint {agent} --username root --password-file {file}"),
+        format!("--endpoint {agent} --server.username root --server.password={PLANTED}"),
+        format!("--endpoint {agent} --server.username root --define P={PLANTED} --server.password @P@"),
+        format!("--endpoint {agent} --server.username root -c {config}"),
+        format!("--endpoint {agent} AGENCYSH_JWT_TOKEN={PLANTED}"),
+    ] {
+        let way = format!("{way} --log-level all=trace");
+        assert_eq!(run(&format!("{way} eval env::options()")).0.code, Some(0), "{way}");
+        assert!(run(&format!("{way} dump")).1 > 0, "{way}");
+
+        let reports = "--report junit=a.xml --report jsonl=a.jsonl --legacy-reports legacy";
+        let (output, files) = run(&format!("{way} test --no-dump {reports} {tests}"));
+        assert_contains(&format!("{output:?}"), "11 failed");
+        assert!(files > 3, "{way}");
+    }
+
+    for line in [
+        format!("--endpoint {url} eval env::options()"),
+        format!("--endpoint {url} dump"),
+        format!("AGENCYSH_ENDPOINT={url} test {tests}"),
+        format!("-c {malformed} eval 1"),
+        format!("--topology {topology} status"),
+        format!("status {url}"),
+        format!("completions {url}"),
+        format!("--jwt-secret={PLANTED} status"),
+        format!("test --server-option server.jwt-secret={PLANTED} {tests}"),
+        url.clone(),
+    ] {
+        run(&line);
+    }
+
+    let mut repl = Repl::start();
+    for entry in STATEMENTS {
+        repl.run(entry);
+    }
+    repl.run(&format!(":target {url}"));
+    assert_clean("the prompt", repl.run(":target"));
+    repl.enter("exit");
+    assert_eq!(assert_files_clean(repl.ended().1.path()), 1);
+}
