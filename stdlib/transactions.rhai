@@ -147,7 +147,10 @@ private fn undo_file_exists(file) {
 /// Never replaces a file: another run may have created it meanwhile, and may need it to undo its own change.
 private fn create_undo_file(file, undo) {
     try {
-        fs::write(file, json::stringify([undo], 2) + "\n", #{ overwrite: false, "sync": true });
+        // The former values may be secrets, so they go only into a file that already has its mode.
+        fs::write(file, "", #{ overwrite: false });
+        fs::set_mode(file, 0o600);
+        fs::write(file, json::stringify([undo], 2) + "\n", #{ atomic: true, "sync": true });
     } catch (error) {
         if error.kind == "fs.exists" { throw undo_file_exists(file); }
         throw error;

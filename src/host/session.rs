@@ -219,6 +219,16 @@ impl Session {
         result.inspect(|outcome| self.set_last_value(outcome))
     }
 
+    /// Resolves a path that a command of the REPL names, and fails unless a script could access it, too.
+    #[cfg(feature = "cli")]
+    pub(crate) fn permitted_path(&self, path: &Path) -> Result<std::path::PathBuf, HostError> {
+        let permitted = self
+            .host
+            .context
+            .permitted_path(path, agencysh_natives::FinalSymlink::Follow);
+        permitted.map(Into::into).map_err(|error| self.host.native_error(error))
+    }
+
     pub(crate) fn set_last_value(&self, outcome: &ScriptOutcome) {
         if !outcome.value.is_unit() {
             lock(&self.scope).set_value(LAST_VALUE_VARIABLE, outcome.value.clone());

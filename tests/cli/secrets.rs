@@ -113,3 +113,37 @@ fn no_secret_is_printed_or_written() {
     repl.enter("exit");
     assert_eq!(assert_files_clean(repl.ended().1.path()), 1);
 }
+
+#[test]
+fn only_the_owner_can_read_dumps_and_undo_files() {
+    let folder = Folder::new();
+    let cluster = embedded(1, 1, 1);
+    let agent = cluster.agent_urls().unwrap().remove(0);
+
+    for (command, file) in [
+        ("dump --output", "dump.zip"),
+        ("set Test/a 1 --undo", "set.json"),
+        ("maintenance on --yes --undo", "mode.json"),
+    ] {
+        let line = format!("--endpoint {agent} {command} {file}");
+        let output = agencysh_in(&folder, &line.split(' ').collect::<Vec<_>>());
+        assert_eq!(output.code, Some(0), "{output:?}");
+        let mode = folder.path().join(file).metadata().unwrap().permissions().mode();
+        assert_eq!(mode & 0o777, 0o600, "{command}");
+    }
+}
+
+#[test]
+fn load_and_save_stay_inside_the_root() {
+    let (root, outside) = (Folder::new(), Folder::new());
+    let mut repl = Repl::start_with(&["--fs-root", &root.path().to_string_lossy()]);
+
+    for (folder, is_allowed) in [(&outside, false), (&root, true)] {
+        let shown = repl.run(&format!(":load {}", folder.file("a.rhai", "1111 * 1111")));
+        assert_eq!(shown.contains("1234321"), is_allowed, "{shown}");
+        repl.run(&format!(":save {}", folder.path_of("b.rhai")));
+        assert_eq!(folder.path().join("b.rhai").exists(), is_allowed);
+    }
+    repl.enter("exit");
+    repl.ended();
+}

@@ -8,7 +8,7 @@ use std::io::{self, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use agencysh_os::atomic_file::{DEFAULT_MODE, StagedFile, sync_parent};
+use agencysh_os::atomic_file::{OWNER_ONLY, StagedFile, sync_parent};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::Value;
@@ -60,7 +60,7 @@ impl DumpWriter {
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Deflated)
             .compression_level(Some(1))
-            .unix_permissions(0o644)
+            .unix_permissions(OWNER_ONLY)
             .large_file(true);
         writer.start_file("part", options)?;
         Ok(writer)
@@ -77,7 +77,7 @@ impl DumpWriter {
     /// # Errors
     /// `AlreadyExists` for an existing [`DumpDestination::Exactly`].
     pub(super) fn finish(self, parts: Vec<NamedPart>, destination: &DumpDestination) -> io::Result<PathBuf> {
-        let mut file = StagedFile::new_in(&self.folder, DEFAULT_MODE)?;
+        let mut file = StagedFile::new_in(&self.folder, OWNER_ONLY)?;
         match self.format {
             DumpFormat::Gzip => write_gzip(parts, file.file())?,
             DumpFormat::Zip | DumpFormat::Folder => write_zip(parts, file.file())?,
@@ -89,8 +89,7 @@ impl DumpWriter {
 
         let folder = tempfile::Builder::new()
             .prefix(".agencydump-")
-            // the umask applies, as for any new directory
-            .permissions(Permissions::from_mode(0o777))
+            .permissions(Permissions::from_mode(0o700))
             .tempdir_in(&self.folder)?;
         ZipArchive::new(file.file())?.extract(folder.path())?;
         for entry in std::fs::read_dir(folder.path())? {

@@ -21,6 +21,9 @@ use tempfile::NamedTempFile;
 /// The mode of an ordinary new file, before the umask.
 pub const DEFAULT_MODE: u32 = 0o666;
 
+/// The mode of a file that may hold secrets.
+pub const OWNER_ONLY: u32 = 0o600;
+
 /// A temporary file that gets its name once it is complete. It is removed if it is dropped before that.
 #[derive(Debug)]
 pub struct StagedFile(NamedTempFile);
@@ -114,8 +117,8 @@ pub fn replace(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
 ///
 /// # Errors
 /// `AlreadyExists` if the path exists, even as a broken link.
-pub fn create(path: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
-    let mut staged = StagedFile::new_in(parent_folder(path), DEFAULT_MODE)?;
+pub fn create(path: &Path, content: impl AsRef<[u8]>, mode: u32) -> io::Result<()> {
+    let mut staged = StagedFile::new_in(parent_folder(path), mode)?;
     staged.file().write_all(content.as_ref())?;
     staged.commit_new([path.to_owned()]).map(drop)
 }
@@ -235,12 +238,15 @@ mod tests {
     fn a_file_is_replaced_as_a_whole_or_not_at_all() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("file");
-        create(&path, "old").unwrap();
+        create(&path, "old", DEFAULT_MODE).unwrap();
         fs::set_permissions(&path, fs::Permissions::from_mode(0o773)).unwrap();
 
         let fill_disk = |mut file: &File| file.write_all(b"ne").and(Err(ErrorKind::StorageFull.into()));
         write_with(&path, 0o600, fill_disk).unwrap_err();
-        assert_eq!(create(&path, "new").unwrap_err().kind(), ErrorKind::AlreadyExists);
+        assert_eq!(
+            create(&path, "new", DEFAULT_MODE).unwrap_err().kind(),
+            ErrorKind::AlreadyExists
+        );
 
         let reader = File::open(&path).unwrap();
         replace(&path, "new").unwrap();
@@ -254,11 +260,11 @@ mod tests {
     fn nothing_is_written_through_a_link() {
         let folder = tempfile::tempdir().unwrap();
         let at = |name: &str| folder.path().join(name);
-        create(&at("file"), "old").unwrap();
+        create(&at("file"), "old", DEFAULT_MODE).unwrap();
 
         for (name, target) in [("link", "file"), ("dangling", "missing"), ("here", ".")] {
             symlink(target, at(name)).unwrap();
-            create(&at(name), "new").unwrap_err();
+            create(&at(name), "new", DEFAULT_MODE).unwrap_err();
             write_output(&at(name), "new").unwrap_err();
             open_output(&at(name)).unwrap_err();
             path_below(folder.path(), &Path::new(name).join("file")).unwrap_err();

@@ -244,7 +244,7 @@ impl Session<'_> {
         // The file is written first, so that it exists whatever happens to this process.
         if let Some((undo, path)) = undo {
             let text = format!("{:#}\n", json!([undo.to_value()]));
-            atomic_file::create(path, text).map_err(|error| {
+            atomic_file::create(path, text, atomic_file::OWNER_ONLY).map_err(|error| {
                 let problem = format!("cannot write '{}': {error}", path.display());
                 usage_error(
                     "undo",

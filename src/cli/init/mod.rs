@@ -53,5 +53,5 @@ fn create(project: &Path, name: &Path, text: &str) -> io::Result<bool> {
 
     let path = atomic_file::path_below(project, name)?;
     std::fs::create_dir_all(atomic_file::parent_folder(&path))?;
-    atomic_file::create(&path, text).map(|()| true)
+    atomic_file::create(&path, text, atomic_file::DEFAULT_MODE).map(|()| true)
 }

@@ -213,7 +213,7 @@ fn write_with_folders(path: &Path, text: &str, may_replace: bool) -> std::io::Re
     if may_replace {
         atomic_file::replace(path, text)
     } else {
-        atomic_file::create(path, text)
+        atomic_file::create(path, text, atomic_file::DEFAULT_MODE)
     }
 }
 

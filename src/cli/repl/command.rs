@@ -217,7 +217,7 @@ fn argument<'a>(before: &'a str, actions: &[Action]) -> Option<&'a str> {
 
 /// Writes the entries into a new script; fails if the file exists.
 pub(super) fn save_entries(entries: &[String], path: &Path) -> io::Result<()> {
-    atomic_file::create(path, script(entries))?;
+    atomic_file::create(path, script(entries), atomic_file::OWNER_ONLY)?;
     output::eprintln(&format!("saved {} entries to '{}'", entries.len(), path.display()));
 
     let count = entries.iter().filter(|entry| uses_last_value(entry)).count();

@@ -5,6 +5,7 @@ use std::os::unix::fs::{FileTypeExt, OpenOptionsExt, PermissionsExt};
 use std::path::PathBuf;
 
 use agencysh_logging::secrets::{is_secret_name, mask};
+use agencysh_os::atomic_file::OWNER_ONLY;
 use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 use rustyline::Editor;
 use rustyline::history::FileHistory;
@@ -21,9 +22,6 @@ pub(super) const MAX_ENTRIES: usize = 2000;
 
 /// Shorter secrets would match harmless entries.
 const MIN_SECRET_LENGTH: usize = 4;
-
-/// File mode: readable and writable by the owner only.
-const OWNER_ONLY: u32 = 0o600;
 
 pub(super) struct History {
     /// `None` without a home directory, and after a write error.

@@ -117,7 +117,8 @@ impl<'o> EntryRunner<'o> {
         match (command.action, command.argument) {
             (Action::Exit, _) => return ControlFlow::Break(()),
             (Action::Load, file) => {
-                let result = self.session.borrow_mut().run_file(&expand_path(file));
+                let path = self.session.borrow().permitted_path(&expand_path(file));
+                let result = path.and_then(|path| self.session.borrow_mut().run_file(&path));
                 return self.finish(result, Self::show);
             }
             (Action::Page, "") => self.show_paged(),
@@ -143,7 +144,9 @@ impl<'o> EntryRunner<'o> {
             (Action::Help | Action::ListCommands, "functions") => self.show_reference(None, ""),
             (Action::Help | Action::ListCommands, name) => self.show_reference(Some(name), "help functions"),
             (Action::Save, file) => {
-                if let Err(error) = save_entries(&self.entries, &expand_path(file)) {
+                let path = self.session.borrow().permitted_path(&expand_path(file));
+                let path = path.map_err(|error| std::io::Error::other(error.to_string()));
+                if let Err(error) = path.and_then(|path| save_entries(&self.entries, &path)) {
                     self.fail(&format!("cannot write '{file}': {error}"), None);
                 }
             }
