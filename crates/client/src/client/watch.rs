@@ -70,6 +70,7 @@ impl AgencyClient {
     }
 
     pub(super) async fn send_poll<V: DeserializeOwned>(&self, index: u64, timeout: Duration) -> Result<PollResult<V>> {
+        let timeout = timeout.min(self.control().operation_remaining().unwrap_or(timeout));
         let wait = self.inner.control.clamp(timeout.min(MAX_POLL_TIMEOUT));
         let limit = self.timeout().max(wait + POLL_GRACE);
         self.poll_within(limit, index, wait, POLL_GRACE).await

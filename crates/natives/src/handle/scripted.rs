@@ -123,6 +123,14 @@ impl<K: Kind> ScriptedHandle<K> {
                 K::DECLARATION.noun
             );
         }
+        // A handle as the key of another one would let comparisons recurse without a bound.
+        let key = K::DECLARATION.key_property.and_then(|name| properties.get(name));
+        ensure!(
+            key.is_none_or(|key| key.is_string() || key.is_int() || key.is_unit()),
+            "{} must be identified by a string or an integer",
+            K::DECLARATION.noun
+        );
+
         Ok(Dynamic::from(Self {
             label,
             properties: Arc::new(properties),

@@ -32,7 +32,10 @@ enum Exit {
 
 impl ExitRequest {
     fn request(&self, exit: Exit) {
-        lock(&self.0.exit).get_or_insert(exit);
+        // A cleanup may still fail after `exit(0)`.
+        let mut requested = lock(&self.0.exit);
+        requested.take_if(|earlier| matches!(earlier, Exit::Code(0)));
+        requested.get_or_insert(exit);
         self.0.is_set.store(true, Ordering::Release);
     }
 
@@ -58,8 +61,7 @@ impl ExitRequest {
     }
 
     /// Lets `cleanup` run although the script has asked to exit. Afterwards, the earlier request is in force again.
-    /// If the script `is_failing`, an exit code that the cleanup asks for is dropped, so that it cannot hide the
-    /// failure.
+    /// If the script `is_failing`, an `exit(0)` of the cleanup is dropped, so that it cannot hide the failure.
     pub fn postponed<T>(&self, is_failing: bool, cleanup: impl FnOnce() -> T) -> T {
         let had_request = lock(&self.0.exit).is_some();
         let was_set = self.0.is_set.swap(false, Ordering::AcqRel);
@@ -68,7 +70,7 @@ impl ExitRequest {
         if is_failing
             && !had_request
             && lock(&self.0.exit)
-                .take_if(|exit| matches!(exit, Exit::Code(_)))
+                .take_if(|exit| matches!(exit, Exit::Code(0)))
                 .is_some()
         {
             self.0.is_set.store(false, Ordering::Release);
