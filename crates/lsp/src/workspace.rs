@@ -31,7 +31,7 @@ pub(crate) type ScriptRanges = (String, Arc<ScriptIndex>, Vec<Range<usize>>);
 
 /// An imported module.
 pub(crate) struct Module {
-    /// Its file, or a name such as `<stdlib>/wait.rhai`.
+    /// Its file, or a name such as `<stdlib>/db.rhai`.
     pub(crate) name: String,
     pub(crate) index: Arc<ScriptIndex>,
 }

@@ -15,7 +15,7 @@ const SCRIPT_DEADLINE: &str = "deadline.script";
 /// A position in a script.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Location {
-    /// The file, or a name such as `<eval>` or `<stdlib>/wait.rhai`.
+    /// The file, or a name such as `<eval>` or `<stdlib>/db.rhai`.
     pub source: String,
     /// Line number, from 1.
     pub line: usize,
