@@ -123,8 +123,7 @@ fn checkArangoAlive() { is_running(servers::instance_of(this)) }
 fn suspend() {
     let instance = servers::instance_of(this);
     if instance.state() != "suspended" {
-        // `instance.suspend()` would call this very function.
-        server::suspend(instance);
+        instance.suspend();
     }
     true
 }
@@ -135,8 +134,7 @@ fn suspend() {
 fn resume() {
     let instance = servers::instance_of(this);
     if instance.state() != "running" {
-        // `instance.resume()` would call this very function.
-        server::resume(instance);
+        instance.resume();
         fail_points::clear_postponed(instance);
     }
     true
