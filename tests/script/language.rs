@@ -149,9 +149,14 @@ fn our_workarounds_give_the_expected_results() {
         (r#"let l = ["clear"]; l.index_of("clear"); print(l);"#, r#"[ "clear" ]"#),
         ("for byte in blob(1, 7) { print(byte + 1); }", "8"),
         (r#"import "wait" as w; fn f() {} print(Fn("f").to_debug());"#, "Fn(f)"),
+        (r#"print(#{ a: "\u00a0\x01" }.to_json());"#, "{\"a\":\"\u{a0}\\u0001\"}"),
         (
-            r#"import "wait" as w; fn f() {} print(#{ a: Fn("f") }.to_json());"#,
-            r#"{"a":"f"}"#,
+            "let m = #{ a: [2.0, 0.0 / 0.0, 'c', blob(1)] }; print(m.to_json() == json::stringify(m));",
+            "true",
+        ),
+        (
+            "let m = #{ id: 1 }; m.f = || m.id; try { m.to_json(); } catch (e) { print(e.kind); }",
+            "argument.invalid",
         ),
         (r#"let text = "a"; text.pad(2, ""); print(text);"#, "a"),
         (

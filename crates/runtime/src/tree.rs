@@ -7,12 +7,10 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use agencysh_agency::{Object, Value, equal};
-use rhai::{EvalAltResult, FnPtr, FuncRegistration, Module, Position, format_map_as_json};
+use rhai::{EvalAltResult, FuncRegistration, Module, Position};
 
 use crate::dispatch::add_function;
-use crate::handle::HandleType;
-use crate::large_integer::{LargeInteger, from_unsigned};
-use crate::link::written_name;
+use crate::large_integer::from_unsigned;
 use crate::prelude::*;
 use crate::{call, query};
 
@@ -116,13 +114,27 @@ pub(crate) fn expand<E>(value: &Value, check: &mut impl FnMut() -> Result<(), E>
 
 /// Converts the trees in a value to maps and arrays, for code that cannot handle trees.
 pub fn expand_trees(mut value: Dynamic) -> Dynamic {
-    value.deep_scan(|part| {
-        if let Some(json) = of_tree(part) {
-            let Ok(plain) = expand::<Infallible>(&json, &mut || Ok(()));
-            *part = plain;
-        }
-    });
+    expand_in_place(&mut value);
     value
+}
+
+/// Unlike Rhai's `deep_scan`, this leaves out the variables that a closure has captured, since they may be locked.
+fn expand_in_place(value: &mut Dynamic) {
+    if let Some(json) = of_tree(value) {
+        let Ok(plain) = expand::<Infallible>(&json, &mut || Ok(()));
+        *value = plain;
+        return;
+    }
+    if value.is_shared() {
+        return;
+    }
+
+    if let Some(mut items) = value.write_lock::<Array>() {
+        items.iter_mut().for_each(expand_in_place);
+    }
+    if let Some(mut map) = value.write_lock::<Map>() {
+        map.values_mut().for_each(expand_in_place);
+    }
 }
 
 /// Converts JSON to maps and arrays.
@@ -225,32 +237,15 @@ fn add_map_functions(module: &mut Module) {
     module.set_native_fn("len", |tree: MapTree| Ok(length(tree.0.len())));
     module.set_native_fn("is_empty", |tree: MapTree| Ok(tree.0.is_empty()));
 
-    module.set_native_fn("to_json", |tree: MapTree| map_to_json(Dynamic::from(tree)));
-    module.set_native_fn("to_json", |map: Map| map_to_json(map.into()));
+    module.set_native_fn("to_json", |tree: MapTree| map_to_json(&Dynamic::from(tree)));
+    module.set_native_fn("to_json", |map: Map| map_to_json(&map.into()));
 }
 
-/// Replaces Rhai's `to_json`, which would write only the type name when it meets a tree, a handle or a large integer.
-fn map_to_json(map: Dynamic) -> EngineResult<String> {
-    let mut map = expand_trees(map);
-    let mut has_custom_type = false;
-    map.deep_scan(|part| {
-        has_custom_type |= part.is::<LargeInteger>() || HandleType::of(part).is_some();
-
-        // A function is written as its name, which must not have the linker's suffix.
-        let function = part.read_lock::<FnPtr>().map(|function| function.clone());
-        if let Some(function) = function
-            && let Ok(mut renamed) = FnPtr::new(written_name(function.fn_name()))
-        {
-            renamed.set_curry(function.iter_curry().cloned());
-            *part = renamed.into();
-        }
-    });
-
-    if has_custom_type {
-        let json = to_json(&map).map_err(|error| error.into_engine_error(Position::NONE))?;
-        return Ok(json.to_string());
-    }
-    Ok(format_map_as_json(&map.cast::<Map>()))
+/// Returns the same text as `json::stringify`. Rhai's own `to_json` writes Rust's escapes, which are not JSON, and only
+/// the type name of a tree, a handle or a large integer.
+fn map_to_json(map: &Dynamic) -> EngineResult<String> {
+    let json = to_json(map).map_err(|error| error.into_engine_error(Position::NONE))?;
+    Ok(json.to_string())
 }
 
 fn add_array_functions(module: &mut Module) {
