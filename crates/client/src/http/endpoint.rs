@@ -35,6 +35,9 @@ pub enum EndpointError {
     /// Unknown scheme.
     #[error("'{text}' has an unknown scheme; use http, https, tcp, ssl or unix")]
     Scheme { text: String },
+    /// A scheme that asks for HTTP/2 or VelocyStream.
+    #[error("'{text}' asks for {protocol}, but only HTTP/1.1 is supported; use http, https, tcp, ssl or unix")]
+    Protocol { text: String, protocol: &'static str },
     /// Missing or invalid host or port.
     #[error("'{text}' has no valid host and port")]
     Address { text: String },
@@ -56,9 +59,18 @@ impl EndpointError {
     }
 }
 
+/// Returns the name of the protocol if a scheme in lower case asks for one of ArangoDB's that is not HTTP/1.1.
+fn unsupported_protocol(scheme: &str) -> Option<&'static str> {
+    match scheme.split('+').next()? {
+        "h2" | "h2s" => Some("HTTP/2"),
+        "vst" | "vsts" => Some("VelocyStream"),
+        _ => None,
+    }
+}
+
 impl Endpoint {
     /// Parses `SCHEME://HOST:PORT` or `HOST:PORT`. Schemes are `http`, `https`, `tcp`, `ssl` and `unix`, optionally
-    /// with prefix `http+` or `h2+`; the protocol is always HTTP/1.1.
+    /// with prefix `http+`. The protocol is always HTTP/1.1, so schemes such as `h2` and `vst+tcp` are errors.
     ///
     /// The default port is 8529. A path after the address is the prefix of all requests; one trailing `/` is ignored.
     ///
@@ -96,13 +108,14 @@ impl Endpoint {
             None => ("tcp".to_owned(), text),
         };
 
-        let bare = ["http+", "h2+"]
-            .iter()
-            .find_map(|protocol| scheme.strip_prefix(protocol));
-        let bare = bare.unwrap_or(&scheme);
-        let (default_port, tls) = match bare {
-            "http" | "tcp" | "h2" => (plain_port, false),
-            "https" | "ssl" | "h2s" => (tls_port, true),
+        if let Some(protocol) = unsupported_protocol(&scheme) {
+            let text = mask_endpoint(text);
+            return Err(EndpointError::Protocol { text, protocol });
+        }
+
+        let (default_port, tls) = match scheme.strip_prefix("http+").unwrap_or(&scheme) {
+            "http" | "tcp" => (plain_port, false),
+            "https" | "ssl" => (tls_port, true),
             "unix" if !rest.is_empty() => return Ok(Self::Unix { path: rest.into() }),
             "unix" => {
                 return Err(EndpointError::Address {
@@ -246,8 +259,6 @@ mod tests {
             ("ssl://h:2", "https://h:2"),
             ("http+ssl://h:2", "https://h:2"),
             ("https://h", "https://h:8529"),
-            ("h2+tcp://h:3", "http://h:3"),
-            ("H2+SSL://h:3", "https://h:3"),
             ("tcp://localhost:1", "http://localhost:1"),
             ("ssl://u:p@H:1/Graphs/db:8529/", "https://h:1/Graphs/db:8529"),
             ("h", "http://h:8529"),
@@ -272,6 +283,21 @@ mod tests {
             Endpoint::socket_path_from_host(host),
             Some(PathBuf::from("/tmp/a b.sock"))
         );
+    }
+
+    #[test]
+    fn other_protocols_are_rejected_by_name() {
+        for (text, protocol) in [
+            ("h2://h:1", "HTTP/2"),
+            ("h2s://h:1", "HTTP/2"),
+            ("H2+SSL://h:1", "HTTP/2"),
+            ("h2+unix:///socket", "HTTP/2"),
+            ("vst://h:1", "VelocyStream"),
+            ("vst+tcp://h:1", "VelocyStream"),
+        ] {
+            let error = Endpoint::parse(text).unwrap_err().to_string();
+            assert!(error.contains(protocol), "{error}");
+        }
     }
 
     #[test]

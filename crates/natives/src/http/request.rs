@@ -188,8 +188,14 @@ fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
         .split_once("://")
         .ok_or_else(|| bad_url(url, "is not a URL: it must begin with http:// or https://"))?;
     let scheme = match scheme.to_ascii_lowercase().as_str() {
-        "http" | "h2" => "http",
-        "https" | "h2s" => "https",
+        "http" => "http",
+        "https" => "https",
+        "h2" | "h2s" => {
+            return Err(bad_url(
+                url,
+                "asks for HTTP/2, which is not supported; use http or https",
+            ));
+        }
         _ => {
             return Err(bad_url(
                 url,
