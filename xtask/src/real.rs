@@ -83,33 +83,33 @@ fn output_dir() -> PathBuf {
     workspace::target_dir().join("real")
 }
 
-fn run_on_servers(command: Cmd<'_>, options: &Options) -> Result<()> {
-    let command = match &options.arangod {
+fn with_arangod<'a>(command: Cmd<'a>, options: &Options) -> Cmd<'a> {
+    match &options.arangod {
         Some(arangod) => command.arg("--arangod").arg(arangod),
         None => command,
-    };
-    Ok(command.run()?)
+    }
 }
 
 fn tour(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
-    run_on_servers(cmd!(sh, "{program} run --processes=3,3,1 scripts/tour.rhai"), options)
+    let command = with_arangod(cmd!(sh, "{program} run --processes=3,3,1"), options);
+    Ok(command.arg("scripts/tour.rhai").run()?)
 }
 
 fn test(sh: &Shell, program: &Path, path: &str, options: &Options) -> Result<()> {
     let output = output_dir();
     let filter = options.filter.as_ref().map(|word| format!("--filter={word}"));
     let command = cmd!(sh, "{program} test {path} {filter...} --backend processes --jobs 1");
-    run_on_servers(command.arg("--output-directory").arg(output), options)
+    Ok(with_arangod(command.arg("--output-directory").arg(output), options).run()?)
 }
 
 fn exchanges(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
     let recordings = Path::new("tests/recordings/exchanges");
     let filter = options.filter.as_ref().map(|word| format!("--filter={word}"));
-    let mut command = cmd!(sh, "{program} run {recordings}/play.rhai {filter...}");
+    let mut command = cmd!(sh, "{program} run {recordings}/play.rhai -- {filter...}");
     if let Some(folder) = &options.record {
         command = command.arg("--record").arg(folder.as_deref().unwrap_or(recordings));
     }
-    run_on_servers(command, options)
+    Ok(with_arangod(command, options).run()?)
 }
 
 /// Runs a file from `xtask/real` that checks the live cluster, then checks its dumps like the committed recordings.
