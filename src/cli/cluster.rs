@@ -16,7 +16,7 @@ use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
 use super::help::examples;
-use super::{ExitCode, Failure, GlobalOptions, output, parse_seconds};
+use super::{ExitCode, Failure, GlobalOptions, dump, output, parse_seconds};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -312,17 +312,44 @@ fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Resul
 fn status(options: &GlobalOptions) -> Result<ExitCode, Failure> {
     let (cluster, _) = attach(options)?;
     let servers = cluster.servers().map_err(cluster_failure)?;
-    for (server, label) in servers.iter().zip(cluster.labels(&servers)) {
-        let Server { name, state, url, .. } = server;
-        let pid = server.pid.unwrap_or_default();
-        let id = server.id.as_deref().unwrap_or_default();
-        let mut notes = server.exit.map_or_else(String::new, |exit| format!("  {exit}"));
-        if label != *name {
-            notes += &format!("  ({label})");
-        }
-        output::write(&format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{notes}\n"));
-    }
+    let labelled: Vec<(&Server, String)> = servers.iter().zip(cluster.labels(&servers)).collect();
+
+    let rows = labelled
+        .iter()
+        .map(|(server, label)| status_row(server, label))
+        .collect();
+    let code = dump::print(options, rows, || {
+        labelled
+            .iter()
+            .map(|(server, label)| status_line(server, label))
+            .collect()
+    });
 
     let has_crashed = servers.iter().any(|server| server.state == State::Crashed);
-    Ok(if has_crashed { ExitCode::FINDINGS } else { ExitCode::OK })
+    Ok(if has_crashed { ExitCode::FINDINGS } else { code })
+}
+
+fn status_row(server: &Server, label: &str) -> serde_json::Value {
+    serde_json::json!({
+        "name": server.name,
+        "label": label,
+        "role": server.role,
+        "state": server.state,
+        "pid": server.pid,
+        "url": server.url,
+        "id": server.id,
+        "exit": server.exit,
+    })
+}
+
+fn status_line(server: &Server, label: &str) -> String {
+    let Server { name, state, url, .. } = server;
+    let pid = server.pid.unwrap_or_default();
+    let id = server.id.as_deref().unwrap_or_default();
+
+    let mut notes = server.exit.map_or_else(String::new, |exit| format!("  {exit}"));
+    if label != name {
+        notes += &format!("  ({label})");
+    }
+    format!("{name:<12} {state:<9} {pid:>8}  {url}  {id}{notes}")
 }

@@ -140,6 +140,10 @@ fn a_crashed_server_is_reported() {
     assert!(status.contains("agent2       crashed"), "{status}");
     assert!(status.contains("signal 9 (SIGKILL)"), "{status}");
 
+    let status = cluster.control(&["status", "--json"]);
+    let rows: serde_json::Value = serde_json::from_str(&status.stdout).unwrap();
+    assert_eq!((rows[1]["state"].as_str(), status.code), (Some("crashed"), Some(5)));
+
     cluster.control(&["restart", "agent2"]);
     assert_eq!(cluster.control(&["status"]).code, Some(0));
     cluster.control(&["down"]);

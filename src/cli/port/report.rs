@@ -42,9 +42,11 @@ type Places<'a> = Vec<(&'a Path, usize)>;
 pub(super) fn print(format: OutputFormat, has_scripts_on_stdout: bool, files: &[PortedFile]) {
     let summary = Summary::of(files);
 
-    if format == OutputFormat::Json {
+    if matches!(format, OutputFormat::Json | OutputFormat::Yaml) {
         let files: Vec<Value> = files.iter().map(file_json).collect();
-        let text = output::json_text(&json!({ "summary": summary, "files": files }));
+        let report = agencysh_natives::from_json(json!({ "summary": summary, "files": files }));
+        // Both formats can represent any value that came from JSON.
+        let text = output::format_value(&report, format).ok().flatten().unwrap_or_default();
         if has_scripts_on_stdout {
             output::eprintln(&text);
         } else {
