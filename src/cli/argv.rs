@@ -6,9 +6,10 @@
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use super::config_file::{ConfigFileError, ConfigFiles};
+use super::config_file::ConfigFiles;
+use super::{CommandResult, UsageError};
 
 /// An option of arangosh.
 #[derive(Clone, Copy)]
@@ -19,10 +20,15 @@ enum ArangoshOption {
     Flag(Option<&'static str>, Option<&'static str>),
     /// An option that takes a value, and the agencysh option that receives this value.
     Value(Option<&'static str>),
+    /// A directory, and those of its subdirectories that contain modules.
+    Modules(&'static [&'static str]),
+    /// A setting that cannot be changed: the values that agree with what agencysh does, and what that is.
+    Fixed(&'static [&'static str], &'static str),
 }
 
-use ArangoshOption::{Flag, Script, Value};
+use ArangoshOption::{Fixed, Flag, Modules, Script, Value};
 
+// Only an option that changes no result and protects nothing may be ignored. `docs/commands.md` lists them.
 const IGNORED_FLAG: ArangoshOption = Flag(None, None);
 const IGNORED_VALUE: ArangoshOption = Value(None);
 
@@ -40,8 +46,14 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
         Flag(None, Some("--no-exec")),
     ),
     ("javascript.allow-port-testing", Flag(None, Some("--no-port-test"))),
-    ("javascript.startup-directory", IGNORED_VALUE),
-    ("javascript.module-directory", IGNORED_VALUE),
+    (
+        "javascript.startup-directory",
+        Modules(&["client/modules", "common/modules"]),
+    ),
+    (
+        "javascript.module-directory",
+        Modules(&["client/modules", "common/modules", ""]),
+    ),
     ("javascript.copy-installation", IGNORED_FLAG),
     ("temp.path", Value(Some("--temp-dir="))),
     ("log.file", Value(Some("--log-output=file://"))),
@@ -51,12 +63,18 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     ("console.colors", Flag(None, Some("--color=never"))),
     ("console.pretty-print", IGNORED_FLAG),
     ("console.auto-complete", IGNORED_FLAG),
-    ("console.history", IGNORED_FLAG),
+    ("console.history", Flag(None, Some("--no-history"))),
     ("quiet", IGNORED_FLAG),
     ("server.authentication", IGNORED_FLAG),
     ("server.force-json", Flag(Some("--force-json"), None)),
-    ("server.max-packet-size", IGNORED_VALUE),
-    ("ssl.protocol", IGNORED_VALUE),
+    (
+        "server.max-packet-size",
+        Fixed(&["1073741824"], "the size limit cannot be changed"),
+    ),
+    (
+        "ssl.protocol",
+        Fixed(&["5", "9"], "connections always accept both TLS 1.2 and 1.3"),
+    ),
     ("compress-transfer", IGNORED_FLAG),
     ("compress-request-threshold", IGNORED_VALUE),
 ];
@@ -94,13 +112,35 @@ pub(super) struct RewrittenArgs {
     pub(super) script_args: Vec<String>,
     /// Whether any option has arangosh's spelling.
     pub(super) has_arangosh_options: bool,
+    /// The existing module directories that options of arangosh lead to.
+    pub(super) module_folders: Vec<PathBuf>,
+    /// Those of `args` that come from configuration files.
+    configured: Vec<OsString>,
+    /// The user's arguments before the command.
+    before_command: Vec<OsString>,
+    /// The command and what follows it, without the arguments of a script file.
+    from_command: Vec<OsString>,
+}
+
+impl RewrittenArgs {
+    /// Returns whether an option comes from a configuration file.
+    pub(super) fn is_configured(&self, option: &clap::Arg) -> bool {
+        contains_option(&self.configured, option)
+    }
+
+    /// Returns whether a repeatable option stands on both sides of the command. clap would drop the earlier values.
+    pub(super) fn is_split_by_command(&self, option: &clap::Arg) -> bool {
+        matches!(option.get_action(), clap::ArgAction::Append)
+            && contains_option(&self.before_command, option)
+            && contains_option(&self.from_command, option)
+    }
 }
 
 /// Rewrites everything before the first command or script; their own arguments stay as they are.
 ///
 /// # Errors
-/// A configuration file cannot be read or is invalid.
-pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<RewrittenArgs, ConfigFileError> {
+/// A configuration file cannot be read or is invalid, or an option of arangosh has a value that we cannot honour.
+pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandResult<RewrittenArgs> {
     let mut rest = VecDeque::from(argv);
     let mut result = RewrittenArgs::default();
     result.args.extend(rest.pop_front());
@@ -108,7 +148,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
     let mut config = ConfigFiles::default();
     // names of the options that have been translated
     let mut given = Vec::new();
-    let mut has_command = false;
+    let mut command_index = None;
     // number of arguments at the end that belong to the script
     let mut script_tail = 0;
     while let Some(arg) = rest.pop_front() {
@@ -117,15 +157,15 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
         match text {
             "--" if has_steps => result.script_args.extend(rest.drain(..).map(lossy)),
             "-e" if !has_steps => {
+                command_index = Some(result.args.len());
                 result.args.push("eval".into());
-                has_command = true;
                 break;
             }
             _ if text.len() > 1 && text.starts_with('-') && text != "--" => {
                 if take_config_option(text, &mut rest, &mut config) {
                     result.has_arangosh_options = true;
                 } else if let Some((name, value)) = take_arangosh_option(text, &mut rest)
-                    && translate_option(name, &config.expand(&value), &mut result)
+                    && translate_option(name, &config.expand(&value), &mut result)?
                 {
                     result.has_arangosh_options = true;
                     given.push(name);
@@ -137,6 +177,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
             }
             _ if has_steps => result.script_args.push(lossy(arg)),
             _ => {
+                command_index = Some(result.args.len());
                 let is_script = text != "help" && command.find_subcommand(text).is_none();
                 if is_script {
                     result.args.push("run".into());
@@ -153,7 +194,6 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
                     script_tail = rest.len();
                 }
 
-                has_command = true;
                 break;
             }
         }
@@ -166,9 +206,14 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> Result<Re
     result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
 
     let from_files = configured_options(&config, &given, &result.args[..end], command)?;
-    if !has_command && result.steps.is_empty() {
+    if command_index.is_none() && result.steps.is_empty() {
         result.steps = from_files.steps;
     }
+
+    result.before_command = result.args[..end].to_vec();
+    result.from_command = result.before_command.split_off(command_index.unwrap_or(end).min(end));
+    result.configured.clone_from(&from_files.args);
+    result.module_folders.extend(from_files.module_folders);
 
     let after_program = result.args.len().min(1);
     result.args.splice(after_program..after_program, from_files.args);
@@ -211,14 +256,16 @@ fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'
 }
 
 /// Translates one of [`ARANGOSH_OPTIONS`] into `result`. Returns false for other options and for invalid booleans.
-fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool {
+fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> CommandResult<bool> {
     let Some((_, option)) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name) else {
-        return false;
+        return Ok(false);
     };
 
     match option {
         Flag(if_true, if_false) => {
-            let Some(is_set) = parse_bool(value) else { return false };
+            let Some(is_set) = parse_bool(value) else {
+                return Ok(false);
+            };
             let flag = if is_set { if_true } else { if_false };
             result.args.extend(flag.map(OsString::from));
         }
@@ -226,10 +273,29 @@ fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> bool
         // 0 seconds mean no deadline
         Value(Some("--deadline=")) if value == "0" => {}
         Value(Some(ours)) => result.args.push(format!("{ours}{value}").into()),
-        Value(None) => {}
+        Modules(subfolders) => {
+            // A shared configuration names directories that not every installation has, such as `enterprise/js`.
+            let folders = subfolders.iter().map(|subfolder| Path::new(value).join(subfolder));
+            result.module_folders.extend(folders.filter(|folder| folder.is_dir()));
+        }
+        Fixed(values, reason) if !values.contains(&value) => {
+            let values = values.join(" or ");
+            let problem = format!("'{value}' is not supported, because {reason}; leave it out, or give {values}");
+            return Err(UsageError::option(&format!("--{name}"), problem));
+        }
+        Value(None) | Fixed(..) => {}
     }
 
-    true
+    Ok(true)
+}
+
+/// Returns the agencysh flag that an option of arangosh, such as `--console.history`, stands for if it is false.
+pub(super) fn flag_for_false(option: &str) -> Option<&'static str> {
+    let name = option.strip_prefix("--")?;
+    match ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name)? {
+        (_, Flag(_, if_false)) => *if_false,
+        _ => None,
+    }
 }
 
 /// Expands the values of options that are aliases of agencysh options, and returns whether there are any.
@@ -261,7 +327,7 @@ fn configured_options(
     given: &[&str],
     args: &[OsString],
     command: &clap::Command,
-) -> Result<RewrittenArgs, ConfigFileError> {
+) -> CommandResult<RewrittenArgs> {
     let known: Vec<&str> = command
         .get_arguments()
         .flat_map(long_names)
@@ -270,9 +336,12 @@ fn configured_options(
         .collect();
 
     let mut result = RewrittenArgs::default();
-    for (name, value) in config.read(&known)? {
+    let options = config
+        .read(&known)
+        .map_err(|error| UsageError::option("--configuration", error))?;
+    for (name, value) in options {
         let is_replaced = given.contains(&name.as_str()) || is_overridden(&name, args, command);
-        if !is_replaced && !translate_option(&name, &value, &mut result) {
+        if !is_replaced && !translate_option(&name, &value, &mut result)? {
             result.args.push(format!("--{name}={value}").into());
         }
     }
@@ -290,9 +359,12 @@ fn long_names(argument: &clap::Arg) -> impl Iterator<Item = &str> {
 
 /// Returns whether `args` contain an agencysh option, under any of its names.
 fn is_given(option: &str, args: &[OsString], command: &clap::Command) -> bool {
-    let Some(argument) = command.get_arguments().find(|argument| is_named(argument, option)) else {
-        return false;
-    };
+    command
+        .get_arguments()
+        .any(|argument| is_named(argument, option) && contains_option(args, argument))
+}
+
+fn contains_option(args: &[OsString], argument: &clap::Arg) -> bool {
     args.iter()
         .filter_map(|arg| Some(split_option(arg.to_str()?).0))
         .any(|name| name.starts_with('-') && is_named(argument, name))
@@ -358,7 +430,7 @@ fn is_known_option(text: &str, command: &clap::Command) -> bool {
 }
 
 /// Returns whether an option such as `--format` or `-o` is this one.
-fn is_named(argument: &clap::Arg, option: &str) -> bool {
+pub(super) fn is_named(argument: &clap::Arg, option: &str) -> bool {
     match option.strip_prefix("--") {
         Some(name) => long_names(argument).any(|long| long == name),
         None => {
@@ -369,7 +441,7 @@ fn is_named(argument: &clap::Arg, option: &str) -> bool {
 }
 
 /// Returns whether the next argument is the value of this option.
-fn takes_value(option: &str, command: &clap::Command) -> bool {
+pub(super) fn takes_value(option: &str, command: &clap::Command) -> bool {
     command.get_arguments().any(|argument| {
         is_named(argument, option) && argument.get_action().takes_values() && !argument.is_require_equals_set()
     })
@@ -473,6 +545,26 @@ mod tests {
         ] {
             assert_eq!(args(line), ours, "{line}");
         }
+    }
+
+    #[test]
+    fn the_documented_list_has_exactly_the_ignored_options() {
+        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/commands.md")).unwrap();
+        let (_, section) = page.split_once("### Ignored options of arangosh").unwrap();
+        let rows = section.lines().filter(|line| line.starts_with('|'));
+        let mut documented: Vec<&str> = rows
+            .flat_map(|row| row.split('`'))
+            .filter_map(|part| part.strip_prefix("--"))
+            .collect();
+        let mut ignored: Vec<&str> = ARANGOSH_OPTIONS
+            .iter()
+            .filter(|(_, option)| matches!(option, Flag(None, None) | Value(None) | Fixed(..)))
+            .map(|(name, _)| *name)
+            .collect();
+
+        documented.sort_unstable();
+        ignored.sort_unstable();
+        assert_eq!(documented, ignored);
     }
 
     #[test]

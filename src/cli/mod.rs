@@ -4,6 +4,7 @@
 //! `inspect`, `admin` and `script_commands`; `run` is the one to read first. They share:
 //!
 //! * `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
+//! * `option_scope`: which shared options each command honours
 //! * `output`, `report`, `exit`: stdout and stderr, errors, exit codes
 //! * `session`: the cluster of `inspect` and `admin`; it also runs their commands for the REPL, and so knows both
 //! * `interrupt`: Ctrl-C
@@ -24,6 +25,7 @@ mod init;
 mod inspect;
 mod interrupt;
 mod lsp;
+mod option_scope;
 mod options;
 mod output;
 mod port;
@@ -97,7 +99,7 @@ enum Command {
         watch: bool,
         /// The script, in Rhai or in arangosh's JavaScript, or `-` for stdin
         file: PathBuf,
-        /// Arguments of the script: everything after FILE, also --help
+        /// Arguments of the script: everything after FILE, also --help; put `--` before an option such as --endpoint
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
@@ -253,36 +255,27 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
 
     let command = script_commands::add_mentioned_commands(base_command(), &argv);
     let mut command = without_empty_variables(options::add_format_shortcuts(command));
-    let code = parse_and_run(&mut command, argv).unwrap_or_else(|error| print_clap_error(&error.format(&mut command)));
+    let code = parse_and_run(&mut command, &argv).unwrap_or_else(|error| print_clap_error(&error.format(&mut command)));
     code.0
 }
 
 /// Parses the command line and runs it. As usual with clap, the help and the version are errors, too.
-fn parse_and_run(command: &mut clap::Command, argv: Vec<OsString>) -> clap::error::Result<ExitCode> {
-    let rewritten = argv::rewrite(argv, command).map_err(|problem| {
-        clap::Error::raw(
-            clap::error::ErrorKind::InvalidValue,
-            format!("--configuration: {problem}"),
-        )
-    })?;
+fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error::Result<ExitCode> {
+    let rewritten = argv::rewrite(argv.to_vec(), command)
+        .map_err(|problem| clap::Error::raw(clap::error::ErrorKind::InvalidValue, problem))?;
     let matches = parse(command, &rewritten.args)?;
-    let complete = |connection: &mut connection::ConnectionArgs| {
-        connection.has_arangosh_options = rewritten.has_arangosh_options;
-        connection.prefer_command_line(&matches);
-        if let Some(program) = rewritten.args.first() {
-            connection.apply_program_name(program.as_ref());
-        }
-    };
-
-    if let Some((name, arguments)) = script_commands::selected_command(&matches) {
-        let mut options = GlobalOptions::from_arg_matches(&matches)?.with_shortcuts(&matches);
-        complete(&mut options.connection);
-        return Ok(usage_error(&options, script_commands::run(&options, name, arguments)));
-    }
 
     let mut cli = Cli::from_arg_matches(&matches)?;
-    cli.options = cli.options.with_shortcuts(&matches);
-    complete(&mut cli.options.connection);
+    cli.options.complete(&matches, &rewritten);
+    if let Err(error) = option_scope::check(command, argv, &rewritten, &matches) {
+        return Ok(usage_error(&cli.options, Err(error)));
+    }
+
+    if let Some((name, arguments)) = script_commands::selected_command(&matches) {
+        let result = script_commands::run(&cli.options, name, arguments);
+        return Ok(usage_error(&cli.options, result));
+    }
+
     let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
     let name = matches.subcommand_name().unwrap_or_default();
     // `test` reports the seed of each file itself.

@@ -1,12 +1,14 @@
 //! Options of all commands, and the host they configure.
 
 use std::io::IsTerminal;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use agencysh_runtime::FinalSymlink;
 use clap::{Arg, ArgAction, ArgMatches, Args, ColorChoice, Command, ValueEnum, value_parser};
 use rhai::Dynamic;
 
+use super::argv::RewrittenArgs;
 use super::connection::{ConnectionArgs, announce};
 use super::exit::ExitCode;
 use super::output::{self, LogOutput, OutputFormat};
@@ -17,7 +19,8 @@ use super::{CommandResult, UsageError};
 use crate::host::{Host, HostBuilder, Permissions, Target};
 
 const SHORT_FORMAT: &str = "short_format";
-const JSON: &str = "json";
+/// The long name of the shortcut for `--format json`.
+pub(super) const JSON: &str = "json";
 
 /// Adds `-o FORMAT` and `--json`, short for `--format`, to a command and its subcommands.
 pub(super) fn add_format_shortcuts(command: Command) -> Command {
@@ -36,6 +39,18 @@ pub(super) fn add_format_shortcuts(command: Command) -> Command {
         command.arg(format.hide(true))
     };
     command.arg(json).mut_subcommands(add_format_shortcuts)
+}
+
+/// Returns the format that `-o` or `--json` selects. They may follow any command in `matches`, and the last one counts.
+pub(super) fn format_shortcut(matches: &ArgMatches) -> Option<OutputFormat> {
+    let own = match matches.try_get_one(JSON) {
+        Ok(Some(true)) => Some(OutputFormat::Json),
+        _ => matches.try_get_one(SHORT_FORMAT).ok().flatten().copied(),
+    };
+    matches
+        .subcommand()
+        .and_then(|(_, inner)| format_shortcut(inner))
+        .or(own)
 }
 
 #[derive(Debug, Args)]
@@ -84,20 +99,16 @@ pub(super) struct GlobalOptions {
 }
 
 impl GlobalOptions {
-    /// Applies `-o` and `--json`, which may follow any command in `matches`.
-    pub(super) fn with_shortcuts(mut self, matches: &ArgMatches) -> Self {
-        let mut level = Some(matches);
-        while let Some(matches) = level {
-            if let Ok(Some(format)) = matches.try_get_one(SHORT_FORMAT) {
-                self.format = *format;
-            }
-            if let Ok(Some(true)) = matches.try_get_one(JSON) {
-                self.format = OutputFormat::Json;
-            }
-            level = matches.subcommand().map(|(_, inner)| inner);
-        }
+    /// Adds what clap does not derive: `-o`, `--json`, the precedence of options, and the defaults of arangosh.
+    pub(super) fn complete(&mut self, matches: &ArgMatches, rewritten: &RewrittenArgs) {
+        self.format = format_shortcut(matches).unwrap_or(self.format);
+        self.module_path.extend_from_slice(&rewritten.module_folders);
 
-        self
+        self.connection.has_arangosh_options = rewritten.has_arangosh_options;
+        self.connection.prefer_command_line(matches);
+        if let Some(program) = rewritten.args.first() {
+            self.connection.apply_program_name(program.as_ref());
+        }
     }
 
     /// Returns whether to colour what goes to stdout.
@@ -210,6 +221,17 @@ impl GlobalOptions {
     /// The permissions of all scripts of this command.
     pub(super) fn permissions(&self) -> CommandResult<Permissions> {
         self.restrictions.permissions()
+    }
+
+    /// Checks that `--fs-root` allows a file that the command is about to write.
+    pub(super) fn check_output_path(&self, path: &Path) -> CommandResult<()> {
+        let permitted = self
+            .builder()?
+            .restrictions()
+            .permitted_path(path, FinalSymlink::Follow);
+        permitted
+            .map(drop)
+            .map_err(|error| UsageError::option("cannot write the output", error.message()))
     }
 
     /// A builder with all options except target, deadline and output.

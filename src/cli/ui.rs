@@ -16,7 +16,7 @@ use clap::Args;
 
 use super::session::Session;
 use super::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt, output};
-use crate::host::Host;
+use crate::host::{Host, Permission};
 
 #[derive(Debug, Args)]
 pub(super) struct UiArgs {
@@ -24,7 +24,7 @@ pub(super) struct UiArgs {
     #[arg(num_args = 0..=2, value_name = "DUMP")]
     dumps: Vec<PathBuf>,
     /// Write the page with the data of the dump into one file instead of serving it
-    #[arg(long, value_name = "FILE", requires = "dumps")]
+    #[arg(long, value_name = "FILE", requires = "dumps", conflicts_with = "listen")]
     html: Option<PathBuf>,
     /// Address and port of the page; if other machines can connect, the printed URL contains a token
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:0")]
@@ -35,6 +35,10 @@ pub(super) struct UiArgs {
 }
 
 pub(super) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
+    if let Some(file) = &args.html {
+        options.check_output_path(file)?;
+    }
+
     let host = if args.dumps.is_empty() {
         options.command_host("ui")?
     } else {
@@ -61,9 +65,10 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
         };
         let (source, model) = read(&session, &args.dumps, &control)?;
         let code = session.report_gaps(model.gaps(), ExitCode::OK);
-        Ok((source, model, code))
+        Ok((source, model, code, run.require(Permission::Processes).is_ok()))
     });
-    let (source, model, code) = opened.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
+    let (source, model, code, may_start_browser) =
+        opened.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
 
     if let Some(target) = &args.html {
         let written = standalone_page(&model).and_then(|page| atomic_file::write_output(target, page));
@@ -77,7 +82,7 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
         .and_then(|listener| Server::start(listener, Arc::clone(&feed)))
         .map_err(|error| (format!("--listen {}: {error}", args.listen), ExitCode::FAILED))?;
     output::write(&format!("{}\n", server.url()));
-    if !args.no_open {
+    if may_start_browser && !args.no_open {
         open_browser(&server.url());
     }
 

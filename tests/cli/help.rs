@@ -107,22 +107,6 @@ fn a_command_shows_the_options_that_it_uses() {
 }
 
 #[test]
-fn options_that_a_command_does_not_show_are_accepted() {
-    for args in [
-        &["--endpoint", "tcp://127.0.0.1:1", "doc", "agency::cas"][..],
-        &[
-            "doc",
-            "agency::cas",
-            "--server.endpoint",
-            "tcp://127.0.0.1:1",
-            "--read-only",
-        ],
-    ] {
-        assert_eq!(agencysh(args).code, Some(0), "{args:?}");
-    }
-}
-
-#[test]
 fn topics_have_the_other_options_and_no_values_of_variables() {
     let connection = output_of(program().env("AGENCYSH_USERNAME", "alice").args(["help", "connection"]));
     let text = connection.stdout;

@@ -1,6 +1,6 @@
 //! Options, environment variables and their errors.
 
-use crate::support::{Folder, agencysh, assert_contains, output_of, program};
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains, output_of, program};
 
 #[test]
 fn unknown_options_and_bad_values_are_usage_errors() {
@@ -59,6 +59,103 @@ fn unknown_options_and_bad_values_are_usage_errors() {
         assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
         assert_eq!(result.stdout, "");
     }
+}
+
+/// Runs a command line whose arguments have no spaces, and returns the exit code with all output.
+fn run_line(folder: &Folder, line: &str) -> (Option<i32>, String) {
+    let result = agencysh_in(folder, &line.split(' ').collect::<Vec<_>>());
+    (result.code, [result.stdout, result.stderr].concat())
+}
+
+#[test]
+fn an_option_without_an_effect_is_refused() {
+    let folder = Folder::new();
+    folder.file("tls.conf", "[ssl]\nprotocol = 6\n");
+    for (line, part) in [
+        ("doc fs --endpoint h:1", "--endpoint has no effect on `doc`"),
+        ("--read-only fmt .", "--read-only has no effect on `fmt`"),
+        ("cluster kill agent1 --read-only", "no effect on `cluster kill`"),
+        ("shards --server.database shop", "--database has no effect"),
+        ("--prompt x get a", "--prompt has no effect"),
+        ("test --json", "use --report"),
+        ("test --embedded --backend simulated", "another backend"),
+        ("dump --no-net", "cannot obey --no-net"),
+        ("--embedded --jwt-secret-file s eval 1", "servers of --embedded"),
+        ("--endpoint h:1 status --endpoint h:2", "before and after"),
+        ("--server.max-packet-size 1048576 eval 1", "size limit"),
+        ("-c tls.conf eval 1", "--ssl.protocol: '6'"),
+        ("--endpoint h2://h:1 eval 1", "HTTP/2"),
+    ] {
+        let (code, output) = run_line(&folder, line);
+        assert_eq!(code, Some(2), "{line}: {output}");
+        assert_contains(&output, part);
+    }
+}
+
+#[test]
+fn variables_and_files_are_refused_only_for_a_restriction_that_would_be_broken() {
+    let folder = Folder::new();
+    let file = folder.file("shell.conf", "[server]\ndatabase = shop\n[temp]\npath = t\n");
+    let run = |no_exec, args: &[&str]| output_of(program().env("AGENCYSH_NO_EXEC", no_exec).args(args));
+
+    assert_eq!(run("true", &["-c", &file, "doc", "fs"]).code, Some(0));
+    assert_contains(&run("true", &["cluster", "down"]).stderr, "AGENCYSH_NO_EXEC");
+    assert_contains(&run("false", &["cluster", "down"]).stderr, "--topology");
+}
+
+#[test]
+fn a_protective_option_after_the_script_needs_a_separator() {
+    let folder = Folder::new();
+    folder.file("a.rhai", "print(`started`, env::args());");
+    for (line, part) in [
+        ("run a.rhai --read-only", "`agencysh --read-only a.rhai`"),
+        ("a.rhai x --endpoint=h:1", "`agencysh a.rhai -- --endpoint URL`"),
+        ("a.rhai --server.password x -- y", "--server.password PASSWORD"),
+        ("a.rhai --javascript.allow-port-testing false", "testing false a.rhai"),
+        ("eval print(`started`) x --no-exec", "`agencysh --no-exec eval CODE`"),
+        ("staus --endpoint h:1", "did you mean the command `status`"),
+    ] {
+        let (code, output) = run_line(&folder, line);
+        assert!(code == Some(2) && !output.contains("started"), "{line}: {output}");
+        assert_contains(&output, part);
+    }
+
+    for line in [
+        "a.rhai -- --read-only",
+        "a.rhai x -- --read-only",
+        "run -- a.rhai --read-only",
+    ] {
+        assert_contains(&run_line(&folder, line).1, "\"--read-only\" ]");
+    }
+}
+
+#[test]
+fn commands_write_only_below_the_fs_root() {
+    let folder = Folder::new();
+    folder.file("box/a.js", "print(1);");
+    for command in [
+        "port box/a.js --output",
+        "dump --endpoint h:1 --output",
+        "ui box/d.zip --html",
+    ] {
+        let (code, output) = run_line(&folder, &format!("--fs-root box {command} outside"));
+        assert!(code != Some(0) && !folder.path().join("outside").exists(), "{command}");
+        assert_contains(&output, "--fs-root");
+    }
+
+    let (_, report) = run_line(&folder, "--fs-root box port box/a.js --output box/new --format yaml");
+    assert_contains(&report, "  complete: 1\n");
+}
+
+#[test]
+fn the_module_directories_of_arangosh_are_searched() {
+    let folder = Folder::new();
+    folder.file("js/common/modules/forty.js", "exports.n = 40;");
+    folder.file("extra/two.js", "exports.n = 2;");
+    folder.file("a.js", "print(require('forty').n + require('two').n);");
+
+    let line = "--endpoint none --javascript.startup-directory js --javascript.module-directory extra a.js";
+    assert_eq!(run_line(&folder, line), (Some(0), "42\n".to_owned()));
 }
 
 #[test]

@@ -176,6 +176,18 @@ fn the_history_contains_no_secrets() {
 }
 
 #[test]
+fn the_history_file_can_be_switched_off() {
+    let mut repl = Repl::at_home(Folder::new(), |command| {
+        command.args(["--endpoint", "none", "--console.history", "false"]);
+    });
+    repl.run("11 * 11");
+    repl.enter("exit");
+
+    let (_, home) = repl.ended();
+    assert!(!home.path().join(".agencysh_history").exists());
+}
+
+#[test]
 fn the_repl_uses_the_embedded_agency() {
     let mut repl = Repl::start();
     let shown = repl.run("let a = agency::current(); a.set(\"x\", 40 + 2); a.get(\"x\")");

@@ -17,13 +17,13 @@ fn the_command_run_is_optional() {
 }
 
 #[test]
-fn sh4_all_arguments_after_the_script_belong_to_it() {
+fn sh4_the_arguments_after_the_script_belong_to_it() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "print(env::args());");
-    let result = agencysh(&[&script, "-x", "--y", "3", "--endpoint", "z"]);
-    assert_eq!(result.stdout, "[ \"-x\", \"--y\", \"3\", \"--endpoint\", \"z\" ]\n");
+    let result = agencysh(&[&script, "-x", "--y", "3", "--timeout", "z"]);
+    assert_eq!(result.stdout, "[ \"-x\", \"--y\", \"3\", \"--timeout\", \"z\" ]\n");
 
-    let result = agencysh(&["run", "--color", "never", &script, "--endpoint", "z"]);
+    let result = agencysh(&["run", "--color", "never", &script, "--", "--endpoint", "z"]);
     assert_eq!(result.stdout, "[ \"--endpoint\", \"z\" ]\n");
 }
 

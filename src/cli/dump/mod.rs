@@ -88,7 +88,10 @@ struct SourceAgent {
 
 pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     match &args.read {
-        None => take::run(options, args),
+        None => {
+            options.check_output_path(args.output.as_deref().unwrap_or(Path::new(".")))?;
+            take::run(options, args)
+        }
         Some(command) => Ok(show(options, command).unwrap_or_else(|error| report_error(options, &error))),
     }
 }

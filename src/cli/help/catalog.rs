@@ -1,7 +1,6 @@
 //! The groups of commands, the shared options that each command uses, and the help topics.
 //!
-//! This decides only what the help shows: every command accepts all shared options, so that a caller can pass the same
-//! ones to each.
+//! This decides only what the help shows. `option_scope` has all the options that a command honours.
 
 /// Commands under one heading of `agencysh --help`.
 pub(super) struct CommandGroup {
@@ -172,6 +171,7 @@ pub(super) const USED_OPTIONS: &[(&[&str], &[OptionGroup])] = &[
     (&["get", "ls", "search", "watch"], &[AGENCY, USER, FORMAT]),
     (&["set", "rm", "cas", "txn"], &[AGENCY, FORMAT]),
     (&["cluster"], &[TOPOLOGY]),
+    (&["cluster status"], &[TOPOLOGY, FORMAT]),
     (&["cluster up"], &[TOPOLOGY, JWT_SECRET, DEADLINE]),
     (
         &[

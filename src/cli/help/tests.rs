@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use super::catalog::USED_OPTIONS;
 use super::*;
-use crate::cli::argv;
+use crate::cli::{argv, option_scope};
 
 const SHELL_OPERATORS: [&str; 6] = ["|", "&", "&&", ">", "<", "<<<"];
 
@@ -96,6 +96,20 @@ fn every_command_declares_its_shared_options_once() {
             program.get_arguments().any(|option| option.get_long() == Some(name)),
             "{name}"
         );
+    }
+}
+
+#[test]
+fn every_command_is_classified_and_honours_the_options_that_its_help_shows() {
+    for (path, command) in commands() {
+        if command.is_subcommand_required_set() {
+            continue;
+        }
+
+        let honoured = option_scope::honoured_options(&path).unwrap_or_else(|| panic!("`{path}` is not classified"));
+        for name in shared_option_names(&command, &path) {
+            assert!(honoured.contains(&name), "{path} --{name}");
+        }
     }
 }
 

@@ -87,7 +87,9 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
 
     let mut written: Vec<Vec<PortedFile>> = Vec::new();
     for Batch { files, module_path, .. } in &mut batches {
-        let ported = files.drain(..).map(|file| write(file, args, &mut layout, module_path));
+        let ported = files
+            .drain(..)
+            .map(|file| write(file, options, args, &mut layout, module_path));
         written.push(ported.collect());
     }
 
@@ -155,7 +157,13 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
 }
 
 /// Writes or prints the script for a file, unless an existing script must be kept.
-fn write(file: TranslatedFile, args: &PortOptions, layout: &mut Layout, module_path: &[PathBuf]) -> PortedFile {
+fn write(
+    file: TranslatedFile,
+    options: &GlobalOptions,
+    args: &PortOptions,
+    layout: &mut Layout,
+    module_path: &[PathBuf],
+) -> PortedFile {
     let TranslatedFile {
         source,
         is_root,
@@ -165,7 +173,7 @@ fn write(file: TranslatedFile, args: &PortOptions, layout: &mut Layout, module_p
 
     let outcome = result
         .map_err(PortError::from)
-        .and_then(|translation| write_script(&source, is_root, translation, args, layout, module_path));
+        .and_then(|translation| write_script(&source, is_root, translation, options, args, layout, module_path));
     let (script, findings) = match outcome {
         Ok((script, findings)) => (Ok(script), findings),
         Err(problem) => (Err(problem), Vec::new()),
@@ -182,6 +190,7 @@ fn write_script(
     source: &Path,
     is_root: bool,
     translation: Translation,
+    options: &GlobalOptions,
     args: &PortOptions,
     layout: &mut Layout,
     module_path: &[PathBuf],
@@ -202,7 +211,8 @@ fn write_script(
         return kept_script(source, path, translation);
     }
 
-    match write_with_folders(&path, &translation.text, may_replace) {
+    let permitted = options.check_output_path(&path).map_err(std::io::Error::other);
+    match permitted.and_then(|()| write_with_folders(&path, &translation.text, may_replace)) {
         Ok(()) => Ok(new_script(Some(path), translation)),
         Err(error) => Err(PortError::Io { path, error }),
     }

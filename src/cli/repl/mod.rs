@@ -52,6 +52,9 @@ pub(super) struct ReplArgs {
     /// Do not run ~/.agencyshrc
     #[arg(long)]
     no_init: bool,
+    /// Do not read or write ~/.agencysh_history
+    #[arg(long)]
+    no_history: bool,
     /// Prompt: %t time, %a seconds since the start, %p seconds of the last command, %e endpoint, %E without protocol,
     /// %u user, %d database, %l leader, %n term, %% a percent sign
     #[arg(long, value_name = "TEXT", env = "AGENCYSH_PROMPT")]
@@ -80,7 +83,11 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     }
     editor.set_helper(Some(LineHelper::new(Rc::clone(&session), probe.clone(), indentation)));
     let secrets = options.connection.secrets();
-    let mut history = History::open(&mut editor, in_home(".agencysh_history"), secrets);
+    let mut history = History::open(
+        &mut editor,
+        in_home(".agencysh_history").filter(|_| !args.no_history),
+        secrets,
+    );
 
     let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);
     let mut prompt = new_prompt(target.clone());

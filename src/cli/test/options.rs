@@ -188,6 +188,13 @@ impl TestArgs {
             Some(BackendChoice::Processes) => Some(BackendKind::Processes),
             None => connection.backend(),
         };
+        if connection.backend().is_some_and(|other| Some(other) != backend) {
+            return Err(UsageError::Conflict(
+                "--backend",
+                "an option that selects another backend",
+            ));
+        }
+
         let process_option = if arangod.is_some() {
             Some("--arangod")
         } else {
