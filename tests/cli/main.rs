@@ -76,6 +76,7 @@ mod script_commands;
 mod scripts_page;
 #[cfg(feature = "emulator")]
 mod secrets;
+#[cfg(feature = "emulator")]
 mod simulation;
 mod support;
 mod terminal;
