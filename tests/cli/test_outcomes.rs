@@ -169,6 +169,18 @@ fn only_what_came_before_a_failure_makes_a_test_unsupported() {
         ("fn test_a() { assert::soft(|| assert(false)); inert(1); }", 1),
         ("fn test_a() { CLEANUP }", 1),
         (
+            "fn test_a() { errors::finally(|| assert(false, `password=x`), || inert(1)); }",
+            1,
+        ),
+        (
+            "fn test_a() { try { assert::equal(1, 2); } catch (e) { try { CLEANUP } catch {} throw e; } }",
+            1,
+        ),
+        (
+            "fn test_a() { try { assert(false, `a`); } catch {} inert(1); assert(false, `ab`); }",
+            8,
+        ),
+        (
             "fn test_a() { try { assert::equal(1, 2); } catch (e) { inert(1); throw e; } }",
             1,
         ),

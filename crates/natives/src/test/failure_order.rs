@@ -2,9 +2,11 @@
 //!
 //! The runner sees an error only when the code has ended, so assertions and `finally` blocks are observed here.
 
+use std::collections::HashSet;
 use std::sync::Mutex;
 
 use agencysh_js::FinallyHook;
+use agencysh_logging::secrets::mask;
 use agencysh_os::lock;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::{EngineError, EngineResult, NativeContext, into_plain};
@@ -14,12 +16,12 @@ use super::SKIPPED_KIND;
 use crate::cluster::Clusters;
 use crate::errors::natives::normalize;
 
-/// The last error that was observed while nothing was unsupported. The script may yet catch it.
+/// The errors that were observed while nothing was unsupported. The script may yet catch them.
 #[derive(Default)]
-struct EarlyError(Mutex<Vec<Fingerprint>>);
+struct EarlyError(Mutex<HashSet<Fingerprint>>);
 
 /// What identifies an error when it arrives at the runner.
-#[derive(Clone, PartialEq)]
+#[derive(PartialEq, Eq, Hash)]
 enum Fingerprint {
     /// The message of a thrown value.
     Message(String),
@@ -53,7 +55,7 @@ impl Fingerprint {
 
     fn matches(&self, error: &ScriptError) -> bool {
         match self {
-            Self::Message(message) => error.message.contains(message),
+            Self::Message(message) => mask(&error.message).contains(&mask(message)),
             Self::Kind(kind) => error.kind == *kind,
             Self::Uncatchable => true,
         }
@@ -89,13 +91,12 @@ pub(crate) fn note_assertion(run: &NativeContext, message: &str) {
         return;
     }
 
-    let error = Fingerprint::Message(message.to_owned());
     let early = run.extension::<EarlyError>();
     if unsupported_so_far(run).is_empty() {
-        *lock(&early.0) = vec![error];
+        lock(&early.0).insert(Fingerprint::Message(message.to_owned()));
     } else {
-        // This is a new error, even if an early one had the same message.
-        lock(&early.0).retain(|known| *known != error);
+        // This is a new error, even if its message contains that of an early one.
+        lock(&early.0).retain(|known| !matches!(known, Fingerprint::Message(text) if message.contains(text)));
     }
 }
 
@@ -114,6 +115,6 @@ fn around_finally(
     // In JavaScript, an error of the block replaces the first one, so it stands for the same failure.
     let result = cleanup();
     let replacement = result.as_ref().err().and_then(|error| Fingerprint::of(error));
-    *lock(&early.0) = std::iter::once(error).chain(replacement).collect();
+    lock(&early.0).extend(std::iter::once(error).chain(replacement));
     result
 }
