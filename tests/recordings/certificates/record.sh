@@ -98,6 +98,7 @@ server critical localhost critical $unknown
 row critical critical 'extension 1.2.3.4'
 digest=sha1 server sha1 db root $host
 row sha1 root weak
+row sha1 sha1,root weak
 server self-signed db self-signed $host $ca
 row self-signed self-signed
 server version1 localhost root
@@ -125,6 +126,7 @@ authority client-root client-root $ca extendedKeyUsage=clientAuth
 row below-client-root client-root 'not meant for TLS servers'
 authority constrained constrained $ca 'nameConstraints=critical,permitted;DNS:other.test'
 row below-constrained constrained 'name constraints'
+row below-constrained below-constrained,constrained 'name constraints'
 server constrained-common-name localhost constrained basicConstraints=CA:FALSE
 row constrained-common-name constrained 'name constraints'
 

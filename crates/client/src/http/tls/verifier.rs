@@ -41,12 +41,24 @@ impl ServerVerifier {
     /// A pinned certificate needs no issuer. But if its issuer is at hand, that has to be valid, as in OpenSSL.
     fn verify_pinned(
         &self,
+        der: &CertificateDer<'_>,
         server: &Certificate<'_>,
         chain: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<(), Rejection> {
         if server.names_issuer(server) {
             return Ok(());
+        }
+
+        // Pinning excuses a missing issuer and an outdated form, but not what a trusted issuer does not vouch for.
+        if let Err(rejection) = self.verify_chain(der, chain, now)
+            && let Rejection::Certificate { problem, .. } = &rejection
+            && matches!(
+                problem,
+                CertificateProblem::Signature | CertificateProblem::NameConstraints
+            )
+        {
+            return Err(rejection);
         }
 
         let known = self
@@ -154,7 +166,7 @@ impl ServerCertVerifier for ServerVerifier {
         let server = Certificate::parse(der)?;
         server.check_server(now)?;
         if self.trusted.contains(der) {
-            self.verify_pinned(&server, chain, now)?;
+            self.verify_pinned(der, &server, chain, now)?;
         } else {
             self.verify_chain(der, chain, now)?;
         }
