@@ -26,6 +26,8 @@ static SECRET_NAME: LazyLock<bytes::Regex> = LazyLock::new(|| {
 static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     let string = r#"(?:"((?:[^"\\\n]|\\.)+)"|'([^'\n]+)'|`([^`\n]+)`)"#;
     let argument = r"(?:[^,()\n]|\([^()\n]*\))+,\s*";
+    // An unquoted value may run to the end of the text, so matching common names such as `key` takes quadratic time.
+    let likely_name = r"(?i:(?:passw|passphrase|secret|credentials|(?:private|api).?key)[[:word:].-]*|token|jwt)";
     let forms = [
         // A password in a URL may contain `/` and `@`, but digits and a slash after the colon are a port and a path.
         r#"://([^\s"'`/:@\[]*:(?:[0-9]*[^\s"`0-9/][^\s"`]*|[0-9]+))@"#.to_owned(),
@@ -34,12 +36,14 @@ static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         r"(?i:authorization)[[:^word:]]+(?i:bearer|basic) ([[:word:].+/=-]+)".to_owned(),
         r"(?s)PRIVATE KEY-----(.+?)-----END".to_owned(),
         // `password: "…"`, `let token = "…"` and `["--server.password", "…"]`
-        format!(r#"(?<name>[[:word:].-]+)["']? *[:=] *{string}"#),
+        format!(r#"(?<name>[[:word:].-]+)["']?\]? *[:=] *{string}"#),
         format!(r#"(?<name>--[[:word:].-]+)["'], *{string}"#),
         // the second value in the difference that an assertion shows
         format!(r#"(?<name>[[:word:].-]+): (?:"{MASK}"|missing), expected {string}"#),
         // `--server.password=…` and `?access_token=…`
-        r#"(?<name>[[:word:].=-]*?(?i:pass|secret|token|jwt|key)[[:word:].-]*)=([^\s"'`&=][^\s"'`&]*)"#.to_owned(),
+        format!(r#"(?<name>{likely_name})=([^\s"'`&=][^\s"'`&]*)"#),
+        // JSON inside a string
+        r#"(?<name>[[:word:].-]+)\\": *\\"([^\\\n].*?)\\"[,} ]"#.to_owned(),
         // These functions take a secret by position.
         format!(r"reconnect(?:Retry)?\((?:{argument}){{3}}{string}"),
         format!(r"(?:create_user|users(?:\.|::)(?:save|update|replace|isValid))\({argument}{string}"),
@@ -122,6 +126,11 @@ mod tests {
     fn secrets_are_found_by_their_structure() {
         for (text, expected) in [
             ("no 'http://u:a/b@c@h:1/x' here", "no 'http://SECRET@h:1/x' here"),
+            (r#"m["password"] = "x""#, r#"m["password"] = "SECRET""#),
+            (
+                r#""{\"a\":\"b\",\"passwd\":\"x\"}""#,
+                r#""{\"a\":\"b\",\"passwd\":\"SECRET\"}""#,
+            ),
             ("tcp://u:1234@h", "tcp://SECRET@h"),
             (":target u:x@h:1", ":target SECRET@h:1"),
             ("got eyJa.b-c.d_e.", "got SECRET."),

@@ -55,9 +55,12 @@ impl History {
 
     /// Appends an entry immediately, as parallel sessions share the file.
     pub(super) fn add(&mut self, editor: &mut Editor<LineHelper, FileHistory>, session: &Session, entry: &str) {
+        // A variable such as `jwtKey` may hold a secret, although a member of that name is not masked.
+        let lower = entry.to_lowercase();
         let is_secret = entry
             .split(|letter: char| !letter.is_alphanumeric())
             .any(is_secret_name)
+            || ["token", "jwt"].iter().any(|word| lower.contains(word))
             || mask(entry) != entry
             || has_password_argument(session, entry)
             || self.secrets.iter().any(|secret| entry.contains(secret.as_str()));
