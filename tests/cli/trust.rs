@@ -273,6 +273,25 @@ fn every_client_of_a_topology_has_the_secret_of_the_command_line() {
 }
 
 #[test]
+fn a_reconnect_does_not_carry_credentials_from_verified_tls_to_plain_http() {
+    let setup = Setup::new("server", "root");
+    let plain = MockServer::start(|_| json(200, "{}"));
+    let code = format!("arango::reconnect(`{}`, #{{ keep_credentials: true }})", plain.url);
+
+    let result = agencysh(&[
+        "--endpoint",
+        &setup.url,
+        "--ca-file",
+        &setup.ca,
+        "--jwt-token=t",
+        "eval",
+        &code,
+    ]);
+    assert_contains(&result.stderr, "not sent without TLS");
+    assert!(plain.requests().is_empty());
+}
+
+#[test]
 fn each_reconnect_logs_in() {
     let logins = AtomicUsize::new(0);
     let server = MockServer::start(move |request| {

@@ -72,12 +72,18 @@ fn tls_options(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<
 
     if options.bool("keep_credentials", false)? && target(run).has_server() {
         let current = connection(run)?;
+        let is_verified = current.endpoint().is_tls() && !current.tls().insecure;
+        ensure!(
+            !is_verified || endpoint.is_tls() || matches!(current.auth(), ClientAuth::None),
+            "the credentials of a verified server are not sent without TLS; use ssl://, or pass credentials"
+        );
+
         if current.tls().client_cert.is_some() {
             defaults.client_cert.clone_from(&current.tls().client_cert);
             defaults.client_key.clone_from(&current.tls().client_key);
         }
         // Credentials that were given for a verified server do not go to an unverified one.
-        accepts_any &= current.tls().insecure || !current.endpoint().is_tls();
+        accepts_any &= !is_verified;
     }
 
     defaults.insecure |= accepts_any;
