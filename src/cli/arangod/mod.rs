@@ -82,7 +82,7 @@ pub(super) fn run(args: Vec<OsString>) -> ExitCode {
 
     if let Some(error) = error.downcast_ref::<clap::Error>() {
         // a closed output is not an error
-        let _ = super::secrets::print_masked(&error);
+        let _ = super::secrets::print_masked(error);
         return ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
     }
 
