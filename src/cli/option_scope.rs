@@ -101,6 +101,8 @@ fn broken_restrictions(path: &str) -> OptionSet {
     match path.split_once(' ').unwrap_or((path, "")) {
         // `dump` connects to all agents that the first one names.
         ("dump", "") => NETWORK,
+        ("fmt" | "init" | "definitions" | "man", _) => &["fs-root"],
+        ("cluster", "up") => &["no-exec", "fs-root"],
         ("cluster", action) if action != "status" => &["no-exec"],
         _ => &[],
     }

@@ -101,6 +101,13 @@ fn variables_and_files_are_refused_only_for_a_restriction_that_would_be_broken()
     assert_eq!(run("true", &["-c", &file, "doc", "fs"]).code, Some(0));
     assert_contains(&run("true", &["cluster", "down"]).stderr, "AGENCYSH_NO_EXEC");
     assert_contains(&run("false", &["cluster", "down"]).stderr, "--topology");
+
+    let result = output_of(
+        program()
+            .env("AGENCYSH_FS_ROOT", folder.path())
+            .args(["fmt", "missing.rhai"]),
+    );
+    assert_contains(&result.stderr, "cannot obey AGENCYSH_FS_ROOT");
 }
 
 #[test]
