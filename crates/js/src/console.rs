@@ -1,18 +1,18 @@
 //! `print` and `console`.
 
 use std::collections::HashMap;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use agencysh_macros::natives;
-use agencysh_runtime::lock;
 use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, LogLevels, log};
 use agencysh_runtime::printing::format_printed;
+use agencysh_runtime::{OutputSink, lock};
 use rhai::{Dynamic, ImmutableString};
 
-use crate::coercion::{to_number, to_string};
+use crate::coercion::{to_number, to_string, truthy};
 use crate::convert::{printable, to_js};
 use crate::number::{number_to_string, parse_float, parse_int};
-use crate::{Call, Optional, Rest, Result, date, json, run_of};
+use crate::{Call, Optional, Rest, Result, date, error, json, run_of};
 
 /// A value as `print` shows it.
 fn printed(ctx: &Call, value: &Dynamic) -> Result<String> {
@@ -77,6 +77,14 @@ fn write_log(ctx: &Call, level: LogLevel, topic: &str, values: &[Dynamic]) -> Re
 #[derive(Default)]
 struct Timers(Mutex<HashMap<ImmutableString, f64>>);
 
+/// The state of `js::start_capture`.
+#[derive(Default)]
+struct Capture {
+    /// The output to return to; `None` unless a capture is under way.
+    original: Mutex<Option<OutputSink>>,
+    text: Arc<Mutex<String>>,
+}
+
 fn label_of(ctx: &Call, label: Optional) -> Result<ImmutableString> {
     label.map_or_else(|| Ok("default".into()), |label| to_string(ctx, &label))
 }
@@ -109,6 +117,103 @@ pub mod natives {
     /// ```
     fn console_log(ctx: &Call, values: Rest) -> Result<()> {
         write_line(ctx, &format(ctx, &values.0)?)
+    }
+
+    /// Collects the output from now on instead of writing it, and returns whether it was being collected already.
+    ///
+    /// `js::start_capture() -> boolean`
+    ///
+    /// Text that has been collected so far is discarded. Scripts in Rhai use `term::capture`.
+    ///
+    /// ```rhai
+    /// js::start_capture();
+    /// print("a");
+    /// assert::equal(js::stop_capture(), "a\n");
+    /// ```
+    fn start_capture(ctx: &Call) -> Result<bool> {
+        let run = run_of(ctx)?;
+        let capture = run.extension::<Capture>();
+        lock(&capture.text).clear();
+
+        let mut original = lock(&capture.original);
+        if original.is_some() {
+            return Ok(true);
+        }
+        let text = Arc::clone(&capture.text);
+        *original = Some(run.replace_output(Arc::new(move |part: &str| lock(&text).push_str(part))));
+        Ok(false)
+    }
+
+    /// Writes the output again, and returns what has been collected since `js::start_capture`.
+    ///
+    /// `js::stop_capture() -> string`
+    ///
+    /// ```rhai
+    /// js::start_capture();
+    /// print("a");
+    /// assert::equal(js::stop_capture(), "a\n");
+    /// ```
+    fn stop_capture(ctx: &Call) -> Result<String> {
+        let run = run_of(ctx)?;
+        let capture = run.extension::<Capture>();
+        if let Some(original) = lock(&capture.original).take() {
+            run.replace_output(original);
+        }
+        Ok(std::mem::take(&mut *lock(&capture.text)))
+    }
+
+    /// Reads a line from the standard input, as `term::read_line` does.
+    ///
+    /// `js::console_getline() -> string | ()`
+    ///
+    /// Errors: those of `term::read_line`.
+    /// arangosh equivalent: `console.getline()`.
+    ///
+    /// ```rhai
+    /// fn is_confirmed() { js::console_getline() == "y" }
+    /// ```
+    fn console_getline(ctx: &Call) -> Result {
+        // The crate that has the namespace `term` depends on this one, so the call goes through the engine.
+        ctx.engine().eval_expression("term::read_line()")
+    }
+
+    /// Logs values at the level `error` and throws, unless a condition is truthy.
+    ///
+    /// `js::console_assert(condition: any, value…: any) -> ()`
+    ///
+    /// The values are formatted as by `js::console_log`.
+    /// Errors: an AssertionError with that text.
+    /// arangosh equivalent: `console.assert(condition, format, value)`.
+    ///
+    /// ```rhai
+    /// let agents = 3;
+    /// js::console_assert(agents % 2 == 1, "%d agents can have a tie", agents);
+    /// ```
+    fn console_assert(ctx: &Call, condition: Dynamic, values: Rest) -> Result<()> {
+        if truthy(&condition) {
+            return Ok(());
+        }
+
+        let mut message = format(ctx, &values.0)?;
+        if message.is_empty() {
+            message.push_str("the assertion has failed");
+        }
+        write_log(ctx, LogLevel::Error, GENERAL_TOPIC, &[message.as_str().into()])?;
+        Err(error::thrown(ctx, "AssertionError", &message))
+    }
+
+    /// Logs values at the level `fatal`; the script continues.
+    ///
+    /// `js::console_fatal(value…: any) -> ()`
+    ///
+    /// They are formatted as by `js::console_log`.
+    /// arangosh equivalent: `console.fatal(format, value)`.
+    ///
+    /// ```rhai
+    /// js::console_fatal("%d servers are left", 0);
+    /// ```
+    fn console_fatal(ctx: &Call, values: Rest) -> Result<()> {
+        write_log(ctx, LogLevel::Fatal, GENERAL_TOPIC, &values.0)
     }
 
     /// Logs values at the level `error`.

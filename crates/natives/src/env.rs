@@ -227,6 +227,20 @@ pub(super) mod natives {
         })
     }
 
+    /// Returns the absolute path of the running program, with symbolic links resolved.
+    ///
+    /// `env::program() -> string`
+    ///
+    /// This is agencysh, or the program that embeds it; `""` when the system does not tell.
+    ///
+    /// ```rhai
+    /// let neighbour = fs::join(env::program(), "..", "arangod");
+    /// ```
+    fn program() -> Result<String> {
+        let program = std::env::current_exe().unwrap_or_default();
+        Ok(program.to_string_lossy().into_owned())
+    }
+
     /// Returns the options with which the host was started.
     ///
     /// `env::options() -> map`
