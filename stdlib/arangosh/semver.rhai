@@ -2,6 +2,7 @@
 //!
 //! A range has alternatives, separated by `||`. Each is `A - B`, or comparators such as `>=3.11.2`, `3.12.x`, `~3.11`
 //! and `^3.4.0`, all of which must hold. Functions throw a TypeError for an invalid version unless they say otherwise.
+//! A version is a string, or a result of `parse`.
 //!
 //! ```rhai
 //! import "arangosh/semver" as semver;
@@ -11,6 +12,43 @@
 
 // Operator, three numbers that may be wildcards or missing, pre-release, build.
 const PATTERN = `^(<=|>=|<|>|=|~>?|\^)?v?(\d+|[xX*])(?:\.(\d+|[xX*]))?(?:\.(\d+|[xX*]))?(?:-([\w.-]+))?(?:\+[\w.-]+)?$`;
+
+export const SemVer = js::class("SemVer", #{
+    constructor: |version| { js::assign(this, members_of(version)); },
+    compare: |other| ordering(version_of(this), version_of(other)),
+    format: || this.version,
+    toString: || this.version,
+});
+
+/// Returns `major`, `minor`, `patch`, `prerelease`, `build`, `version` and `raw` of a version; null if it is invalid.
+///
+/// `semver::parse(version: any) -> Object`
+fn parse(version) { if parse_version(version) == () { js::NULL } else { js::construct(global::SemVer, version) } }
+
+/// Parses the first one to three numbers in a text as a version; null if there is no number.
+///
+/// `semver::coerce(text: any) -> Object`
+fn coerce(text) {
+    if js::instance_of(text, global::SemVer) {
+        return text;
+    }
+
+    let groups = js::regex(`(\d+)(?:\.(\d+))?(?:\.(\d+))?`).exec(js::text(text));
+    if js::truthy(groups) { parse(`${groups[1]}.${groups[2] ?? 0}.${groups[3] ?? 0}`) } else { js::NULL }
+}
+
+/// Like `valid`, but ignores any leading `=` and `v`.
+///
+/// `semver::clean(version: string) -> string`
+fn clean(version) { valid(js::replace(js::trim(version), js::regex("^[=v]+"), "")) }
+
+/// Returns the identifiers of a pre-release; null for a release or an invalid version.
+///
+/// `semver::prerelease(version: any) -> List`
+fn prerelease(version) {
+    let identifiers = parse_version(version)?.prerelease ?? [];
+    if identifiers.is_empty() { js::NULL } else { js::list(identifiers) }
+}
 
 /// Returns a version without a leading `v` and without its build; null if it is invalid.
 ///
@@ -42,6 +80,11 @@ fn patch(version) { version_of(version).numbers[2] }
 ///
 /// `semver::compare(a: string, b: string) -> integer`
 fn compare(a, b) { ordering(version_of(a), version_of(b)) }
+
+/// Like `compare`, in reverse order.
+///
+/// `semver::rcompare(a: string, b: string) -> integer`
+fn rcompare(a, b) { compare(b, a) }
 
 /// Returns whether two versions are equal.
 ///
@@ -132,7 +175,22 @@ private fn parse_comparator(text) {
     #{ operator: groups[1] ?? "=", numbers: numbers, prerelease: prerelease }
 }
 
-private fn parse_version(text) {
+private fn members_of(version) {
+    let parsed = version_of(version);
+    let raw = js::text(version);
+    #{
+        build: js::trim(raw).split("+").get(1)?.split(".") ?? [],
+        major: parsed.numbers[0],
+        minor: parsed.numbers[1],
+        patch: parsed.numbers[2],
+        prerelease: parsed.prerelease,
+        raw: raw,
+        version: valid(version),
+    }
+}
+
+private fn parse_version(version) {
+    let text = if js::instance_of(version, global::SemVer) { version.version } else { version };
     let parsed = if type_of(text) == "string" { parse_comparator(js::trim(text)) } else { () };
     if parsed?.operator == "=" && parsed.numbers.len() == 3 { parsed } else { () }
 }
