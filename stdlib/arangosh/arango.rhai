@@ -12,6 +12,9 @@
 import "arangosh/support/requests" as requests;
 import "arangosh/support/values" as values;
 
+// Has the `secret` of `setJwtSecret`.
+const STATE = js::object();
+
 /// Sends a GET request and returns the parsed body.
 ///
 /// `arango::GET(path: string, headers?: Object) -> any`
@@ -108,6 +111,21 @@ fn PUT_RAW(path) { PUT_RAW(path, (), ()) }
 fn PUT_RAW(path, body) { PUT_RAW(path, body, ()) }
 fn PUT_RAW(path, body, headers) { requests::raw("PUT", path, body, headers) }
 
+/// Sends a POST request with the content of a file, and returns the parsed body.
+///
+/// `arango::SEND_FILE(path: string, file: string) -> any`
+///
+/// Errors: those of `fs::read_blob`.
+fn SEND_FILE(path, file) { POST(path, fs::read_blob(file)) }
+
+/// Sets the secret that `reconnect` uses if it is given none; an empty one ends this.
+///
+/// `arango::setJwtSecret(secret: string) -> boolean`
+fn setJwtSecret(secret) {
+    js::assign(global::STATE, #{ secret: secret });
+    true
+}
+
 /// Makes another server the current one; if neither a user nor a JWT secret is given, the credentials stay the same.
 ///
 /// `arango::reconnect(endpoint, database?, user?, password?, warn?: boolean, secret?: string) -> boolean`
@@ -120,6 +138,7 @@ fn reconnect(endpoint, database, user, password) { reconnect(endpoint, database,
 fn reconnect(endpoint, database, user, password, warn) { reconnect(endpoint, database, user, password, warn, ()) }
 fn reconnect(endpoint, database, user, password, warn, secret) {
     let options = #{ database: values::given_or(database, "_system"), warn: js::truthy(warn ?? true) };
+    let secret = secret ?? global::STATE.secret;
     if js::truthy(secret) {
         options.jwt_secret = secret;
     } else if !js::is_nil(user) {
@@ -139,17 +158,19 @@ fn isConnected() { arango::is_connected() }
 /// Returns the name of the user: `root` without credentials, and empty with a token or a secret.
 ///
 /// `arango::connectedUser() -> string`
-fn connectedUser() { if arango::has_credentials() { arango::user() } else { "root" } }
+fn connectedUser() {
+    if requests::if_connected(|| arango::has_credentials()) == true { arango::user() } else { "root" }
+}
 
-/// Returns the endpoint of the server, with the scheme `tcp` or `ssl` as servers and `instanceManager` have it.
+/// Returns the server's endpoint, with the scheme `tcp` or `ssl` as servers and `instanceManager` have it, or `none`.
 ///
 /// `arango::getEndpoint() -> string`
-fn getEndpoint() { js::replace(arango::endpoint(), js::regex(`^http\+`), "") }
+fn getEndpoint() { js::replace(requests::if_connected(|| arango::endpoint()) ?? "none", js::regex(`^http\+`), "") }
 
 /// Returns the name of the current database.
 ///
 /// `arango::getDatabaseName() -> string`
-fn getDatabaseName() { arango::database() }
+fn getDatabaseName() { requests::if_connected(|| arango::database()) ?? "_system" }
 
 /// Changes the current database, without a request.
 ///
@@ -176,10 +197,10 @@ fn getMode() { arango::mode() }
 /// `arango::protocol() -> string`
 fn protocol() { arango::protocol() }
 
-/// Returns the handle by which `connectHandle` returns to this connection.
+/// Returns the handle by which `connectHandle` returns to this connection; empty if there is none.
 ///
 /// `arango::getConnectionHandle() -> string`
-fn getConnectionHandle() { arango::handle() }
+fn getConnectionHandle() { requests::if_connected(|| arango::handle()) ?? "" }
 
 /// Makes an earlier connection the current one.
 ///
@@ -191,7 +212,9 @@ fn connectHandle(handle) { arango::use_handle(handle) }
 /// Closes a connection, and returns whether there was one with this handle.
 ///
 /// `arango::disconnectHandle(handle: string) -> boolean`
-fn disconnectHandle(handle) { arango::drop_handle(handle) }
+///
+/// The current connection stays usable, since scripts go on after they have released the handle of a restarted server.
+fn disconnectHandle(handle) { handle == requests::if_connected(|| arango::handle()) || arango::drop_handle(handle) }
 
 /// Returns or sets the timeout of requests.
 ///

@@ -20,6 +20,7 @@ export const isArangoCollection = true;
 
 // A placeholder: each handle has its own value.
 export const _id = ();
+export const _name = ();
 export const _dbName = ();
 
 const DOCUMENT_TYPE = 2;

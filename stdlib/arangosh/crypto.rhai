@@ -74,6 +74,53 @@ fn jwtDecode(key, token, noVerify) {
     js::value(if js::truthy(noVerify) { jwt::decode_unverified(token).claims } else { jwt::decode(key, token) })
 }
 
+/// Returns the canonical name of a JWT algorithm, such as `HS256`.
+///
+/// `crypto::jwtCanonicalAlgorithmName(name: string) -> string`
+///
+/// Errors: `jwt.unknown_algorithm`.
+fn jwtCanonicalAlgorithmName(name) { jwt::algorithm_name(name) }
+
+/// The JWT algorithms by name, each with `sign(key, segments)` and `verify(key, segments)`.
+///
+/// `crypto::get_jwtAlgorithms() -> Object`
+///
+/// `sign` returns base64; `verify` expects hexadecimal digits as the third segment.
+fn get_jwtAlgorithms() {
+    let unsigned = #{
+        sign: |key| if js::truthy(key) { throw js::error(`the algorithm "none" takes no key`) } else { "" },
+        verify: |key| !js::truthy(key),
+    };
+    js::object(#{ HS256: signer("sha256"), HS384: signer("sha384"), HS512: signer("sha512"), none: unsigned })
+}
+
+/// Returns the one-time password for a counter, 0 by default.
+///
+/// `crypto::hotpGenerate(key: string, counter?: integer) -> string`
+fn hotpGenerate(key) { hotpGenerate(key, ()) }
+fn hotpGenerate(key, counter) { crypto::hotp(js::plain(key), counter ?? 0) }
+
+/// Returns the one-time password for the current period of `step` seconds, 30 by default.
+///
+/// `crypto::totpGenerate(key: string, step?: integer) -> string`
+fn totpGenerate(key) { totpGenerate(key, ()) }
+fn totpGenerate(key, step) { crypto::totp(js::plain(key), step ?? 30) }
+
+/// Returns a new nonce.
+///
+/// `crypto::createNonce() -> string`
+fn createNonce() { random::nonce() }
+
+/// Returns whether a nonce is new in this run, and records it.
+///
+/// `crypto::checkAndMarkNonce(nonce: string) -> boolean`
+fn checkAndMarkNonce(nonce) { random::check_nonce(nonce) }
+
+/// Returns random bytes.
+///
+/// `crypto::genRandomBytes(length: integer) -> Buffer`
+fn genRandomBytes(length) { js::value(random::bytes(length)) }
+
 /// Returns a random 32-bit integer other than 0.
 ///
 /// `crypto::rand() -> integer`
@@ -98,3 +145,11 @@ fn genRandomSalt(length) { random::salt(length) }
 ///
 /// `crypto::uuidv4() -> string`
 fn uuidv4() { random::uuid_v4() }
+
+private fn signer(hash) {
+    let digest = |key, segments| crypto::hmac(key, js::join(segments, "."), hash);
+    #{
+        sign: |key, segments| crypto::base64_encode(crypto::hex_decode(digest.call(key, segments))),
+        verify: |key, segments| crypto::constant_time_eq(digest.call(key, js::take(segments, 2)), segments[2]),
+    }
+}

@@ -12,6 +12,7 @@
 import "arangosh/support/api" as api;
 import "arangosh/support/documents" as documents;
 import "arangosh/support/queries" as queries;
+import "arangosh/support/requests" as requests;
 import "arangosh/support/transactions" as transactions;
 import "arangosh/support/values" as values;
 
@@ -27,7 +28,7 @@ const MAY_BE_MISSING = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
 /// Returns the name of the current database.
 ///
 /// `db::_name() -> string`
-fn _name() { arango::database() }
+fn _name() { requests::if_connected(|| arango::database()) ?? "_system" }
 
 /// Changes the current database.
 ///

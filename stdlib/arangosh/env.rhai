@@ -13,7 +13,18 @@ import "arangosh/support/servers" as servers;
 ///
 /// `env::member(name: string) -> string | ()`
 fn member(name) {
-    if name == "INSTANCEINFO" { js::stringify(servers::structure()) } else { () }
+    if name != "INSTANCEINFO" {
+        return;
+    }
+
+    try {
+        return js::stringify(servers::structure());
+    } catch (error) {
+        // A harness that starts its own servers runs the shell without a cluster.
+        if error.kind != "cluster.not_ours" {
+            throw error;
+        }
+    }
 }
 
 /// Returns what is stored when a script assigns a value: the environment has only strings.

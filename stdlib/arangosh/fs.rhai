@@ -32,6 +32,11 @@ fn normalize(path) { fs::normalize(path) }
 /// `fs::makeAbsolute(path: string) -> string`
 fn makeAbsolute(path) { fs::absolute(path) }
 
+/// Doubles the backslashes in a path, for use in a regular expression.
+///
+/// `fs::escapePath(path: string) -> string`
+fn escapePath(path) { js::join(path.split("\\"), "\\\\") }
+
 /// Returns the home directory.
 ///
 /// `fs::home() -> string`
@@ -52,22 +57,22 @@ fn getTempFile(directory, create) { fs::temp_file(values::given_or(directory, ""
 /// Returns whether a path exists.
 ///
 /// `fs::exists(path: string) -> boolean`
-fn exists(path) { fs::exists(path) }
+fn exists(path) { fs::exists(js::text(path)) }
 
 /// Same as `exists`.
 ///
 /// `fs::existsSync(path: string) -> boolean`
-fn existsSync(path) { fs::exists(path) }
+fn existsSync(path) { fs::exists(js::text(path)) }
 
 /// Returns whether a path exists and is not a directory.
 ///
 /// `fs::isFile(path: string) -> boolean`
-fn isFile(path) { fs::is_file(path) }
+fn isFile(path) { fs::is_file(js::text(path)) }
 
 /// Returns whether a path is a directory.
 ///
 /// `fs::isDirectory(path: string) -> boolean`
-fn isDirectory(path) { fs::is_dir(path) }
+fn isDirectory(path) { fs::is_dir(js::text(path)) }
 
 /// Returns the size of a file in bytes.
 ///
@@ -84,10 +89,10 @@ fn mtime(path) { fs::mtime(path).floor().to_int() }
 /// `fs::adler32(path: string) -> integer`
 fn adler32(path) { fs::adler32(path) }
 
-/// Lists the names in a directory, sorted; none if it is missing.
+/// Lists the names in a directory, sorted; none if it is missing or a file.
 ///
 /// `fs::list(path: string) -> List`
-fn list(path) { js::list(fs::list(path, #{ missing_ok: true })) }
+fn list(path) { js::list(if fs::is_dir(path) { fs::list(path) } else { [] }) }
 
 /// Lists the names in a directory, sorted.
 ///

@@ -5,18 +5,67 @@
 //! assert::equal(globals::VPACK_TO_V8(globals::V8_TO_VPACK([1, "a"])), [1, "a"]);
 //! ```
 
-import "arangosh/support/api" as api;
+import "arangosh/support/build" as build;
 import "arangosh/support/values" as values;
 
-/// Whether the current server can run JavaScript.
+/// Returns the version of the build, or with `details` its facts as strings, such as `failure-tests`.
+///
+/// `globals::ARANGODB_CLIENT_VERSION(details?: boolean) -> string | Object`
+///
+/// arangosh is built together with the server, so this describes the `arangod` beside the shell. If there is none, or
+/// the run may not start it, this describes the current server, or else a Community Edition without V8.
+/// Errors: an Error if `arangod --version` fails.
+fn ARANGODB_CLIENT_VERSION() { ARANGODB_CLIENT_VERSION(()) }
+fn ARANGODB_CLIENT_VERSION(details) {
+    let facts = build::details();
+    if js::truthy(details) { js::object(facts) } else { facts["server-version"] }
+}
+
+/// Whether the server of the build that `ARANGODB_CLIENT_VERSION` describes can run JavaScript.
 ///
 /// `globals::get_SYS_IS_V8_BUILD() -> boolean`
+fn get_SYS_IS_V8_BUILD() { build::details()["v8-version"] != "none" }
+
+/// The directory of the shell.
 ///
-/// In arangosh this is a constant, because it is built together with the server. Here, each use sends a request.
-fn get_SYS_IS_V8_BUILD() {
-    let details = api::send(#{}, "GET /_api/version?details=true").details;
-    (details["v8-version"] ?? "none") != "none"
-}
+/// `globals::get_ARANGOSH_PATH() -> string`
+fn get_ARANGOSH_PATH() { fs::join(env::program(), "..") }
+
+/// Ends the run.
+///
+/// `globals::exit(code?: integer) -> ()`
+fn exit() { process::exit(0); }
+fn exit(code) { process::exit(js::bit_or(code, 0)); }
+
+/// Same as `exit`.
+///
+/// `globals::quit(code?: integer) -> ()`
+fn quit() { quit(()) }
+fn quit(code) { process::exit(js::bit_or(code, 0)); }
+
+/// Makes `print` format values on several lines; the change is never announced.
+///
+/// `globals::start_pretty_print(silent?: boolean) -> ()`
+fn start_pretty_print() { start_pretty_print(()) }
+fn start_pretty_print(silent) { term::set_pretty(true); }
+
+/// Makes `print` format values on one line; the change is never announced.
+///
+/// `globals::stop_pretty_print(silent?: boolean) -> ()`
+fn stop_pretty_print() { stop_pretty_print(()) }
+fn stop_pretty_print(silent) { term::set_pretty(false); }
+
+/// Enables colours; there is only one scheme, and the change is never announced.
+///
+/// `globals::start_color_print(scheme?: string, silent?: boolean) -> ()`
+fn start_color_print() { start_color_print((), ()) }
+fn start_color_print(scheme) { start_color_print(scheme, ()) }
+fn start_color_print(scheme, silent) { term::set_color(true); }
+
+/// Disables colours.
+///
+/// `globals::stop_color_print() -> ()`
+fn stop_color_print() { term::set_color(false); }
 
 /// Returns a string in Unicode's normalization form C.
 ///

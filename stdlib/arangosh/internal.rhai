@@ -6,6 +6,7 @@
 //! assert::equal(internal::pathForTesting("client/agency"), "tests/js/client/agency");
 //! ```
 
+import "arangosh/support/build" as build;
 import "arangosh/support/downloads" as downloads;
 import "arangosh/support/environment" as environment;
 import "arangosh/support/fail_points" as fail_points;
@@ -22,8 +23,10 @@ export const wal = js::require("arangosh/wal");
 
 export const platform = env::platform();
 
-// The release of arangosh whose API these modules have.
-export const version = "3.12.0";
+export const version = build::API_VERSION;
+
+// arangosh no longer defines this, but tests still read it.
+export const valgrind = ();
 
 export const COLORS = js::object(#{
     COLOR_BLACK: "\x1b[30m", COLOR_BOLD_BLACK: "\x1b[1;30m",
@@ -36,6 +39,9 @@ export const COLORS = js::object(#{
     COLOR_WHITE: "\x1b[37m", COLOR_BOLD_WHITE: "\x1b[1;37m",
     COLOR_BLINK: "\x1b[5m", COLOR_BRIGHT: "\x1b[1m", COLOR_RESET: "\x1b[0m",
 });
+
+// What arangosh reports for a program that does not exist.
+const NOT_STARTED = #{ pid: 0, status: "TERMINATED", exit: 1, errorMessage: "the program was not found" };
 
 // Scripts take arguments off this list as they read them.
 const ARGUMENTS = js::list(env::args());
@@ -70,12 +76,17 @@ fn wait(seconds, collect) { time::sleep(js::number(seconds)); }
 /// deadline had passed.
 ///
 /// `internal::SetGlobalExecutionDeadlineTo(seconds: number) -> boolean`
-fn SetGlobalExecutionDeadlineTo(seconds) { time::set_deadline(seconds) }
+fn SetGlobalExecutionDeadlineTo(seconds) { time::set_deadline(js::number(values::given_or(seconds, 0))) }
 
 /// Returns the reason for the deadline.
 ///
 /// `internal::getDeadlineReasonString() -> string`
 fn getDeadlineReasonString() { time::deadline_reason() }
+
+/// Makes Ctrl-C expire the deadline instead of ending the run, so that the script can clean up.
+///
+/// `internal::SetSignalToImmediateDeadline() -> ()`
+fn SetSignalToImmediateDeadline() { time::interrupt_sets_deadline(true); }
 
 /// Ends the run.
 ///
@@ -99,6 +110,80 @@ fn output(rest) {
     for value in rest {
         term::write(js::text(value));
     }
+}
+
+/// Prints a value on several lines.
+///
+/// `internal::printObject(value: any) -> ()`
+fn printObject(value) { term::write(term::pretty(value) + "\n"); }
+
+/// Writes a line to the standard error.
+///
+/// `internal::printErr(text: string) -> ()`
+fn printErr(text) { term::note(js::text(text)); }
+
+/// Collects the output instead of writing it, and returns the previous mode for `stopCaptureMode`.
+///
+/// `internal::startCaptureMode() -> boolean`
+fn startCaptureMode() { js::start_capture() }
+
+/// Returns the collected output, and goes back to writing it, or to the `previous` mode.
+///
+/// `internal::stopCaptureMode(previous?: boolean) -> string`
+fn stopCaptureMode() { stopCaptureMode(()) }
+fn stopCaptureMode(previous) {
+    let text = js::stop_capture();
+    if js::truthy(previous) {
+        js::start_capture();
+    }
+    text
+}
+
+/// Sets the log levels of the shell, or lists them as `topic=LEVEL`.
+///
+/// `internal::logLevel(settings?: any) -> List | ()`
+///
+/// `settings` is `level`, `topic=level`, or a list of these, such as an earlier result. With a boolean or without an
+/// argument, the levels are listed.
+/// Errors: those of `log::set_level`.
+fn logLevel() { logLevel(()) }
+fn logLevel(settings) {
+    if !js::is_string(settings) && !js::is_list(settings) {
+        return js::map(log::levels(), |level, topic| `${topic}=${level}`);
+    }
+
+    for setting in js::concat([], settings) {
+        log::set_level(setting);
+    }
+}
+
+/// Returns the available input without waiting; 0 if there is none.
+///
+/// `internal::pollStdin() -> string | integer`
+fn pollStdin() {
+    let input = term::poll_input();
+    if input == "" { 0 } else { input }
+}
+
+/// Calls a function with each row of a CSV file, as a list of strings, and with its index.
+///
+/// `internal::processCsvFile(path: string, action: function, options?: Object) -> ()`
+///
+/// Options: `separator`, `quote`.
+/// Errors: those of `fs::each_csv_row`.
+fn processCsvFile(path, action) { processCsvFile(path, action, ()) }
+fn processCsvFile(path, action, options) {
+    fs::each_csv_row(path, |row, index| js::invoke(action, js::list(row), index), values::members(options));
+}
+
+/// Calls a function with each value of a JSON Lines file, and with its index.
+///
+/// `internal::processJsonFile(path: string, action: function) -> ()`
+///
+/// The members of objects are sorted by name.
+/// Errors: those of `fs::each_json_line`.
+fn processJsonFile(path, action) {
+    fs::each_json_line(path, |value, index| js::invoke(action, js::parse(json::stringify(value)), index));
 }
 
 /// Formats a value as `print` does; option: `prettyPrint` (true).
@@ -131,10 +216,20 @@ fn pathForTesting(path, prefix) { fs::join("tests", values::given_or(prefix, "js
 /// `internal::isCluster() -> boolean`
 fn isCluster() { requests::send("GET", "/_admin/server/role").role == "COORDINATOR" }
 
-/// Returns whether there is a current server, and it is of the Enterprise Edition.
+/// Returns whether the build that `globals::ARANGODB_CLIENT_VERSION` describes is of the Enterprise Edition.
 ///
 /// `internal::isEnterprise() -> boolean`
-fn isEnterprise() { arango::is_connected() && requests::send("GET", "/_api/version").license == "enterprise" }
+fn isEnterprise() { build::details().license == "enterprise" }
+
+/// Returns the health of the servers by their ids, as the current coordinator reports it.
+///
+/// `internal::clusterHealth() -> Object`
+fn clusterHealth() { requests::send("GET", "/_admin/cluster/health").Health }
+
+/// Returns the resource usage of the current server, such as `residentSize` in bytes.
+///
+/// `internal::processStatistics() -> Object`
+fn processStatistics() { requests::send("GET", "/_admin/statistics").system }
 
 /// Returns the statistics of the current server, such as `uptime` and `transactions`.
 ///
@@ -195,6 +290,23 @@ fn download(url, body, options, file) {
     result
 }
 
+/// Converts an endpoint such as `tcp://localhost:8529` to a URL.
+///
+/// `internal::endpointToURL(endpoint: string) -> string`
+fn endpointToURL(endpoint) { http::endpoint_to_url(endpoint) }
+
+/// Returns whether a server could listen on an endpoint.
+///
+/// `internal::testPort(endpoint: string) -> boolean`
+///
+/// Errors: those of `net::port_free`.
+fn testPort(endpoint) { net::port_free(endpoint) }
+
+/// Returns the version of an IP address, 4 or 6; 0 for any other string.
+///
+/// `internal::isIP(text: string) -> integer`
+fn isIP(text) { net::ip_version(js::text(text)) }
+
 /// Encodes a string as base64.
 ///
 /// `internal::base64Encode(text: string) -> string`
@@ -212,10 +324,76 @@ fn base64Decode(text) { crypto::base64_decode(text).as_string() }
 /// `internal::md5(text: string) -> string`
 fn md5(text) { crypto::md5(text) }
 
+/// Returns the SHA-1 hash of a string in hexadecimal digits.
+///
+/// `internal::sha1(text: string) -> string`
+fn sha1(text) { crypto::sha1(text) }
+
+/// Returns the SHA-224 hash of a string in hexadecimal digits.
+///
+/// `internal::sha224(text: string) -> string`
+fn sha224(text) { crypto::sha224(text) }
+
 /// Returns the SHA-256 hash of a string in hexadecimal digits.
 ///
 /// `internal::sha256(text: string) -> string`
 fn sha256(text) { crypto::sha256(text) }
+
+/// Returns the SHA-384 hash of a string in hexadecimal digits.
+///
+/// `internal::sha384(text: string) -> string`
+fn sha384(text) { crypto::sha384(text) }
+
+/// Returns the SHA-512 hash of a string in hexadecimal digits.
+///
+/// `internal::sha512(text: string) -> string`
+fn sha512(text) { crypto::sha512(text) }
+
+/// Returns the HMAC of a message in hexadecimal digits, with SHA-256 by default.
+///
+/// `internal::hmac(key: string, message: string, algorithm?: string) -> string`
+fn hmac(key, message) { hmac(key, message, ()) }
+fn hmac(key, message, algorithm) { crypto::hmac(key, message, values::given_or(algorithm, "sha256")) }
+
+/// Derives a key of the given length in bytes from a password, with SHA-1 by default.
+///
+/// `internal::pbkdf2(salt: string, password: string, iterations: integer, length: integer, algorithm?) -> string`
+fn pbkdf2(salt, password, iterations, length) { pbkdf2(salt, password, iterations, length, ()) }
+fn pbkdf2(salt, password, iterations, length, algorithm) {
+    crypto::pbkdf2(salt, password, iterations, length, values::given_or(algorithm, "sha1"))
+}
+
+/// Same as `pbkdf2` with SHA-1.
+///
+/// `internal::pbkdf2hs1(salt: string, password: string, iterations: integer, length: integer) -> string`
+fn pbkdf2hs1(salt, password, iterations, length) { crypto::pbkdf2(salt, password, iterations, length) }
+
+/// Signs a message with an RSA private key, and returns the signature as base64.
+///
+/// `internal::rsaprivsign(pem: string, message: string) -> string`
+///
+/// Errors: `crypto.bad_key`.
+fn rsaprivsign(pem, message) { crypto::rsa_sign(pem, message) }
+
+/// Returns a new nonce.
+///
+/// `internal::createNonce() -> string`
+fn createNonce() { random::nonce() }
+
+/// Returns whether a nonce is new in this run, and records it.
+///
+/// `internal::checkAndMarkNonce(nonce: string) -> boolean`
+fn checkAndMarkNonce(nonce) { random::check_nonce(nonce) }
+
+/// Returns a random 32-bit integer other than 0.
+///
+/// `internal::rand() -> integer`
+fn rand() { random::int32() }
+
+/// Returns random letters, digits and punctuation.
+///
+/// `internal::genRandomSalt(length: integer) -> string`
+fn genRandomSalt(length) { random::salt(length) }
 
 /// Returns random letters and digits.
 ///
@@ -227,17 +405,36 @@ fn genRandomAlphaNumbers(length) { random::alphanumeric(length) }
 /// `internal::genRandomNumbers(length: integer) -> string`
 fn genRandomNumbers(length) { random::digits(length) }
 
-/// Converts an object to command-line arguments.
+/// Converts an object to command-line arguments, in the order of its members.
 ///
 /// `internal::toArgv(options: Object, equals?: boolean) -> List`
 fn toArgv(options) { toArgv(options, ()) }
-fn toArgv(options, equals) { js::list(process::to_argv(js::plain(options), js::truthy(equals))) }
+fn toArgv(options, equals) {
+    let words = [];
+    for name in js::keys(values::given_or(options, #{})) {
+        let value = options[name];
+        let option = #{};
+        option[name] = if js::is_list(value) || name == "flatCommands" {
+            words_of(value)
+        } else if js::is_null(value) {
+            ()
+        } else {
+            js::text(value)
+        };
+        words += process::to_argv(option, js::truthy(equals));
+    }
+    js::list(words)
+}
 
 /// Converts command-line arguments, from an index on, to an object.
 ///
 /// `internal::parseArgv(words: List, start?: integer) -> Object`
+///
+/// If an option is repeated, strings are collected in a list, but a boolean or an integer replaces the earlier values.
 fn parseArgv(words) { parseArgv(words, ()) }
-fn parseArgv(words, start) { js::value(process::parse_argv(js::plain(words).extract(values::given_or(start, 0)))) }
+fn parseArgv(words, start) {
+    js::value(without_replaced(process::parse_argv(js::plain(words).extract(values::given_or(start, 0)))))
+}
 
 /// Returns the id of this process.
 ///
@@ -246,43 +443,113 @@ fn getPid() { process::id() }
 
 /// Starts a program and returns its `pid`.
 ///
-/// `internal::executeExternal(program: string, words?: List, usePipes?: boolean, variables?: List) -> Object`
+/// `internal::executeExternal(program: string, words?: List, usePipes?: boolean, variables?: List, cwd?) -> Object`
 ///
-/// `variables` are strings `NAME=VALUE`. With `usePipes`, `fs.readPipe` reads its output.
-/// Errors: those of `process::start`.
-fn executeExternal(program) { executeExternal(program, (), (), ()) }
-fn executeExternal(program, words) { executeExternal(program, words, (), ()) }
-fn executeExternal(program, words, usePipes) { executeExternal(program, words, usePipes, ()) }
-fn executeExternal(program, words, usePipes, variables) {
-    status_of(process::start(program, js::plain(words) ?? [], child_options(usePipes, variables)))
+/// `variables` are strings `NAME=VALUE`, and `cwd` is its working directory. With `usePipes`, `fs.readPipe` reads its
+/// output. A missing program is logged, and has the pid 0 and the exit code 1.
+/// Errors: the others of `process::start`.
+fn executeExternal(program) { executeExternal(program, (), (), (), ()) }
+fn executeExternal(program, words) { executeExternal(program, words, (), (), ()) }
+fn executeExternal(program, words, usePipes) { executeExternal(program, words, usePipes, (), ()) }
+fn executeExternal(program, words, usePipes, variables) { executeExternal(program, words, usePipes, variables, ()) }
+fn executeExternal(program, words, usePipes, variables, cwd) {
+    try {
+        return status_of(process::start(program, words_of(words), child_options(usePipes, variables, cwd)));
+    } catch (error) {
+        if error.kind != "process.not_found" {
+            throw error;
+        }
+        log::error(error.message);
+    }
+    js::object(global::NOT_STARTED)
 }
 
 /// Runs a program until it ends or the time is up, and returns its status like `statusExternal`.
 ///
-/// `internal::executeExternalAndWait(program: string, words?, usePipes?, milliseconds?, variables?) -> Object`
+/// `internal::executeExternalAndWait(program: string, words?, usePipes?, milliseconds?, variables?, cwd?) -> Object`
 ///
-/// Errors: those of `process::start`.
-fn executeExternalAndWait(program) { executeExternalAndWait(program, (), (), (), ()) }
-fn executeExternalAndWait(program, words) { executeExternalAndWait(program, words, (), (), ()) }
-fn executeExternalAndWait(program, words, usePipes) { executeExternalAndWait(program, words, usePipes, (), ()) }
+/// Errors: those of `executeExternal`.
+fn executeExternalAndWait(program) { executeExternalAndWait(program, (), (), (), (), ()) }
+fn executeExternalAndWait(program, words) { executeExternalAndWait(program, words, (), (), (), ()) }
+fn executeExternalAndWait(program, words, usePipes) { executeExternalAndWait(program, words, usePipes, (), (), ()) }
 fn executeExternalAndWait(program, words, usePipes, milliseconds) {
-    executeExternalAndWait(program, words, usePipes, milliseconds, ())
+    executeExternalAndWait(program, words, usePipes, milliseconds, (), ())
 }
 fn executeExternalAndWait(program, words, usePipes, milliseconds, variables) {
-    statusExternal(executeExternal(program, words, usePipes, variables), true, milliseconds)
+    executeExternalAndWait(program, words, usePipes, milliseconds, variables, ())
+}
+fn executeExternalAndWait(program, words, usePipes, milliseconds, variables, cwd) {
+    statusExternal(executeExternal(program, words, usePipes, variables, cwd), true, milliseconds)
 }
 
 /// Returns `pid`, `status`, and `exit` or `signal` of a child process, after waiting for its end if asked to.
 ///
 /// `internal::statusExternal(pid: any, wait?: boolean, milliseconds?: number) -> Object`
+///
+/// A timeout implies `wait`.
 fn statusExternal(pid) { statusExternal(pid, (), ()) }
 fn statusExternal(pid, wait) { statusExternal(pid, wait, ()) }
 fn statusExternal(pid, wait, milliseconds) {
-    let options = #{ wait: js::truthy(wait) };
-    if options.wait && js::truthy(milliseconds) {
-        options.timeout = milliseconds / 1000.0;
+    if js::is_null(pid) {
+        return js::object(#{ status: "NOT-FOUND", errorMessage: "there is no pid" });
     }
+    if pid_of(pid) == 0 {
+        return js::object(global::NOT_STARTED);
+    }
+
+    let options = if js::truthy(milliseconds) { #{ timeout: milliseconds / 1000.0 } } else { #{} };
+    options.wait = js::truthy(wait) || "timeout" in options;
     status_of(process::status(pid_of(pid), options))
+}
+
+/// Lists `pid`, `status`, `executable` and `arguments` of the child processes whose end has not been reported yet.
+///
+/// `internal::getExternalSpawned() -> List`
+fn getExternalSpawned() { js::list(process::children().map(|child| status_of(child))) }
+
+/// Returns the resource usage of a process, as `process::statistics` does, with names such as `residentSize`.
+///
+/// `internal::statisticsExternal(pid: any) -> Object`
+fn statisticsExternal(pid) {
+    let usage = process::statistics(pid_of(values::given_or(pid, 0)));
+    js::object(#{
+        majorPageFaults: usage.major_page_faults,
+        minorPageFaults: usage.minor_page_faults,
+        numberOfThreads: usage.number_of_threads,
+        residentSize: usage.resident_size,
+        residentSizePercent: usage.resident_size_percent,
+        systemTime: usage.system_time,
+        userTime: usage.user_time,
+        virtualSize: usage.virtual_size,
+    })
+}
+
+/// Returns the resource usage of the shell, like `statisticsExternal`.
+///
+/// `internal::thisProcessStatistics() -> Object`
+fn thisProcessStatistics() { statisticsExternal(process::id()) }
+
+/// Sets the nice value of a process; values outside of -20 to 19 mean the nearest limit.
+///
+/// `internal::setPriorityExternal(pid: any, nice: integer) -> ()`
+///
+/// Errors: those of `process::set_priority`.
+fn setPriorityExternal(pid, nice) { process::set_priority(pid_of(pid), max(-20, min(nice, 19))); }
+
+/// Lets the deadline expire when a child process exits.
+///
+/// `internal::addPidToMonitor(pid: any) -> ()`
+///
+/// Errors: those of `process::monitor`.
+fn addPidToMonitor(pid) { process::monitor(pid_of(pid)); }
+
+/// Undoes `addPidToMonitor`; a process that is not monitored, or null, is no error.
+///
+/// `internal::removePidFromMonitor(pid: any) -> ()`
+fn removePidFromMonitor(pid) {
+    if js::truthy(pid) {
+        process::unmonitor(pid_of(pid));
+    }
 }
 
 /// Sends a signal, SIGTERM by default, to a process or a server, and returns its status like `statusExternal`.
@@ -362,10 +629,30 @@ private fn pid_of(process) {
     if js::typeof(process) == "object" { process.pid } else { js::number(process) }
 }
 
-private fn child_options(use_pipes, variables) {
+/// The strings for an optional list, or for a single value.
+private fn words_of(list) { js::plain(js::map(js::concat([], values::given_or(list, [])), |word| js::text(word))) }
+
+/// Drops the values of a repeated option that come before its last boolean or integer.
+private fn without_replaced(options) {
+    for name in options.keys() {
+        let value = options[name];
+        if type_of(value) == "map" {
+            options[name] = without_replaced(value);
+        } else if type_of(value) == "array" {
+            let last = js::find_last_index(value, |element| !js::is_string(element));
+            options[name] = if last == value.len() - 1 { value[last] } else { value.extract(max(last, 0)) };
+        }
+    }
+    options
+}
+
+private fn child_options(use_pipes, variables, cwd) {
     environment::apply();
 
     let options = #{ env: js::plain(variables) ?? [] };
+    if js::truthy(cwd) {
+        options.cwd = cwd;
+    }
     if js::truthy(use_pipes) {
         options += #{ stdin: "pipe", stdout: "pipe" };
     }

@@ -10,6 +10,7 @@
 
 import "arangosh/arango" as connection;
 import "arangosh/internal" as internal;
+import "arangosh/support/build" as build;
 import "arangosh/support/fail_points" as fail_points;
 import "arangosh/support/logs" as logs;
 import "arangosh/support/requests" as requests;
@@ -129,12 +130,12 @@ fn getCoordinatorEndpoints() { getEndpoints("coordinator") }
 /// `test_helper_common::uniqid() -> integer`
 fn uniqid() { servers::agency().unique_id() }
 
-/// Returns whether this program was built with a property: "arm" may be true; "asan", "coverage" and others are not.
+/// Returns whether `globals::ARANGODB_CLIENT_VERSION` reports a property, such as "asan" or "failure-tests".
 ///
 /// `test_helper_common::versionHas(name: string) -> boolean`
-fn versionHas(name) { name == "arm" && env::arch() in ["arm", "aarch64"] }
+fn versionHas(name) { build::details()[name] == "true" }
 
-/// Returns whether the current server is of the Enterprise Edition.
+/// Same as `internal::isEnterprise`.
 ///
 /// `test_helper_common::isEnterprise() -> boolean`
 fn isEnterprise() { internal::isEnterprise() }
@@ -264,8 +265,8 @@ fn logServer(message) { logServer(message, (), (), ()) }
 fn logServer(message, level) { logServer(message, level, (), ()) }
 fn logServer(message, level, id) { logServer(message, level, id, ()) }
 fn logServer(message, level, id, topic) {
-    let entry = js::object(#{ message: message, level: values::given_or(level, "info"), ID: id, topic: topic });
-    connection::POST("/_admin/log", [entry])
+    let entry = #{ message: message, level: level ?? "info", ID: id ?? "aaaaa", topic: topic ?? "general" };
+    connection::POST_RAW("/_admin/log", [entry])
 }
 
 /// Waits until the current server has updated the estimates of its indexes, and returns its response unchecked.

@@ -11,6 +11,7 @@ export const isArangoView = true;
 
 // A placeholder: each handle has its own value.
 export const _id = ();
+export const _name = ();
 
 /// Returns the name.
 ///

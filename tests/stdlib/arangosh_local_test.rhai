@@ -116,6 +116,72 @@ fn test_the_arguments_are_one_list() {
     same(internal::parseArgv(js::list(["skipped", "--size", "3"]), 1), #{ size: 3 });
 }
 
+fn test_arguments_keep_their_order_and_later_values_win() {
+    let options = js::parse(`{"z": [1, 2], "y=1": null, "flatCommands": ["--", "x"], "a": false}`);
+    same(internal::toArgv(options).join(" "), "--z 1 --z 2 --y=1 -- x --a false");
+
+    let words = "--on true --on false --a:n 1 --a:n 2 --test x --test y rest".split(" ");
+    same(internal::parseArgv(words), #{ on: false, a: #{ n: 2 }, test: ["x", "y"], flatCommands: ["rest"] });
+}
+
+fn test_children_are_listed_measured_and_monitored() {
+    let child = internal::executeExternal("sleep", [60]);
+    same(js::map(internal::getExternalSpawned(), "pid"), [child.pid]);
+    same(internal::statisticsExternal(js::NULL).residentSize, 0);
+    internal::setPriorityExternal(child.pid, 20);
+    internal::removePidFromMonitor(js::NULL);
+
+    internal::addPidToMonitor(child.pid);
+    internal::killExternal(child.pid);
+    same(error_of(|| loop { internal::sleep(1); }).errorNum, 36);
+    internal::SetGlobalExecutionDeadlineTo(0);
+    same(internal::getExternalSpawned(), []);
+}
+
+fn test_a_program_has_a_working_directory_or_is_missing() {
+    same(internal::executeExternalAndWait("sh", ["-c", `test "$(pwd)" = /`], false, 0, [], "/").exit, 0);
+    same(js::pick(internal::executeExternalAndWait("/no/such/program"), ["pid", "exit"]), #{ pid: 0, exit: 1 });
+}
+
+fn test_log_levels_are_saved_and_restored() {
+    let before = internal::logLevel();
+    internal::logLevel("V8=trace");
+    same(log::level("v8"), "TRACE");
+    internal::logLevel(before);
+    same(internal::logLevel(true), js::plain(before));
+}
+
+fn test_capture_mode_returns_to_the_previous_mode() {
+    let written = term::capture(|| {
+        let outer = internal::startCaptureMode();
+        let inner = internal::startCaptureMode();
+        print("inner");
+        same(internal::stopCaptureMode(inner), "inner\n");
+        print("outer");
+        same(internal::stopCaptureMode(outer), "outer\n");
+        print("after");
+    });
+    same(written, "after\n");
+}
+
+fn test_records_are_read() {
+    let file = files::getTempFile();
+    let rows = js::list();
+    files::write(file, "[1,null]\n");
+    internal::processJsonFile(file, |value| rows.push(value));
+    internal::processCsvFile(file, |row, index| rows.push(row, index));
+    same(js::stringify(rows), `[[1,null],["[1","null]"],0]`);
+    same(files::list(file), []);
+    files::remove(file);
+}
+
+fn test_versions_are_objects() {
+    let version = semver::parse("v3.11.4-rc.1+b7");
+    same([version.minor, version.prerelease, version.build, js::text(version)], [11, ["rc", 1], ["b7"], "3.11.4-rc.1"]);
+    assert(semver::lt(version, semver::coerce("release 3.12-devel")) && version.compare("3.11.3") == 1);
+    assert(js::is_null(semver::parse("3.11")) && js::is_null(semver::coerce("devel")));
+}
+
 fn test_the_deadline_ends_waits() {
     let start = shell::hrtime();
     assert(!internal::SetGlobalExecutionDeadlineTo(0.05));

@@ -35,7 +35,7 @@ const SERVER_ONLY: &str = "it exists only in the server; in arangosh it was unde
 
 /// Facts from ArangoDB: the arangosh names that have no built-in function, sorted.
 pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
-    ("ARANGOSH_PATH", NotProvided(MODULE_LOADER)),
+    ("ARANGOSH_PATH", Alternative("the directory of `env::program()`")),
     ("ARANGO_QUIET", NotProvided("there is no start-up message")),
     ("ArangoConnection", Alternative(CONNECTION)),
     ("BYTELENGTH", NotProvided(BUFFERS)),
@@ -69,10 +69,7 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
         NotProvided("it runs text in a context of V8; `eval` runs Rhai"),
     ),
     ("SYS_EXIT_REPL", Alternative("`exit` in the REPL; in code `exit(code)`")),
-    (
-        "SYS_IS_ENTERPRISE",
-        NotProvided("the `license` of a server is in /_api/version"),
-    ),
+    ("SYS_IS_ENTERPRISE", Alternative("the `license` in `/_api/version`")),
     (
         "SYS_IS_STOPPING",
         NotProvided("runs are terminated directly, also inside `try`"),

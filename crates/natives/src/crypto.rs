@@ -326,7 +326,7 @@ pub(super) mod natives {
     ///
     /// `step` is its period in whole seconds, 30 by default.
     /// Errors: `argument.invalid` for a step below 1; `argument.type` for a key of another type.
-    /// arangosh equivalent: `crypto.totpGenerate(key, {step})`.
+    /// arangosh equivalent: `crypto.totpGenerate(key, step)`.
     ///
     /// ```rhai
     /// let code = crypto::totp("12345678901234567890");

@@ -122,6 +122,19 @@ fn on_server(endpoint, action) {
     })
 }
 
+/// Calls a function that needs a current server, and returns `()` if there is none.
+///
+/// `requests::if_connected(action: function) -> any`
+fn if_connected(action) {
+    try {
+        return action.call();
+    } catch (error) {
+        if error.kind != "arango.no_connection" {
+            throw error;
+        }
+    }
+}
+
 private fn encoded_body(body, media_type) {
     if type_of(body) in ["()", "string", "blob"] {
         body

@@ -216,7 +216,7 @@ pub(super) mod natives {
     /// `http::endpoint_to_url(endpoint: string) -> string`
     ///
     /// `endpoint` is a string such as `tcp://127.0.0.1:8529`; `ssl` becomes `https`, any other scheme `http`.
-    /// arangosh equivalent: `SYS_ENDPOINT_TO_URL`, `endpointToURL(endpoint)`.
+    /// arangosh equivalent: `SYS_ENDPOINT_TO_URL`, `internal.endpointToURL(endpoint)`.
     ///
     /// ```rhai
     /// assert::equal(http::endpoint_to_url("tcp://127.0.0.1:8529"), "http://127.0.0.1:8529");

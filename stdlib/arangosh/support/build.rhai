@@ -1,0 +1,75 @@
+//! Facts about the build of ArangoDB. arangosh has them as constants, because it is built together with the server.
+//!
+//! ```rhai
+//! import "arangosh/support/build" as build;
+//! assert::equal(build::details().platform, env::platform());
+//! ```
+
+import "arangosh/support/requests" as requests;
+
+// The release of arangosh whose API these modules have.
+export const API_VERSION = "3.12.0";
+
+const VERSION_TIMEOUT_SECONDS = 60;
+
+// The facts of the `program` beside the shell, and those of each server by its endpoint.
+const CACHE = js::object();
+
+/// Returns the facts as strings by their names, such as `failure-tests`.
+///
+/// `build::details() -> map`
+///
+/// They come from the `arangod` beside this program, or else from the current server, or else describe this program.
+/// Errors: an Error if `arangod --version` fails.
+fn details() {
+    let cache = global::CACHE;
+    if !("program" in cache) {
+        cache.program = of_program();
+    }
+
+    let own = #{
+        arm: `${env::arch() in ["arm", "aarch64"]}`,
+        license: "community",
+        platform: env::platform(),
+        "server-version": global::API_VERSION,
+        "v8-version": "none",
+    };
+    own + js::plain(cache.program ?? of_server() ?? #{})
+}
+
+/// Returns `()` if there is no such program, or if the run may not start it.
+private fn of_program() {
+    let program = fs::join(env::program(), "..", "arangod");
+    let result = ();
+    try {
+        result = process::run(program, ["--version"], #{ capture: true, timeout: global::VERSION_TIMEOUT_SECONDS });
+    } catch (error) {
+        if error.kind in ["process.not_found", "simulation.unsupported"] || error.kind.starts_with("permission.") {
+            return;
+        }
+        throw error;
+    }
+    if result.exit != 0 {
+        throw js::error(`'${program} --version' failed; repair or remove that program: ${result.stderr}`);
+    }
+
+    let facts = #{};
+    for line in result.stdout.split("\n") {
+        let parts = line.split(": ", 2);
+        if parts.len() == 2 {
+            facts[parts[0]] = parts[1];
+        }
+    }
+    facts
+}
+
+/// Returns `()` if no server responds.
+private fn of_server() {
+    let cache = global::CACHE;
+    let endpoint = requests::if_connected(|| arango::endpoint()) ?? return;
+    if !(endpoint in cache) && arango::is_connected() {
+        let version = requests::send("GET", "/_api/version?details=true");
+        cache[endpoint] = js::assign(js::pick(version, ["license"]), version.details);
+    }
+    cache[endpoint]
+}
