@@ -78,18 +78,25 @@ impl ConfigFiles {
         })?;
 
         let mut section = "";
+        let mut is_other_edition = false;
         for (number, line) in (1..).zip(text.trim_start_matches(BYTE_ORDER_MARK).lines()) {
             let line = line.trim();
             if line.is_empty() || line.starts_with(['#', ';']) {
                 continue;
             }
             if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
-                section = name.trim();
+                // agencysh stands in for the Community Edition, which skips a section such as `[audit:enterprise]`.
+                section = name.trim().trim_end_matches(":community");
+                is_other_edition = section.ends_with(":enterprise");
                 continue;
             }
             if let Some(file) = line.strip_prefix("@include") {
                 let file = included_file(self.expand(file.trim()).into(), path);
                 self.read_file(&file, known, depth + 1, options)?;
+                continue;
+            }
+
+            if is_other_edition {
                 continue;
             }
 
@@ -154,6 +161,16 @@ fn included_file(mut file: PathBuf, including: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_sections_of_the_community_edition_apply() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, "[a:enterprise]\nx = 1\nunknown = 1\n[a:community]\nx = 2\n").unwrap();
+        let mut config = ConfigFiles::default();
+        config.add(file.path().to_owned());
+
+        assert_eq!(config.read(&["a.x"]).unwrap(), [("a.x".to_owned(), "2".to_owned())]);
+    }
 
     #[test]
     fn known_names_and_doubled_at_signs_are_replaced() {
