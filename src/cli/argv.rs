@@ -116,10 +116,8 @@ pub(super) struct RewrittenArgs {
     pub(super) module_folders: Vec<PathBuf>,
     /// Those of `args` that come from configuration files.
     configured: Vec<OsString>,
-    /// The user's arguments before the command.
-    before_command: Vec<OsString>,
-    /// The command and what follows it, without the arguments of a script file.
-    from_command: Vec<OsString>,
+    /// The user's arguments, without those of a script file.
+    typed: Vec<OsString>,
 }
 
 impl RewrittenArgs {
@@ -128,11 +126,20 @@ impl RewrittenArgs {
         contains_option(&self.configured, option)
     }
 
-    /// Returns whether a repeatable option stands on both sides of the command. clap would drop the earlier values.
-    pub(super) fn is_split_by_command(&self, option: &clap::Arg) -> bool {
+    /// Returns whether a repeatable option stands on both sides of a word of a command such as `shard move`.
+    /// clap would drop the earlier values.
+    pub(super) fn is_split_by_command(&self, option: &clap::Arg, program: &clap::Command) -> bool {
+        let mut command = program;
+        let mut is_value = false;
+        let parts = self.typed.split(|arg| {
+            let inner = command.find_subcommand(arg).filter(|_| !is_value);
+            command = inner.unwrap_or(command);
+            is_value = !is_value && takes_value(&arg.to_string_lossy(), program);
+            inner.is_some()
+        });
+
         matches!(option.get_action(), clap::ArgAction::Append)
-            && contains_option(&self.before_command, option)
-            && contains_option(&self.from_command, option)
+            && parts.filter(|part| contains_option(part, option)).count() > 1
     }
 }
 
@@ -148,7 +155,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     let mut config = ConfigFiles::default();
     // names of the options that have been translated
     let mut given = Vec::new();
-    let mut command_index = None;
+    let mut has_command = false;
     // number of arguments at the end that belong to the script
     let mut script_tail = 0;
     while let Some(arg) = rest.pop_front() {
@@ -157,7 +164,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
         match text {
             "--" if has_steps => result.script_args.extend(rest.drain(..).map(lossy)),
             "-e" if !has_steps => {
-                command_index = Some(result.args.len());
+                has_command = true;
                 result.args.push("eval".into());
                 break;
             }
@@ -177,7 +184,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
             }
             _ if has_steps => result.script_args.push(lossy(arg)),
             _ => {
-                command_index = Some(result.args.len());
+                has_command = true;
                 let is_script = text != "help" && command.find_subcommand(text).is_none();
                 if is_script {
                     result.args.push("run".into());
@@ -206,12 +213,11 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
 
     let from_files = configured_options(&config, &given, &result.args[..end], command)?;
-    if command_index.is_none() && result.steps.is_empty() {
+    if !has_command && result.steps.is_empty() {
         result.steps = from_files.steps;
     }
 
-    result.before_command = result.args[..end].to_vec();
-    result.from_command = result.before_command.split_off(command_index.unwrap_or(end).min(end));
+    result.typed = result.args[..end].to_vec();
     result.configured.clone_from(&from_files.args);
     result.module_folders.extend(from_files.module_folders);
 

@@ -10,7 +10,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
 
 use super::argv::{self, RewrittenArgs};
-use super::{CommandResult, UsageError, options};
+use super::{CommandResult, UsageError, options, output};
 
 /// The long names of options that belong together.
 type OptionSet = &'static [&'static str];
@@ -143,7 +143,7 @@ pub(super) fn check(
         if !is_from_variable && !rewritten.is_configured(option) {
             given.push(name);
         }
-        if rewritten.is_split_by_command(option) {
+        if rewritten.is_split_by_command(option, program) {
             return Err(UsageError::Other(format!(
                 "--{name} stands both before and after the command; give all its values in one place"
             )));
@@ -160,7 +160,8 @@ pub(super) fn check(
     if options::format_shortcut(matches).is_some() {
         given.extend(FORMAT);
     }
-    check_honoured(&path, &given)?;
+    let is_repl = path.is_empty() && rewritten.steps.is_empty() && output::is_interactive();
+    check_honoured(&path, &given, is_repl)?;
     check_script_arguments(program, argv, matches)
 }
 
@@ -172,7 +173,7 @@ fn is_set(matches: &ArgMatches, id: &str) -> bool {
         && !is_switched_off
 }
 
-fn check_honoured(path: &str, given: &[&str]) -> CommandResult<()> {
+fn check_honoured(path: &str, given: &[&str], is_repl: bool) -> CommandResult<()> {
     let honoured = honoured_options(path).unwrap_or_default();
     if let Some(name) = given.iter().find(|name| !honoured.contains(name)) {
         let shortcuts = if *name == "format" { " (or --json)" } else { "" };
@@ -188,7 +189,7 @@ fn check_honoured(path: &str, given: &[&str]) -> CommandResult<()> {
 
     // These servers would start without authentication. The REPL can use the secret for another target.
     let without_secret: OptionSet = match path {
-        "" => &[],
+        _ if is_repl => &[],
         "test" => OWN_SERVERS,
         _ => &["embedded", "simulated"],
     };

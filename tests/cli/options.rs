@@ -82,6 +82,11 @@ fn an_option_without_an_effect_is_refused() {
         ("dump --no-net", "cannot obey --no-net"),
         ("--embedded --jwt-secret-file s eval 1", "servers of --embedded"),
         ("--endpoint h:1 status --endpoint h:2", "before and after"),
+        ("shard --endpoint h:1 move s1 a b --endpoint h:2", "before and after"),
+        (
+            "--embedded --jwt-secret-file s --javascript.execute a.js",
+            "servers of --embedded",
+        ),
         ("--server.max-packet-size 1048576 eval 1", "size limit"),
         ("-c tls.conf eval 1", "--ssl.protocol: '6'"),
         ("--endpoint h2://h:1 eval 1", "HTTP/2"),
