@@ -352,9 +352,11 @@ fn configured_options(
         }
     }
 
-    result
-        .args
-        .retain(|arg| !is_given(split_option(&arg.to_string_lossy()).0, args, command));
+    result.args.retain(|arg| match split_option(&arg.to_string_lossy()).0 {
+        // This was `log.file`, to which `--log.output` adds further destinations.
+        name @ "--log-output" => !args.iter().any(|arg| split_option(&arg.to_string_lossy()).0 == name),
+        name => !is_given(name, args, command),
+    });
     Ok(result)
 }
 

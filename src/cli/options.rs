@@ -76,7 +76,7 @@ pub(super) struct GlobalOptions {
     #[arg(long, value_name = "SPEC", env = "AGENCYSH_LOG_LEVEL", value_delimiter = ',')]
     #[arg(alias = "log.level")]
     log_level: Vec<String>,
-    /// Log destination: + for stderr, - for stdout, or file://PATH; repeatable
+    /// Log destination: + for stderr, - for stdout, or file://PATH; TOPIC=DEST for one topic; repeatable
     #[arg(long, value_name = "DEST", env = "AGENCYSH_LOG_OUTPUT", value_delimiter = ',')]
     #[arg(allow_hyphen_values = true, alias = "log.output", default_value = "+")]
     log_output: Vec<String>,
@@ -200,11 +200,7 @@ impl GlobalOptions {
 
     fn host_builder(&self, target: Target) -> CommandResult<HostBuilder> {
         let json = self.log_json;
-        let logs: Result<Vec<_>, _> = self
-            .log_output
-            .iter()
-            .map(|destination| LogOutput::open(destination, self.color))
-            .collect();
+        let logs = LogOutput::open_all(&self.log_output, self.color);
         let logs = logs.map_err(|problem| UsageError::option("--log-output", problem))?;
 
         Ok(self

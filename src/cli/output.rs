@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal, Write};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use agencysh_logging::{LogLevelError, TopicLevels};
 use agencysh_natives::log::{LogLevel, LogRecord};
 use agencysh_natives::{self as natives, NativeResult, escape_control_characters, escape_within_lines};
 use agencysh_os::lock;
@@ -131,6 +132,8 @@ pub(super) enum LogDestination {
 pub(super) enum LogDestinationError {
     #[error("'{0}' is not -, + or file://PATH")]
     Malformed(String),
+    #[error(transparent)]
+    Topic(#[from] LogLevelError),
     #[error("cannot write the log file '{path}': {error}")]
     Unwritable { path: String, error: io::Error },
 }
@@ -161,6 +164,8 @@ pub(super) fn open_log_file(path: &str) -> Result<File, LogDestinationError> {
 /// An opened destination of log lines.
 #[derive(Debug)]
 pub(super) struct LogOutput {
+    /// The only topic that is written here.
+    topic: Option<String>,
     destination: LogDestination,
     file: Option<File>,
     is_colored: bool,
@@ -169,15 +174,33 @@ pub(super) struct LogOutput {
 }
 
 impl LogOutput {
-    /// Opens a destination.
-    pub(super) fn open(text: &str, color: ColorChoice) -> Result<Self, LogDestinationError> {
-        let destination = LogDestination::parse(text)?;
+    /// Opens destinations, each `DEST` or `TOPIC=DEST`. If all have a topic, the other topics go to stderr.
+    pub(super) fn open_all(texts: &[String], color: ColorChoice) -> Result<Vec<Self>, LogDestinationError> {
+        let outputs = texts.iter().map(|text| Self::open(text, color));
+        let mut outputs = outputs.collect::<Result<Vec<_>, _>>()?;
+        if outputs.iter().all(|output| output.topic.is_some()) {
+            outputs.push(Self::open("+", color)?);
+        }
+        Ok(outputs)
+    }
+
+    fn open(text: &str, color: ColorChoice) -> Result<Self, LogDestinationError> {
+        let (topic, text) = match text.split_once('=') {
+            Some((topic, destination)) if !topic.contains("://") => {
+                TopicLevels::default().get(topic)?;
+                (Some(topic.to_ascii_lowercase()), destination)
+            }
+            _ => (None, text),
+        };
+
+        let destination = LogDestination::parse(&text.replace("$PID", &std::process::id().to_string()))?;
         let (file, is_colored) = match &destination {
             LogDestination::Stdout => (None, is_colored(color, &io::stdout())),
             LogDestination::Stderr => (None, is_colored(color, &io::stderr())),
             LogDestination::File(path) => (Some(open_log_file(path)?), false),
         };
         Ok(Self {
+            topic,
             destination,
             file,
             is_colored,
@@ -201,7 +224,7 @@ impl LogOutput {
     }
 }
 
-/// Writes one log record to all outputs.
+/// Writes one log record to the outputs for its topic, or else to those without a topic.
 pub(super) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
     let line = if json { record.json() } else { record.line() };
     let color = match record.level {
@@ -210,7 +233,9 @@ pub(super) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
         _ => None,
     };
 
-    for output in outputs {
+    let mut topics = outputs.iter().filter_map(|output| output.topic.as_ref());
+    let topic = topics.find(|topic| **topic == record.topic);
+    for output in outputs.iter().filter(|output| output.topic.as_ref() == topic) {
         match color.filter(|_| output.is_colored && !json) {
             Some(color) => output.write(&ansi::paint(color, &line)),
             None => output.write(&line),

@@ -1,6 +1,6 @@
 //! Options of arangosh.
 
-use crate::support::{Folder, agencysh, assert_contains, output_of, program};
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains, output_of, program};
 
 #[test]
 fn sh2_invalid_scripts_have_different_exit_codes() {
@@ -209,4 +209,33 @@ fn options_come_from_a_configuration_file_unless_the_command_line_has_them() {
         wrong.stderr.contains("wrong.conf:2") && wrong.stderr.contains("'server.endpoint'"),
         "{wrong:?}"
     );
+}
+
+#[test]
+fn a_log_topic_can_have_its_own_destination() {
+    let folder = Folder::new();
+    folder.file("a.conf", "[log]\nfile = -\n");
+    let run = |config, output| {
+        let code = "console.warn('hello')";
+        agencysh_in(
+            &folder,
+            &[
+                "-c",
+                config,
+                "--log.output",
+                output,
+                "--javascript.execute-string",
+                code,
+            ],
+        )
+    };
+    let logged = || std::fs::read_to_string(folder.path().join("a.log")).unwrap();
+
+    assert_contains(&run("none", "httpclient=file://a.log").stderr, "hello");
+    assert_contains(&run("a.conf", "httpclient=file://a.log").stdout, "hello");
+    assert_eq!(logged(), "");
+
+    assert_eq!(run("a.conf", "general=file://a.log").stdout, "");
+    assert_contains(&logged(), "hello");
+    assert_contains(&run("none", "genral=-").stderr, "unknown log topic");
 }
