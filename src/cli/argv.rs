@@ -4,7 +4,7 @@
 //! aliases. This module handles the rest: scripts to run, booleans with a value, and options that only concern V8. As
 //! in arangosh, they may come from a configuration file, and `@NAME@` in their values is an environment variable.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -20,17 +20,31 @@ enum ArangoshOption {
     Flag(Option<&'static str>, Option<&'static str>),
     /// An option that takes a value, and the agencysh option that receives this value.
     Value(Option<&'static str>),
-    /// A directory, and those of its subdirectories that contain modules.
-    Modules(&'static [&'static str]),
+    /// As `Value`, but every occurrence counts, and not only the last.
+    List(Option<&'static str>),
     /// A setting that cannot be changed: the values that agree with what agencysh does, and what that is.
     Fixed(&'static [&'static str], &'static str),
+    /// A boolean option of which only this value is supported, and the remedy for the other.
+    FixedFlag(bool, &'static str),
+    /// An option that is not supported, and the remedy.
+    Refused(&'static str),
 }
 
-use ArangoshOption::{Fixed, Flag, Modules, Script, Value};
+use ArangoshOption::{Fixed, FixedFlag, Flag, List, Refused, Script, Value};
+
+// These options have no agencysh spelling. `RewrittenArgs` gives them their effect.
+const CHECK_CONFIGURATION: &str = "check-configuration";
+const STARTUP_DIRECTORY: &str = "javascript.startup-directory";
+const MODULE_DIRECTORY: &str = "javascript.module-directory";
+
+/// The parts of a startup or module directory that contain modules, in the order of the search.
+const MODULE_SUBFOLDERS: [&str; 4] = ["client/modules", "common/modules", "node", "node/node_modules"];
 
 // Only an option that changes no result and protects nothing may be ignored. `docs/commands.md` lists them.
 const IGNORED_FLAG: ArangoshOption = Flag(None, None);
 const IGNORED_VALUE: ArangoshOption = Value(None);
+
+const LEAVE_OUT: &str = "leave it out";
 
 /// Facts from ArangoDB: the option names of arangosh, each with its meaning here.
 const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
@@ -46,14 +60,9 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
         Flag(None, Some("--no-exec")),
     ),
     ("javascript.allow-port-testing", Flag(None, Some("--no-port-test"))),
-    (
-        "javascript.startup-directory",
-        Modules(&["client/modules", "common/modules"]),
-    ),
-    (
-        "javascript.module-directory",
-        Modules(&["client/modules", "common/modules", ""]),
-    ),
+    (STARTUP_DIRECTORY, Value(None)),
+    (MODULE_DIRECTORY, List(None)),
+    (CHECK_CONFIGURATION, Flag(None, None)),
     ("javascript.copy-installation", IGNORED_FLAG),
     ("temp.path", Value(Some("--temp-dir="))),
     ("log.file", Value(Some("--log-output=file://"))),
@@ -77,6 +86,70 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     ),
     ("compress-transfer", IGNORED_FLAG),
     ("compress-request-threshold", IGNORED_VALUE),
+    ("console.prompt", Value(Some("--prompt="))),
+    ("log", List(Some("--log-level="))),
+    ("console.pager", IGNORED_FLAG),
+    ("console.pager-command", IGNORED_VALUE),
+    ("default-language-check", IGNORED_FLAG),
+    ("honor-nsswitch", IGNORED_FLAG),
+    ("javascript.copy-directory", IGNORED_VALUE),
+    ("javascript.gc-interval", IGNORED_VALUE),
+    ("javascript.v8-max-heap", IGNORED_VALUE),
+    ("javascript.v8-options", IGNORED_VALUE),
+    ("log.color", IGNORED_FLAG),
+    ("log.escape-control-chars", IGNORED_FLAG),
+    ("log.escape-unicode-chars", IGNORED_FLAG),
+    ("log.hostname", IGNORED_VALUE),
+    ("log.ids", IGNORED_FLAG),
+    ("log.line-number", IGNORED_FLAG),
+    ("log.max-entry-length", IGNORED_VALUE),
+    ("log.max-queued-entries", IGNORED_VALUE),
+    ("log.performance", IGNORED_FLAG),
+    ("log.prefix", IGNORED_VALUE),
+    ("log.process", IGNORED_FLAG),
+    ("log.role", IGNORED_FLAG),
+    ("log.shorten-filenames", IGNORED_FLAG),
+    ("log.structured-param", IGNORED_VALUE),
+    ("log.thread", IGNORED_FLAG),
+    ("log.thread-name", IGNORED_FLAG),
+    ("log.time-format", IGNORED_VALUE),
+    ("log.use-local-time", IGNORED_FLAG),
+    ("log.use-microtime", IGNORED_FLAG),
+    ("random.generator", IGNORED_VALUE),
+    ("use-splice-syscall", IGNORED_FLAG),
+    (
+        "javascript.client-module",
+        Fixed(&["client.js"], "the API of the shell is built in"),
+    ),
+    (
+        "server.jwt-renewal-threshold",
+        Fixed(&["300"], "the renewal of tokens cannot be configured"),
+    ),
+    ("javascript.current-module-directory", FixedFlag(true, LEAVE_OUT)),
+    (
+        "javascript.harden",
+        FixedFlag(false, "see `agencysh help restrictions`"),
+    ),
+    ("log.request-parameters", FixedFlag(true, LEAVE_OUT)),
+    ("server.ask-jwt-secret", FixedFlag(false, "use --jwt-secret-file")),
+    ("dump-dependencies", FixedFlag(false, LEAVE_OUT)),
+    ("dump-options", FixedFlag(false, "see `agencysh help options`")),
+    ("version-json", FixedFlag(false, "use --version")),
+    ("javascript.files-allowlist", Refused("use --fs-root")),
+    ("javascript.files-denylist", Refused("use --fs-root")),
+    ("javascript.endpoints-allowlist", Refused("use --net")),
+    ("javascript.endpoints-denylist", Refused("use --net")),
+    ("javascript.environment-variables-allowlist", Refused("use --env")),
+    ("javascript.environment-variables-denylist", Refused("use --env")),
+    ("javascript.startup-options-allowlist", Refused(LEAVE_OUT)),
+    ("javascript.startup-options-denylist", Refused(LEAVE_OUT)),
+    ("console.audit-file", Refused("use `:save` in the REPL")),
+    ("log.file-group", Refused("create the log file beforehand")),
+    ("log.file-mode", Refused("create the log file beforehand")),
+    ("default-language", Refused(LEAVE_OUT)),
+    ("icu-language", Refused(LEAVE_OUT)),
+    ("encryption.keyfile", Refused(LEAVE_OUT)),
+    ("encryption.key-generator", Refused(LEAVE_OUT)),
 ];
 
 /// Maps an option in a configuration file to the other agencysh options that override it.
@@ -112,8 +185,8 @@ pub(super) struct RewrittenArgs {
     pub(super) script_args: Vec<String>,
     /// Whether any option has arangosh's spelling.
     pub(super) has_arangosh_options: bool,
-    /// The existing module directories that options of arangosh lead to.
-    pub(super) module_folders: Vec<PathBuf>,
+    /// The values of [`ARANGOSH_OPTIONS`] by name, except for the scripts. Booleans are `true` or `false`.
+    settings: BTreeMap<&'static str, Vec<String>>,
     /// Those of `args` that come from configuration files.
     configured: Vec<OsString>,
     /// The user's arguments, without those of a script file.
@@ -121,6 +194,77 @@ pub(super) struct RewrittenArgs {
 }
 
 impl RewrittenArgs {
+    fn values(&self, name: &str) -> &[String] {
+        self.settings.get(name).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns whether the options are only to be checked.
+    pub(super) fn checks_configuration(&self) -> bool {
+        self.values(CHECK_CONFIGURATION) == ["true"]
+    }
+
+    /// The existing module directories that options of arangosh lead to, in the order of the search.
+    pub(super) fn module_folders(&self) -> Vec<PathBuf> {
+        let extra = self.values(MODULE_DIRECTORY);
+        let roots = self.values(STARTUP_DIRECTORY).iter().chain(extra);
+        let folders = roots.flat_map(|root| MODULE_SUBFOLDERS.map(|subfolder| Path::new(root).join(subfolder)));
+
+        // A shared configuration names directories that not every installation has, such as `enterprise/js`.
+        folders
+            .chain(extra.iter().map(PathBuf::from))
+            .filter(|folder| folder.is_dir())
+            .collect()
+    }
+
+    /// The members of `env::options()` that only arangosh's options set.
+    pub(super) fn settings_json(&self) -> serde_json::Map<String, serde_json::Value> {
+        let members = ARANGOSH_OPTIONS.iter().filter_map(|(name, option)| {
+            let last = self.values(name).last()?;
+            let value = match option {
+                Flag(..) | FixedFlag(..) => (last == "true").into(),
+                List(_) => self.values(name).into(),
+                _ => last.as_str().into(),
+            };
+            Some(((*name).to_owned(), value))
+        });
+        members.collect()
+    }
+
+    /// Records one of [`ARANGOSH_OPTIONS`]. Returns false for other options.
+    fn record(&mut self, name: &str, value: &str) -> CommandResult<bool> {
+        let Some((name, option)) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name) else {
+            return Ok(false);
+        };
+
+        // An empty value stands for the default.
+        let values = (!value.is_empty()).then(|| value.to_owned());
+        match option {
+            Script(action) => self.steps.push(action(value.to_owned())),
+            Flag(..) | FixedFlag(..) => {
+                let Some(is_set) = parse_bool(value) else {
+                    return Err(UsageError::option(&format!("--{name}"), "expected true or false"));
+                };
+                self.settings.insert(name, vec![is_set.to_string()]);
+            }
+            List(_) | Refused(_) => self.settings.entry(name).or_default().extend(values),
+            Value(_) | Fixed(..) => {
+                self.settings.insert(name, Vec::from_iter(values));
+            }
+        }
+        Ok(true)
+    }
+
+    /// The agencysh options that the recorded settings stand for.
+    fn translated_settings(&self) -> CommandResult<Vec<OsString>> {
+        let mut args = Vec::new();
+        for (name, option) in ARANGOSH_OPTIONS {
+            for value in self.values(name) {
+                args.extend(translate_option(name, *option, value)?);
+            }
+        }
+        Ok(args)
+    }
+
     /// Returns whether an option comes from a configuration file.
     pub(super) fn is_configured(&self, option: &clap::Arg) -> bool {
         contains_option(&self.configured, option)
@@ -159,6 +303,11 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     // number of arguments at the end that belong to the script
     let mut script_tail = 0;
     while let Some(arg) = rest.pop_front() {
+        let arg = arg
+            .to_str()
+            .map(without_extra_dashes)
+            .map(OsString::from)
+            .unwrap_or(arg);
         let text = arg.to_str().unwrap_or_default();
         let has_steps = !result.steps.is_empty();
         match text {
@@ -172,7 +321,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
                 if take_config_option(text, &mut rest, &mut config) {
                     result.has_arangosh_options = true;
                 } else if let Some((name, value)) = take_arangosh_option(text, &mut rest)
-                    && translate_option(name, &config.expand(&value), &mut result)?
+                    && result.record(name, &config.expand(&value))?
                 {
                     result.has_arangosh_options = true;
                     given.push(name);
@@ -207,6 +356,10 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     }
     result.args.extend(rest);
 
+    let after_program = result.args.len().min(1);
+    let translated = result.translated_settings()?;
+    result.args.splice(after_program..after_program, translated);
+
     // our own arguments end where those of the script begin, or at `--`
     let end = result.args.len() - script_tail;
     let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
@@ -219,11 +372,17 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
 
     result.typed = result.args[..end].to_vec();
     result.configured.clone_from(&from_files.args);
-    result.module_folders.extend(from_files.module_folders);
+    result.settings.extend(from_files.settings);
 
-    let after_program = result.args.len().min(1);
     result.args.splice(after_program..after_program, from_files.args);
     Ok(result)
+}
+
+/// arangosh accepts `----NAME`, which `internal.toArgv` makes of a key that has its dashes already.
+fn without_extra_dashes(text: &str) -> &str {
+    text.strip_prefix("--")
+        .filter(|rest| rest.starts_with("--"))
+        .unwrap_or(text)
 }
 
 /// Takes `-c FILE` or `--define KEY=VALUE`; returns false for other options, and if the value is missing.
@@ -251,7 +410,7 @@ fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'
 
     let value = match (value, option) {
         (Some(value), _) => value.to_owned(),
-        (None, Flag(..)) => {
+        (None, Flag(..) | FixedFlag(..)) => {
             let value = rest.pop_front_if(|next| next.to_str().and_then(parse_bool).is_some());
             value.map_or_else(|| "true".to_owned(), lossy)
         }
@@ -261,38 +420,27 @@ fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'
     Some((name, value))
 }
 
-/// Translates one of [`ARANGOSH_OPTIONS`] into `result`. Returns false for other options and for invalid booleans.
-fn translate_option(name: &str, value: &str, result: &mut RewrittenArgs) -> CommandResult<bool> {
-    let Some((_, option)) = ARANGOSH_OPTIONS.iter().find(|(known, _)| *known == name) else {
-        return Ok(false);
-    };
-
+/// Returns the agencysh option, if any, that a setting of arangosh stands for.
+fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandResult<Option<OsString>> {
+    let refuse = |problem: String| Err(UsageError::option(&format!("--{name}"), problem));
     match option {
-        Flag(if_true, if_false) => {
-            let Some(is_set) = parse_bool(value) else {
-                return Ok(false);
-            };
-            let flag = if is_set { if_true } else { if_false };
-            result.args.extend(flag.map(OsString::from));
-        }
-        Script(action) => result.steps.push(action(value.to_owned())),
+        Flag(if_true, _) if value == "true" => Ok(if_true.map(OsString::from)),
+        Flag(_, if_false) => Ok(if_false.map(OsString::from)),
         // 0 seconds mean no deadline
-        Value(Some("--deadline=")) if value == "0" => {}
-        Value(Some(ours)) => result.args.push(format!("{ours}{value}").into()),
-        Modules(subfolders) => {
-            // A shared configuration names directories that not every installation has, such as `enterprise/js`.
-            let folders = subfolders.iter().map(|subfolder| Path::new(value).join(subfolder));
-            result.module_folders.extend(folders.filter(|folder| folder.is_dir()));
-        }
+        Value(Some("--deadline=")) if value == "0" => Ok(None),
+        Value(ours) | List(ours) => Ok(ours.map(|ours| format!("{ours}{value}").into())),
         Fixed(values, reason) if !values.contains(&value) => {
             let values = values.join(" or ");
-            let problem = format!("'{value}' is not supported, because {reason}; leave it out, or give {values}");
-            return Err(UsageError::option(&format!("--{name}"), problem));
+            refuse(format!(
+                "'{value}' is not supported, because {reason}; leave it out, or give {values}"
+            ))
         }
-        Value(None) | Fixed(..) => {}
+        FixedFlag(supported, remedy) if parse_bool(value) != Some(supported) => {
+            refuse(format!("'{value}' is not supported; {remedy}"))
+        }
+        Refused(remedy) => refuse(format!("this option of arangosh is not supported; {remedy}")),
+        Script(_) | Fixed(..) | FixedFlag(..) => Ok(None),
     }
-
-    Ok(true)
 }
 
 /// Returns the agencysh flag that an option of arangosh, such as `--console.history`, stands for if it is false.
@@ -347,11 +495,12 @@ fn configured_options(
         .map_err(|error| UsageError::option("--configuration", error))?;
     for (name, value) in options {
         let is_replaced = given.contains(&name.as_str()) || is_overridden(&name, args, command);
-        if !is_replaced && !translate_option(&name, &value, &mut result)? {
+        if !is_replaced && !result.record(&name, &value)? {
             result.args.push(format!("--{name}={value}").into());
         }
     }
 
+    result.args.extend(result.translated_settings()?);
     result.args.retain(|arg| match split_option(&arg.to_string_lossy()).0 {
         // This was `log.file`, to which `--log.output` adds further destinations.
         name @ "--log-output" => !args.iter().any(|arg| split_option(&arg.to_string_lossy()).0 == name),
@@ -456,9 +605,9 @@ pub(super) fn takes_value(option: &str, command: &clap::Command) -> bool {
 }
 
 fn parse_bool(text: &str) -> Option<bool> {
-    match text {
-        "true" | "on" | "1" => Some(true),
-        "false" | "off" | "0" => Some(false),
+    match text.to_ascii_lowercase().as_str() {
+        "true" | "yes" | "on" | "1" => Some(true),
+        "false" | "no" | "off" | "0" => Some(false),
         _ => None,
     }
 }
@@ -549,7 +698,8 @@ mod tests {
             ("a --javascript.allow-external-process-control=true", "a"),
             ("a --log.use-json-format", "a --log-json"),
             ("a --log.use-json-format off", "a"),
-            ("a --quiet=maybe", "a --quiet=maybe"),
+            ("a --log.use-json-format --log.use-json-format No", "a"),
+            ("a --no-port-test --javascript.allow-port-testing", "a --no-port-test"),
         ] {
             assert_eq!(args(line), ours, "{line}");
         }
@@ -568,6 +718,7 @@ mod tests {
             .iter()
             .filter(|(_, option)| matches!(option, Flag(None, None) | Value(None) | Fixed(..)))
             .map(|(name, _)| *name)
+            .filter(|name| ![CHECK_CONFIGURATION, STARTUP_DIRECTORY].contains(name))
             .collect();
 
         documented.sort_unstable();

@@ -285,6 +285,7 @@ impl ConnectionArgs {
             "arangod": self.arangod,
             "timeout": self.timeout.as_ref().map(Duration::as_secs_f64),
             "database": self.database,
+            "username": self.username,
             "force-json": self.force_json,
             "insecure": self.insecure,
         })
@@ -436,7 +437,7 @@ impl ConnectionArgs {
     }
 
     fn endpoints_target(&self, option: &str, endpoints: &[String]) -> CommandResult<Target> {
-        if endpoints == ["none"] {
+        if endpoints.iter().all(|endpoint| endpoint == "none") {
             return Ok(Target::None);
         }
         if endpoints.iter().any(|endpoint| endpoint == "none") {

@@ -50,7 +50,7 @@ use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-use argv::ScriptAction;
+use argv::{RewrittenArgs, ScriptAction};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use exit::ExitCode;
 use help::examples;
@@ -263,12 +263,17 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
 fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error::Result<ExitCode> {
     let rewritten = argv::rewrite(argv.to_vec(), command)
         .map_err(|problem| clap::Error::raw(clap::error::ErrorKind::InvalidValue, problem))?;
-    let matches = parse(command, &rewritten.args)?;
+    let matches = parse(command, &rewritten)?;
 
     let mut cli = Cli::from_arg_matches(&matches)?;
     cli.options.complete(&matches, &rewritten);
     if let Err(error) = option_scope::check(command, argv, &rewritten, &matches) {
         return Ok(usage_error(&cli.options, Err(error)));
+    }
+
+    if rewritten.checks_configuration() {
+        let checked = cli.options.builder().and_then(|_| cli.options.connection.target());
+        return Ok(usage_error(&cli.options, checked.map(|_| ExitCode::OK)));
     }
 
     if let Some((name, arguments)) = script_commands::selected_command(&matches) {
@@ -308,19 +313,26 @@ fn print_clap_error(error: &clap::Error) -> ExitCode {
 
 /// Parses with only the commands that `args` mention, because clap copies the shared options into every command, which
 /// costs a tenth of the start-up time. For help and errors, the full `command` gets its pages and is used instead.
-fn parse(command: &mut clap::Command, args: &[OsString]) -> clap::error::Result<ArgMatches> {
+fn parse(command: &mut clap::Command, rewritten: &RewrittenArgs) -> clap::error::Result<ArgMatches> {
+    let args = &rewritten.args;
+    // In arangosh, the last value of an option counts.
+    let allows_repetition = rewritten.has_arangosh_options;
+
     let mentioned = command
         .get_subcommands()
         .filter(|child| is_mentioned(child, args))
         .cloned();
     let root = without_empty_variables(options::add_format_shortcuts(root_command()));
-    let matches = root.subcommands(mentioned).try_get_matches_from(args);
+    let matches = root
+        .args_override_self(allows_repetition)
+        .subcommands(mentioned)
+        .try_get_matches_from(args);
 
     matches.or_else(|error| {
         if error.kind() == clap::error::ErrorKind::DisplayVersion {
             return Err(error);
         }
-        *command = help::add_pages(std::mem::take(command));
+        *command = help::add_pages(std::mem::take(command).args_override_self(allows_repetition));
         command
             .try_get_matches_from_mut(args)
             .map_err(|error| help::with_suggestion(error, args))

@@ -96,13 +96,17 @@ pub(super) struct GlobalOptions {
     pub(super) connection: ConnectionArgs,
     #[command(flatten)]
     restrictions: Restrictions,
+    /// The options in arangosh's spelling that clap does not see
+    #[arg(skip)]
+    arangosh_settings: serde_json::Map<String, serde_json::Value>,
 }
 
 impl GlobalOptions {
     /// Adds what clap does not derive: `-o`, `--json`, the precedence of options, and the defaults of arangosh.
     pub(super) fn complete(&mut self, matches: &ArgMatches, rewritten: &RewrittenArgs) {
         self.format = format_shortcut(matches).unwrap_or(self.format);
-        self.module_path.extend_from_slice(&rewritten.module_folders);
+        self.module_path.extend(rewritten.module_folders());
+        self.arangosh_settings = rewritten.settings_json();
 
         self.connection.has_arangosh_options = rewritten.has_arangosh_options;
         self.connection.prefer_command_line(matches);
@@ -283,7 +287,10 @@ impl GlobalOptions {
             .to_possible_value()
             .map(|value| value.get_name().to_owned())
             .into();
-        options.as_object().cloned().unwrap_or_default()
+
+        let mut options = options.as_object().cloned().unwrap_or_default();
+        options.extend(self.arangosh_settings.clone());
+        options
     }
 }
 

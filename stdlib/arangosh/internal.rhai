@@ -22,6 +22,7 @@ export const print_ = js::builtin("print");
 export const wal = js::require("arangosh/wal");
 
 export const platform = env::platform();
+export const startupPath = env::options()["javascript.startup-directory"] ?? ".";
 
 export const version = build::API_VERSION;
 
@@ -100,6 +101,12 @@ fn exit(code) { process::exit(js::bit_or(code, 0)); }
 fn options() {
     let options = env::options();
     options["server.force-json"] = options.remove("force-json") ?? false;
+    options["server.endpoint"] = options.remove("endpoint") ?? [];
+    options["server.database"] = options.remove("database") ?? "_system";
+    options["server.username"] = options.remove("username") ?? "root";
+    options["server.request-timeout"] = options.remove("timeout") ?? 1200;
+    options["log.level"] = options.remove("log-level") ?? [];
+    options.fill_with(#{ "javascript.startup-directory": "", "javascript.module-directory": [], "temp.path": "" });
     js::value(options)
 }
 

@@ -239,3 +239,47 @@ fn a_log_topic_can_have_its_own_destination() {
     assert_contains(&logged(), "hello");
     assert_contains(&run("none", "genral=-").stderr, "unknown log topic");
 }
+
+#[test]
+fn the_last_value_of_an_option_counts() {
+    let line = "--server.database a ----server.database b --ssl.protocol 1 --ssl.protocol 5 \
+                --javascript.execute-string print(require('internal').options()['server.database'])";
+    let result = agencysh(&line.split(' ').collect::<Vec<_>>());
+    assert_eq!(result.stdout, "b\n", "{result:?}");
+}
+
+#[test]
+fn checking_the_configuration_runs_nothing() {
+    for (option, code) in [
+        ("--quiet", 0),
+        ("--server.endpoint=ftp://x", 2),
+        ("--log.level=loud", 2),
+    ] {
+        let result = agencysh(&[
+            "--check-configuration",
+            option,
+            "--javascript.execute-string",
+            "print(1)",
+        ]);
+        assert_eq!((result.code, result.stdout.as_str()), (Some(code), ""), "{option}");
+    }
+}
+
+#[test]
+fn the_startup_directory_is_searched_first_and_known_to_scripts() {
+    let folder = Folder::new();
+    folder.file("js/node/node_modules/which.js", "exports.name = 'startup';");
+    folder.file("extra/client/modules/which.js", "exports.name = 'extra';");
+    folder.file("a.conf", "[javascript]\nstartup-directory = js\n");
+    folder.file(
+        "a.js",
+        "const internal = require('internal');
+        print(require('which').name, internal.startupPath, internal.options()['javascript.module-directory'][0]);",
+    );
+
+    let result = agencysh_in(
+        &folder,
+        &["--javascript.module-directory", "extra", "-c", "a.conf", "a.js"],
+    );
+    assert_eq!(result.stdout, "startup js extra\n", "{result:?}");
+}
