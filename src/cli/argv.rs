@@ -175,6 +175,15 @@ pub(super) enum ScriptAction {
     CheckFile(PathBuf),
 }
 
+impl ScriptAction {
+    pub(super) fn file(&self) -> Option<&Path> {
+        match self {
+            Self::RunFile(file) | Self::CheckFile(file) => Some(file),
+            Self::RunCode(_) => None,
+        }
+    }
+}
+
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct RewrittenArgs {
     /// Arguments for clap.
@@ -213,6 +222,15 @@ impl RewrittenArgs {
         folders
             .chain(extra.iter().map(PathBuf::from))
             .filter(|folder| folder.is_dir())
+            .collect()
+    }
+
+    /// The files of `steps` that are JavaScript, which they are unless their names end in `.rhai`.
+    pub(super) fn javascript_files(&self) -> Vec<PathBuf> {
+        let files = self.steps.iter().filter_map(ScriptAction::file);
+        files
+            .filter(|file| file.extension().is_none_or(|extension| extension != "rhai"))
+            .map(Path::to_owned)
             .collect()
     }
 

@@ -382,7 +382,7 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> ExitCode {
     // Pin the scripts, so that one cannot replace a later one with a link. The first step reports invalid permissions.
     for step in steps {
-        if let ScriptAction::RunFile(file) | ScriptAction::CheckFile(file) = step
+        if let Some(file) = step.file()
             && let Ok(permissions) = options.permissions()
         {
             permissions.pin_script(file);

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use agencysh_runtime::FinalSymlink;
+use agencysh_runtime::script::translation::is_javascript;
 use clap::{Arg, ArgAction, ArgMatches, Args, ColorChoice, Command, ValueEnum, value_parser};
 use rhai::Dynamic;
 
@@ -99,6 +100,9 @@ pub(super) struct GlobalOptions {
     /// The options in arangosh's spelling that clap does not see
     #[arg(skip)]
     arangosh_settings: serde_json::Map<String, serde_json::Value>,
+    /// The scripts that an option of arangosh declares to be JavaScript
+    #[arg(skip)]
+    javascript_files: Vec<PathBuf>,
 }
 
 impl GlobalOptions {
@@ -107,12 +111,18 @@ impl GlobalOptions {
         self.format = format_shortcut(matches).unwrap_or(self.format);
         self.module_path.extend(rewritten.module_folders());
         self.arangosh_settings = rewritten.settings_json();
+        self.javascript_files = rewritten.javascript_files();
 
         self.connection.has_arangosh_options = rewritten.has_arangosh_options;
         self.connection.prefer_command_line(matches);
         if let Some(program) = rewritten.args.first() {
             self.connection.apply_program_name(program.as_ref());
         }
+    }
+
+    /// Returns whether a script is JavaScript, by its name or by the option that gives it.
+    pub(super) fn is_javascript(&self, file: &Path) -> bool {
+        is_javascript(file) || self.javascript_files.iter().any(|known| known == file)
     }
 
     /// Returns whether to colour what goes to stdout.
@@ -244,6 +254,7 @@ impl GlobalOptions {
             .force_json(self.connection.force_json)
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
+        builder.javascript_files.clone_from(&self.javascript_files);
         if let Some(seed) = self.connection.seed {
             builder = builder.seed(seed);
         }

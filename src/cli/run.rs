@@ -30,7 +30,7 @@ pub(super) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
     if file == Path::new("-") {
         return run_stdin(options, arguments);
     }
-    if is_test_file(file) {
+    if is_test_file(options, file) {
         return Ok(reject_test_file(options, file));
     }
 
@@ -58,7 +58,7 @@ fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError
     let hint = suggest_command(file);
 
     // a word such as `staus` is an unknown command rather than a script
-    if file.extension().is_none() && file.components().count() == 1 {
+    if !options.is_javascript(file) && file.extension().is_none() && file.components().count() == 1 {
         let message = format!("there is no command or script '{}'", file.display());
         options.reporter().message(&message, Some(&hint));
         return ExitCode::USAGE;
@@ -69,9 +69,9 @@ fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError
 }
 
 /// Returns whether a file is meant for `agencysh test`. `run` would succeed without running any of its tests.
-fn is_test_file(file: &Path) -> bool {
+fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
     // a pipe can be read only once; ported suites run their tests themselves, as in arangosh
-    if !file.is_file() || is_javascript(file) || is_ported_suite(file) {
+    if !file.is_file() || options.is_javascript(file) || is_ported_suite(file) {
         return false;
     }
     let Ok(bytes) = read_script_bytes(file) else {
@@ -118,7 +118,7 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     let builder = project.modules.apply(builder);
 
     let is_suite = is_ported_suite(file);
-    let is_for_arangosh = is_suite || is_javascript(file);
+    let is_for_arangosh = is_suite || options.is_javascript(file);
     match options.connection.selected_target()? {
         Some(target) if is_suite => return Ok(builder.target(with_empty_agency(target))),
         None if is_for_arangosh || project.cluster.is_some() => {}
@@ -170,7 +170,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
                 format!("'{}' is not a regular file", file.display()),
             ));
         }
-        Ok(_) if is_test_file(file) => return Ok(reject_test_file(options, file)),
+        Ok(_) if is_test_file(options, file) => return Ok(reject_test_file(options, file)),
         Ok(_) => {}
         // `run_file` reports a missing script, and suggests similar commands.
         Err(_) => return run_file(options, file, arguments),
@@ -221,10 +221,19 @@ fn suggest_command(file: &Path) -> String {
 /// Runs a script from stdin.
 pub(super) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> CommandResult {
     let host = options.script_host()?;
-    let result = read_and_run(options, &host, read_stdin, |text| host.run_str(STDIN, text, arguments));
+    let result = read_and_run(options, &host, read_stdin, |text| {
+        if options.is_javascript(Path::new("-")) {
+            host.run_javascript(STDIN, text, arguments)
+        } else {
+            host.run_str(STDIN, text, arguments)
+        }
+    });
+    let has_failed_tests = host.has_failed_suites();
     drop(host);
 
-    Ok(exit_code(options, &result, ExitCode::of_exit_call))
+    Ok(exit_code(options, &result, |outcome| {
+        exit_code_of_script(outcome, has_failed_tests)
+    }))
 }
 
 /// Runs JavaScript from stdin, and prints the value of its last statement.

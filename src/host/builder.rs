@@ -72,6 +72,8 @@ pub struct HostBuilder {
     pub(super) leaks_data: bool,
     /// Whether the value of a script keeps its `js` objects, which are valid only as long as the host.
     pub(crate) keeps_objects: bool,
+    /// Scripts that are JavaScript whatever their names are.
+    pub(crate) javascript_files: Vec<PathBuf>,
 }
 
 impl HostBuilder {
@@ -399,6 +401,7 @@ impl HostBuilder {
             self.javascript_working_dir,
         ));
         let search = ModuleSearch {
+            javascript_files: self.javascript_files,
             host_modules: self.module_sources,
             folders: self.module_folders,
             namespaces: NAMESPACES.iter().map(|(name, _)| *name).collect(),

@@ -283,3 +283,23 @@ fn the_startup_directory_is_searched_first_and_known_to_scripts() {
     );
     assert_eq!(result.stdout, "startup js extra\n", "{result:?}");
 }
+
+#[test]
+fn a_file_of_a_javascript_option_needs_no_extension() {
+    let folder = Folder::new();
+    folder.file("seven.js", "exports.n = 7;");
+    let script = folder.file(
+        "tmp-1",
+        "#!/usr/bin/arangosh\nvar n = require('./seven').n; print(n / 2);",
+    );
+
+    for file in [script.as_str(), "/dev/stdin", "-"] {
+        let result = output_of(
+            program()
+                .args(["--javascript.execute", file])
+                .write_stdin("print(7 / 2)"),
+        );
+        assert_eq!(result.stdout, "3.5\n", "{file}: {result:?}");
+    }
+    assert_eq!(agencysh(&["--javascript.check-syntax", &script]).code, Some(0));
+}

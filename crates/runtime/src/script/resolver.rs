@@ -42,6 +42,8 @@ pub struct ModuleSearch {
     pub on_import: Option<ImportHook>,
     /// If set, JavaScript files can be imported as well.
     pub translator: Option<Arc<dyn Translator>>,
+    /// Scripts that are JavaScript whatever their names are.
+    pub javascript_files: Vec<PathBuf>,
 }
 
 /// The built-in namespaces with their names, for the imports that [`stdlib::imported_namespace`] allows.
@@ -273,20 +275,20 @@ impl Resolver {
         } else {
             format!("{path}.js")
         };
-        if importer.is_some_and(|importer| is_javascript(Path::new(importer))) {
+        if importer.is_some_and(|importer| self.is_javascript(Path::new(importer))) {
             vec![source, script]
         } else {
             vec![script, source]
         }
     }
 
-    /// Translates a JavaScript file, which is either `script` or one of its modules. Returns `None` if the file has no
-    /// JavaScript extension or there is no translator.
+    /// Translates a JavaScript file, which is either `script` or one of its modules. Returns `None` if the file is not
+    /// JavaScript or there is no translator.
     ///
     /// # Errors
     /// The file cannot be read, or is not JavaScript.
     pub fn translate(&self, file: &Path, script: Option<&Path>) -> Result<Option<String>, NativeError> {
-        let Some(translator) = self.search.translator.as_ref().filter(|_| is_javascript(file)) else {
+        let Some(translator) = self.search.translator.as_ref().filter(|_| self.is_javascript(file)) else {
             return Ok(None);
         };
 
@@ -300,6 +302,10 @@ impl Resolver {
         self.sources
             .add_translation(&file.to_string_lossy(), Arc::clone(&translated));
         Ok(Some(translated.text.clone()))
+    }
+
+    fn is_javascript(&self, file: &Path) -> bool {
+        is_javascript(file) || self.search.javascript_files.iter().any(|known| known == file)
     }
 
     /// Allows modules beside the running `script`, in module directories, and where the run has file access.
