@@ -192,7 +192,7 @@ pub(super) struct RewrittenArgs {
     pub(super) steps: Vec<ScriptAction>,
     /// Arguments of these scripts.
     pub(super) script_args: Vec<String>,
-    /// Whether any option has arangosh's spelling.
+    /// Whether any option has arangosh's spelling, or the program has its name and no command.
     pub(super) has_arangosh_options: bool,
     /// The values of [`ARANGOSH_OPTIONS`] by name, except for the scripts. Booleans are `true` or `false`.
     settings: BTreeMap<&'static str, Vec<String>>,
@@ -382,6 +382,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     let end = result.args.len() - script_tail;
     let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
     result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
+    result.has_arangosh_options |= !has_command && is_named_arangosh(&result.args);
 
     let from_files = configured_options(&config, &given, &result.args[..end], command)?;
     if !has_command && result.steps.is_empty() {
@@ -394,6 +395,12 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
 
     result.args.splice(after_program..after_program, from_files.args);
     Ok(result)
+}
+
+/// Returns whether the program was started under the name `arangosh`.
+pub(super) fn is_named_arangosh(argv: &[OsString]) -> bool {
+    argv.first()
+        .is_some_and(|program| Path::new(program).ends_with("arangosh"))
 }
 
 /// arangosh accepts `----NAME`, which `internal.toArgv` makes of a key that has its dashes already.

@@ -1,7 +1,7 @@
 //! Options that select the servers and the credentials for them.
 
 use std::io::{BufRead, BufReader, IsTerminal, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Once, OnceLock};
 use std::time::Duration;
 
@@ -171,9 +171,9 @@ impl ConnectionArgs {
         }
     }
 
-    /// Accepts any certificate if the program is named `arangosh`, unless an option or the topology names a CA.
-    pub(super) fn apply_program_name(&mut self, program: &Path) {
-        if !program.ends_with("arangosh") || self.ca_file.is_some() {
+    /// Accepts any certificate, unless an option or the topology names a CA.
+    pub(super) fn trust_like_arangosh(&mut self) {
+        if self.ca_file.is_some() {
             return;
         }
 

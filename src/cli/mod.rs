@@ -255,7 +255,9 @@ pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
 
     let command = script_commands::add_mentioned_commands(base_command(), &argv);
     let mut command = without_empty_variables(options::add_format_shortcuts(command));
-    let code = parse_and_run(&mut command, &argv).unwrap_or_else(|error| print_clap_error(&error.format(&mut command)));
+    let code = parse_and_run(&mut command, &argv).unwrap_or_else(|error| {
+        print_clap_error(&error.format(&mut command)).for_program(argv::is_named_arangosh(&argv))
+    });
     code.0
 }
 
@@ -465,6 +467,6 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
 fn usage_error(options: &GlobalOptions, result: CommandResult) -> ExitCode {
     result.unwrap_or_else(|error| {
         options.reporter().usage_error(&error.to_string());
-        ExitCode::USAGE
+        ExitCode::USAGE.for_program(options.is_named_arangosh)
     })
 }

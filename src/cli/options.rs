@@ -9,7 +9,7 @@ use agencysh_runtime::script::translation::is_javascript;
 use clap::{Arg, ArgAction, ArgMatches, Args, ColorChoice, Command, ValueEnum, value_parser};
 use rhai::Dynamic;
 
-use super::argv::RewrittenArgs;
+use super::argv::{RewrittenArgs, is_named_arangosh};
 use super::connection::{ConnectionArgs, announce};
 use super::exit::ExitCode;
 use super::output::{self, LogOutput, OutputFormat};
@@ -103,6 +103,8 @@ pub(super) struct GlobalOptions {
     /// The scripts that an option of arangosh declares to be JavaScript
     #[arg(skip)]
     javascript_files: Vec<PathBuf>,
+    #[arg(skip)]
+    pub(super) is_named_arangosh: bool,
 }
 
 impl GlobalOptions {
@@ -115,8 +117,9 @@ impl GlobalOptions {
 
         self.connection.has_arangosh_options = rewritten.has_arangosh_options;
         self.connection.prefer_command_line(matches);
-        if let Some(program) = rewritten.args.first() {
-            self.connection.apply_program_name(program.as_ref());
+        self.is_named_arangosh = is_named_arangosh(&rewritten.args);
+        if self.is_named_arangosh {
+            self.connection.trust_like_arangosh();
         }
     }
 

@@ -303,3 +303,26 @@ fn a_file_of_a_javascript_option_needs_no_extension() {
     }
     assert_eq!(agencysh(&["--javascript.check-syntax", &script]).code, Some(0));
 }
+
+#[test]
+fn the_exit_codes_of_arangosh_apply_only_under_its_name() {
+    let folder = Folder::new();
+    let link = folder.path().join("arangosh");
+    std::os::unix::fs::symlink(program().get_program(), &link).unwrap();
+
+    for (option, code, ours, theirs) in [
+        ("--server.endpoint=tcp://127.0.0.1:1", "db._databases()", 3, 1),
+        ("--server.endpoint=tcp://0.0.0.0:1", "db._databases()", 2, 1),
+        ("--javascript.execution-deadline=0.1", "while (true) {}", 124, 1),
+        ("--bogus", "0", 2, 1),
+        ("--quiet", "require('internal').exit(4)", 4, 4),
+    ] {
+        let args = [option, "--javascript.execute-string", code];
+        let renamed = std::process::Command::new(&link).args(args).output().unwrap();
+        assert_eq!(
+            (agencysh(&args).code, renamed.status.code()),
+            (Some(ours), Some(theirs)),
+            "{option}"
+        );
+    }
+}
