@@ -164,6 +164,10 @@ fn entries_can_be_saved_and_loaded() {
             .contains("42 is not the expected 43")
     );
     assert!(other.run("twice(500) + map.a").contains("1042"));
+    let javascript = folder.file(".arangosh.rc", "var triple = function (n) { return 3 * n; };");
+    other.run(&format!(":load {javascript}"));
+    assert!(other.run("triple(1111)").contains("3333"));
+
     assert!(other.run(":load /no/such/file.rhai").contains("script.missing"));
     leave(other);
 }

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use agencysh_client::{AgencyClient, ClientError, truncated};
 use agencysh_logging::secrets::mask_endpoint;
 use agencysh_natives as natives;
+use agencysh_runtime::script::translation::is_javascript;
 use rhai::Dynamic;
 
 use super::command::{self, Action, ReplCommand, expand_path, save_entries};
@@ -116,11 +117,7 @@ impl<'o> EntryRunner<'o> {
 
         match (command.action, command.argument) {
             (Action::Exit, _) => return ControlFlow::Break(()),
-            (Action::Load, file) => {
-                let path = self.session.borrow().permitted_path(&expand_path(file));
-                let result = path.and_then(|path| self.session.borrow_mut().run_file(&path));
-                return self.finish(result, Self::show);
-            }
+            (Action::Load, file) => return self.load(&expand_path(file)),
             (Action::Page, "") => self.show_paged(),
             (Action::Page, code) => return self.run_code(code, |runner, _| runner.show_paged()),
             (Action::Time, code) => {
@@ -161,6 +158,31 @@ impl<'o> EntryRunner<'o> {
         }
 
         ControlFlow::Continue(())
+    }
+
+    /// Runs `:load`. If the name does not tell the language, as with `.arangosh.rc`, the text does.
+    fn load(&mut self, file: &Path) -> ControlFlow<()> {
+        let path = self.session.borrow().permitted_path(file);
+        if let Ok(path) = &path
+            && let Some(code) = self.javascript_in(path)
+        {
+            return self.run_javascript(&code, Self::show);
+        }
+
+        let result = path.and_then(|path| self.session.borrow_mut().run_file(&path));
+        self.finish(result, Self::show)
+    }
+
+    /// Returns the text of a file without the extension of a script, if it would be JavaScript when typed.
+    fn javascript_in(&self, file: &Path) -> Option<String> {
+        // A pipe can be read only once.
+        if !file.is_file() || is_javascript(file) || file.extension().is_some_and(|extension| extension == "rhai") {
+            return None;
+        }
+
+        let session = self.session.borrow();
+        let text = session.host().script_text(file).ok()?;
+        (language::language_of(&session, &text) == Language::JavaScript).then_some(text)
     }
 
     /// Runs an agencysh command, or reports that there is none with this name.
