@@ -9,6 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::http_json::{self, ok};
 use super::{Coordinator, fallback_error};
+use crate::web::analyzers::built_in_analyzers;
 use crate::web::{ApiRequest, ApiResult, Routes, response};
 
 type List = fn(&Coordinator, &ApiRequest) -> ApiResult;
@@ -37,24 +38,6 @@ pub(super) fn routes() -> Routes<Coordinator> {
             }
         })
     })
-}
-
-fn built_in_analyzers() -> Vec<Json> {
-    let identity = json!({
-        "name": "identity", "type": "identity", "properties": {}, "features": ["frequency", "norm"],
-    });
-    let locales = ["de", "en", "es", "fi", "fr", "it", "nl", "no", "pt", "ru", "sv", "zh"];
-    let texts = locales.map(|locale| {
-        json!({
-            "name": format!("text_{locale}"),
-            "type": "text",
-            "properties": {
-                "locale": locale, "case": "lower", "stopwords": [], "accent": false, "stemming": locale != "zh",
-            },
-            "features": ["frequency", "position", "norm"],
-        })
-    });
-    [identity].into_iter().chain(texts).collect()
 }
 
 fn views(coordinator: &Coordinator, request: &ApiRequest) -> ApiResult {

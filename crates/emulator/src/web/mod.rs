@@ -12,6 +12,7 @@
 //! to other servers. `unsupported` records the features that a request needs but the emulator lacks, including its
 //! `query_parameters`.
 
+pub(crate) mod analyzers;
 pub(crate) mod async_jobs;
 pub(crate) mod auth;
 pub(crate) mod body;
