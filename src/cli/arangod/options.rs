@@ -15,17 +15,28 @@ use crate::cli::seconds::parse_seconds;
 /// The options of arangod, one per line. The first line describes the table.
 const KNOWN_OPTIONS: &str = include_str!("known_options.txt");
 
-/// Ignored options that are not reported as unsupported, because a cluster of processes passes them to every server. If
-/// a value is listed, any other value is reported.
-const ROUTINE_OPTIONS: [(&str, Option<&str>); 9] = [
+/// Ignored options that are not reported as unsupported, because harnesses pass them to every server. They tune the
+/// server, or permit a feature that is reported when it is used. If a value is listed, any other value is reported.
+const ROUTINE_OPTIONS: &[(&str, Option<&str>)] = &[
+    ("dump-env", None),
+    ("foxx.allow-install-from-remote", Some("true")),
     ("foxx.force-update-on-startup", Some("true")),
     ("foxx.queues", None),
+    ("http.compress-response-threshold", None),
     ("http.trusted-origin", Some("all")),
+    ("javascript.allow-admin-execute", Some("true")),
+    ("javascript.allow-external-process-control", Some("true")),
+    ("javascript.allow-port-testing", Some("true")),
     ("javascript.app-path", None),
     ("javascript.copy-installation", Some("false")),
     ("javascript.module-directory", None),
     ("javascript.startup-directory", None),
+    ("network.compress-request-threshold", None),
+    ("network.compression-method", None),
+    ("rocksdb.block-cache-jemalloc-allocator", None),
+    ("server.allow-use-database", Some("true")),
     ("server.telemetrics-api", Some("false")),
+    ("temp.intermediate-results-path", None),
     ("temp.path", None),
 ];
 
@@ -324,8 +335,8 @@ pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<Str
 
 fn is_routine(name: &str, value: &str) -> bool {
     ROUTINE_OPTIONS
-        .into_iter()
-        .any(|(routine, usual)| routine == name && usual.is_none_or(|usual| usual == value))
+        .iter()
+        .any(|&(routine, usual)| routine == name && usual.is_none_or(|usual| usual == value))
 }
 
 #[cfg(test)]
@@ -366,6 +377,13 @@ mod tests {
         let line = "--http.trusted-origin x --query.tracking --server.telemetrics-api false --temp.path /t --log.ids";
         let (options, _) = parsed(line).unwrap();
         assert_eq!(options.unsupported, ["http.trusted-origin", "query.tracking"]);
+    }
+
+    #[test]
+    fn a_permission_is_routine_but_a_prohibition_is_not() {
+        let line = "--javascript.allow-admin-execute true --javascript.allow-port-testing false \
+                    --network.compression-method auto";
+        assert_eq!(parsed(line).unwrap().0.unsupported, ["javascript.allow-port-testing"]);
     }
 
     #[test]
