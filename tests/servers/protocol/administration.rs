@@ -128,3 +128,15 @@ fn a_shutdown_request_needs_a_token() {
         try_send("GET", &shutdown_url, &[], b"").err()
     });
 }
+
+#[test]
+fn a_harness_can_wait_for_an_agent_and_look_for_leftovers() {
+    let agency = Agency::start(1);
+    let request = |method, path| send(method, &format!("{}/_api/{path}", agency.leader()), &[], b"");
+
+    assert_eq!(request("POST", "version").json()["server"], "arango");
+    assert_eq!(request("GET", "database/current").json()["result"]["name"], "_system");
+    assert_eq!(request("GET", "analyzer").json()["result"][0]["name"], "identity");
+    assert_eq!(request("GET", "transaction").json(), json!({ "transactions": [] }));
+    assert_eq!(request("POST", "analyzer").status, 501);
+}

@@ -103,7 +103,7 @@ const READ: &str = "POST /_api/agency/read";
 #[test]
 fn e2_head_is_rejected_without_a_body() {
     let mut connection = RawConnection::connect(&shared().leader());
-    for path in ["/_api/agency/config", "/_api/agency/read", "/_api/version", "/nothing"] {
+    for path in ["/_api/agency/config", "/_api/agency/read", "/_admin/status", "/nothing"] {
         connection.write(format!("HEAD {path} HTTP/1.1\r\nHost: x\r\n\r\n").as_bytes());
         let head = connection.read_head();
         head.assert_status(if path == "/nothing" { 501 } else { 405 });

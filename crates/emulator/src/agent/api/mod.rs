@@ -22,6 +22,7 @@ use super::Agent;
 use super::metrics::agent_metrics;
 use super::raft::network::{APPEND_ROUTE, LAST_LOG_ROUTE, PRIVATE_PREFIX, SNAPSHOT_ROUTE, VOTE_ROUTE};
 use crate::ARANGODB_VERSION;
+use crate::web::analyzers::built_in_analyzers;
 use crate::web::async_jobs::Next;
 use crate::web::routes::Segments;
 use crate::web::server_info::{self, Server, ServerInfo};
@@ -33,6 +34,7 @@ pub(super) use peers::is_peer;
 static ROUTES: LazyLock<Routes<Agent>> = LazyLock::new(|| {
     server_info::routes()
         .merge(server_routes())
+        .merge(database_routes())
         .merge(agency_routes())
         .merge(peer_routes())
         .fallback(async |_, request| {
@@ -78,7 +80,7 @@ fn server_routes() -> Routes<Agent> {
     let mode = async |_, _| Ok(response::ok(&json!({ "error": false, "code": 200, "mode": "default" })));
     Routes::<Agent>::new()
         .delete("/_admin/shutdown", async |agent, _| Ok(shut_down(&agent)))
-        .get_only("/_api/version", async |agent, request| {
+        .any("/_api/version", async |agent, request| {
             Ok(agent.info().version(&request))
         })
         .get_only("/_admin/status", async |agent, _| Ok(status(&agent)))
@@ -88,6 +90,35 @@ fn server_routes() -> Routes<Agent> {
         .get_only("/_admin/server/id", async |_, _| {
             Err(ApiError::new(ErrorCode::HttpServerError, "an agent has no server id"))
         })
+}
+
+/// What a harness reads about the database `_system`, to see that a test has left nothing behind.
+fn database_routes() -> Routes<Agent> {
+    let database = json!({ "id": "1", "name": "_system", "isSystem": true, "path": "none" });
+    let bodies = [
+        (
+            "/_api/analyzer",
+            json!({ "error": false, "code": 200, "result": built_in_analyzers() }),
+        ),
+        (
+            "/_api/database/current",
+            json!({ "error": false, "code": 200, "result": database }),
+        ),
+        ("/_api/transaction", json!({ "transactions": [] })),
+    ];
+
+    bodies.into_iter().fold(Routes::<Agent>::new(), |routes, (path, body)| {
+        // A write is valid but not implemented, so it must not get status 405.
+        routes.any(path, move |_, request| {
+            std::future::ready(if request.is_read() {
+                Ok(response::ok(&body))
+            } else {
+                Err(ApiError::NotImplemented {
+                    path: request.path.text,
+                })
+            })
+        })
+    })
 }
 
 /// The endpoints below `/_api/agency`.
