@@ -11,6 +11,8 @@ export const argv = js::list(["arangosh", env::script()] + env::args());
 export const pid = process::id();
 export const platform = env::platform();
 
+// As in arangosh, this is the log.
+export const stderr = js::object(#{ isTTY: term::is_tty(), write: |text| js::console_error(text) });
 export const stdout = js::object(#{ isTTY: term::is_tty(), write: |text| term::write(js::text(text)) });
 
 /// The environment variables; programs that the script starts see its changes.
@@ -25,6 +27,11 @@ fn get_env() { environment::variables() }
 /// `process::exit(code?: integer) -> ()`
 fn exit() { exit(()) }
 fn exit(code) { process::exit(js::bit_or(code, 0)); }
+
+/// Calls a function at once, as arangosh does: there is no event loop.
+///
+/// `process::nextTick(action: function) -> ()`
+fn nextTick(action) { js::invoke(action); }
 
 /// Returns the working directory.
 ///

@@ -175,6 +175,11 @@ fn test_records_are_read() {
     files::remove(file);
 }
 
+fn test_views_have_a_class() {
+    assert(js::instance_of(js::create(js::require("arangosh/view")), arangodb::ArangoView));
+    assert(!js::instance_of(js::create(js::require("arangosh/collection")), arangodb::ArangoView));
+}
+
 fn test_versions_are_objects() {
     let version = semver::parse("v3.11.4-rc.1+b7");
     same([version.minor, version.prerelease, version.build, js::text(version)], [11, ["rc", 1], ["b7"], "3.11.4-rc.1"]);
