@@ -350,6 +350,13 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
                 }
             }
             _ if has_steps => result.script_args.push(lossy(arg)),
+            // In arangosh, the arguments of a script may precede the option that names it.
+            _ if text != "--"
+                && has_script_option(&rest)
+                && (is_named_arangosh(&result.args) || !is_command_or_file(text, command)) =>
+            {
+                result.script_args.push(lossy(arg));
+            }
             _ => {
                 has_command = true;
                 let is_script = text != "help" && command.find_subcommand(text).is_none();
@@ -395,6 +402,21 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
 
     result.args.splice(after_program..after_program, from_files.args);
     Ok(result)
+}
+
+/// Returns whether an option such as `--javascript.execute` is among the arguments before `--`.
+fn has_script_option(args: &VecDeque<OsString>) -> bool {
+    let options = args.iter().take_while(|arg| *arg != "--");
+    let mut names = options.filter_map(|arg| split_option(arg.to_str()?).0.strip_prefix("--"));
+    names.any(|name| {
+        ARANGOSH_OPTIONS
+            .iter()
+            .any(|(known, option)| *known == name && matches!(option, Script(_)))
+    })
+}
+
+fn is_command_or_file(word: &str, command: &clap::Command) -> bool {
+    ["help", "-"].contains(&word) || command.find_subcommand(word).is_some() || Path::new(word).is_file()
 }
 
 /// Returns whether the program was started under the name `arangosh`.
@@ -794,7 +816,7 @@ mod tests {
                 "a run x.rhai --quiet --temp.path y",
                 "a run x.rhai --quiet --temp.path y",
             ),
-            ("a x.rhai --javascript.execute y", "a run x.rhai --javascript.execute y"),
+            ("a - --javascript.execute y", "a run - --javascript.execute y"),
             ("a -- --quiet", "a run -- --quiet"),
         ] {
             assert_eq!(args(line), ours);

@@ -326,3 +326,13 @@ fn the_exit_codes_of_arangosh_apply_only_under_its_name() {
         );
     }
 }
+
+#[test]
+fn an_argument_may_precede_the_option_that_names_the_script() {
+    let folder = Folder::new();
+    folder.file("a.js", "print(ARGUMENTS.join(' '));");
+    let run = |first| agencysh_in(&folder, &["--quiet", first, "--javascript.execute", "a.js", "last"]).stdout;
+
+    assert_eq!(run("tcp://h:1"), "tcp://h:1 last\n");
+    assert_eq!(run("a.js"), "--javascript.execute a.js last\n");
+}
