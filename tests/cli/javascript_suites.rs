@@ -130,3 +130,14 @@ fn an_outdated_translation_does_not_hide_its_original() {
         &["1 passed, 1 failed", "'a.rhai' is older than 'a.js'"],
     );
 }
+
+#[test]
+fn what_a_timed_out_test_leaves_behind_does_not_fail_later_suites() {
+    let text = "let isBroken = false;
+        jsunity.run(function first() {
+            return { testHangs() { isBroken = true; require('internal').sleep(100); }, testNext() {} };
+        });
+        jsunity.run(function second() { assertFalse(isBroken); return { testLast() {} }; });";
+    let folder = project(&[("broken.js", text)]);
+    assert_report(&folder, &["--test-timeout", "30"], 1, &["3 tests: 2 passed, 1 failed"]);
+}

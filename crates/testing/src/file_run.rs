@@ -55,6 +55,8 @@ pub(crate) struct FileRun<'a> {
     options: FileOptions,
     /// The host that ran `getOptions`. It is kept because the options may name its temporary files.
     options_host: Option<TestHost>,
+    /// The number of suites whose tests are known, until a host has loaded the whole file.
+    known_suites: Option<usize>,
 }
 
 /// A host of a file, and the state of its cluster.
@@ -111,6 +113,7 @@ impl<'a> FileRun<'a> {
             unsupported: BTreeSet::new(),
             options: FileOptions::default(),
             options_host: None,
+            known_suites: Some(0),
         }
     }
 
@@ -121,16 +124,13 @@ impl<'a> FileRun<'a> {
                 let requirements = &script.requirements;
                 self.result.has_members = requirements.dbservers() + requirements.coordinators() > 0;
                 let mut remaining = self.file.tests.clone();
-                // the tests of added suites are known after the file has been loaded
-                let mut has_unknown_tests = true;
-                while !remaining.is_empty() || has_unknown_tests {
+                while !remaining.is_empty() || self.known_suites.is_some() {
                     if let Some(reason) = self.skip_reason() {
                         self.skip_all(&remaining, &reason);
                         break;
                     }
                     // after a timeout the next test gets a new host
-                    remaining = self.run_in_host(script, remaining, has_unknown_tests);
-                    has_unknown_tests = false;
+                    remaining = self.run_in_host(script, remaining);
                 }
             }
             Err(error) => {
@@ -180,8 +180,9 @@ impl<'a> FileRun<'a> {
 
     /// Runs tests until the host can no longer be used. Returns the remaining ones.
     ///
-    /// With `adds_tests`, it also runs the selected tests of suites that the file adds.
-    fn run_in_host(&mut self, script: &'a TestScript, mut tests: Vec<String>, adds_tests: bool) -> Vec<String> {
+    /// It also runs the selected tests of the suites that no earlier host has reached.
+    fn run_in_host(&mut self, script: &'a TestScript, mut tests: Vec<String>) -> Vec<String> {
+        let known_suites = self.known_suites.take();
         let begin = Instant::now();
         self.unsupported.clear();
         let mut host = match self.create_host(script).and_then(|host| self.run_setup(host)) {
@@ -197,7 +198,7 @@ impl<'a> FileRun<'a> {
         let mut awaited = 0;
         let loaded = host.load(|host| {
             let begin = Instant::now();
-            if adds_tests {
+            if known_suites.is_some_and(|known| awaited >= known) {
                 tests.extend(self.added_tests(script, &host.suites[awaited..]));
             }
             let counts = self.run_awaited_suite(host, awaited, &mut tests);
@@ -210,7 +211,22 @@ impl<'a> FileRun<'a> {
         self.result.start += begin.elapsed().saturating_sub(suites_duration);
         self.note_unsupported(&host.host, loaded.as_ref().err().map(Box::as_ref));
 
-        if adds_tests {
+        // The failed test may be the cause, for example if it has left the host logged in as a removed user.
+        if let Err(failure) = &loaded
+            && host.is_unusable
+            && self.skip_reason().is_none()
+        {
+            let note = format!(
+                "the file is loaded again, because it could not go on after a failed test: {}",
+                failure.error
+            );
+            self.result.notes.push(note);
+            self.known_suites = known_suites.map(|known| known.max(awaited));
+            self.finish_host(&mut host);
+            return tests;
+        }
+
+        if known_suites.is_some() {
             tests.extend(self.added_tests(script, &host.suites[awaited..]));
             self.result.notes.extend(host.outdated_translations());
         }
