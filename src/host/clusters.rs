@@ -20,6 +20,9 @@ use serde_json::{Map as JsonMap, Value};
 
 use crate::host::target_settings::SharedTargetSettings;
 
+/// The variable in which a harness describes its servers.
+const INSTANCE_INFO_VARIABLE: &str = "INSTANCEINFO";
+
 impl SharedTargetSettings {
     /// Creates a cluster; its servers are started on first use.
     pub(super) fn create_cluster(
@@ -56,7 +59,9 @@ impl ClusterLauncher for SharedTargetSettings {
     fn adopt(&self, run: &NativeContext, source: &ClusterSource) -> NativeResult<Cluster> {
         let cluster = match source {
             ClusterSource::Map(map) if map.contains_key("arangods") => {
-                adopt_snapshot(run, ClusterSnapshot::parse(map)?)?
+                let snapshot = ClusterSnapshot::parse(map)?;
+                let urls = snapshot.urls();
+                adopt_snapshot(run, snapshot, &urls)?
             }
             ClusterSource::Map(map) => adopt_servers(run, Attachment::from_description(map)?, source)?,
             ClusterSource::File(path) => {
@@ -66,22 +71,41 @@ impl ClusterLauncher for SharedTargetSettings {
         };
         Ok(cluster.with_operation_timeout(self.operation_timeout))
     }
+
+    fn inherit(&self, run: &NativeContext) -> Option<Cluster> {
+        // Scripts cannot change the environment of the process, so these servers may get the target's credentials.
+        let text = std::env::var(INSTANCE_INFO_VARIABLE)
+            .ok()
+            .filter(|_| run.can_read_variable(INSTANCE_INFO_VARIABLE))?;
+        let snapshot = ClusterSnapshot::parse(&serde_json::from_str(&text).ok()?)
+            .ok()
+            .filter(ClusterSnapshot::has_processes)?;
+
+        let target = TargetAccess::of(run).ok()?;
+        let url = snapshot.urls().into_iter().find(|url| target.contains(&[url]))?;
+        let cluster = adopt_snapshot(run, snapshot, &[url]).ok()?;
+        Some(
+            cluster
+                .restrict_hosts(self.hosts.clone())
+                .with_operation_timeout(self.operation_timeout),
+        )
+    }
 }
 
-fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot) -> NativeResult<Cluster> {
-    let urls = snapshot.urls();
-    check_servers(run, &urls)?;
+/// The servers get the credentials of the target if all of `urls` belong to it.
+fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot, urls: &[String]) -> NativeResult<Cluster> {
+    check_servers(run, &snapshot.urls())?;
 
     // A snapshot does not decide whom to trust with the credentials of the target.
     let target = TargetAccess::of(run)?;
-    if target.contains(&urls) {
+    if target.contains(urls) {
         snapshot.ca_file = None;
     }
     for path in snapshot.paths_mut() {
         *path = run.permitted_path(path, FinalSymlink::Follow)?.into();
     }
 
-    Ok(snapshot.attach(target.access_to(&urls), run.control.clone())?)
+    Ok(snapshot.attach(target.access_to(urls), run.control.clone())?)
 }
 
 /// Adopts the servers of a topology file or a description.

@@ -1,6 +1,7 @@
-//! Clusters that belong to other processes, as described by a script's `snapshot()`. Their servers can be sent requests
-//! and signals, but cannot be restarted.
+//! Clusters that belong to other processes, as described by a script's `snapshot()`, or by `getStructure()` in
+//! ArangoDB's test framework. Their servers can be sent requests and signals, but cannot be restarted.
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -12,7 +13,7 @@ use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::backend::no_faults;
 use crate::processes::parse_signal;
@@ -32,7 +33,7 @@ struct SnapshotCluster {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterSnapshot {
-    instance_count: i64,
+    instance_count: Option<i64>,
     #[serde(default)]
     options: Map<String, Value>,
     #[serde(default)]
@@ -54,12 +55,15 @@ struct InstanceSnapshot {
     server_crashed_local: bool,
     #[serde(default, rename = "JWT")]
     jwt: Option<String>,
+    jwt_secret_file: Option<PathBuf>,
 }
 
 impl InstanceSnapshot {
     /// Process id, unless the server runs inside another process.
     fn process(&self) -> Option<Pid> {
-        i32::try_from(self.status.process_id()?).ok().map(Pid::from_raw)
+        // A signal to 0 would reach our own process group.
+        let pid = i32::try_from(self.status.process_id()?).ok()?;
+        (pid > 0).then(|| Pid::from_raw(pid))
     }
 
     fn state(&self) -> State {
@@ -84,13 +88,66 @@ impl InstanceSnapshot {
     }
 }
 
+/// Converts the description of ArangoDB's test framework to a snapshot. Its names contain ports, as in `agent - 8531`,
+/// so the servers get the names that they have in any other cluster, such as `agent1`.
+fn from_framework(structure: &Value) -> Value {
+    let mut counts = HashMap::new();
+    let convert = |server: &Value| {
+        let role = server["instanceRole"].as_str().unwrap_or_default();
+        let number = counts.entry(role.to_owned()).or_insert(0);
+        *number += 1;
+
+        // The framework does not keep its own `upAndRunning` up to date.
+        let has_ended = server["exitStatus"]["status"]
+            .as_str()
+            .is_some_and(|status| !["RUNNING", "STOPPED"].contains(&status));
+        let mut converted = json!({
+            "name": format!("{role}{number}"),
+            "upAndRunning": !has_ended && server.get("pid") != Some(&Value::Null),
+            "jwtSecretFile": server["args"]["server.jwt-secret-keyfile"],
+        });
+        for key in [
+            "instanceRole",
+            "id",
+            "pid",
+            "url",
+            "endpoint",
+            "dataDir",
+            "logFile",
+            "JWT",
+        ] {
+            if server[key] != "" {
+                converted[key] = server[key].clone();
+            }
+        }
+        converted
+    };
+
+    let servers = structure["arangods"].as_array();
+    let supervision = &structure["agencyConfig"]["supervision"];
+    json!({
+        "rootDir": structure["rootDir"],
+        "options": {"supervision": *supervision != json!(false) && supervision != "false"},
+        "arangods": servers.map(|servers| servers.iter().map(convert).collect::<Value>()),
+    })
+}
+
 impl ClusterSnapshot {
-    /// Reads a result of `snapshot()` in scripts.
+    /// Reads a result of `snapshot()` in scripts, or of `instanceManager.getStructure()`.
     ///
     /// # Errors
     /// The snapshot is invalid.
     pub fn parse(snapshot: &Map<String, Value>) -> Result<Self> {
-        serde_json::from_value(snapshot.clone().into()).map_err(ClusterError::Description)
+        let mut description = Value::from(snapshot.clone());
+        if !snapshot.contains_key("instanceCount") {
+            description = from_framework(&description);
+        }
+        serde_json::from_value(description).map_err(ClusterError::Description)
+    }
+
+    /// Returns whether a server has a process id.
+    pub fn has_processes(&self) -> bool {
+        self.arangods.iter().any(|instance| instance.process().is_some())
     }
 
     /// The base URLs of the servers.
@@ -103,8 +160,11 @@ impl ClusterSnapshot {
 
     /// The files and directories that the cluster may read.
     pub fn paths_mut(&mut self) -> impl Iterator<Item = &mut PathBuf> {
-        let logs = self.arangods.iter_mut().map(|instance| &mut instance.status.log_file);
-        logs.chain([&mut self.root_dir, &mut self.ca_file]).flatten()
+        let files = self
+            .arangods
+            .iter_mut()
+            .flat_map(|instance| [&mut instance.status.log_file, &mut instance.jwt_secret_file]);
+        files.chain([&mut self.root_dir, &mut self.ca_file]).flatten()
     }
 
     /// Attaches to the servers, without any request to them. `defaults` apply unless the snapshot has a secret or a CA.
@@ -117,6 +177,11 @@ impl ClusterSnapshot {
         let secret = secret
             .filter(|secret| *secret != "***")
             .map(|secret| JwtSecret::new(secret.as_bytes()));
+        let file = self
+            .arangods
+            .iter()
+            .find_map(|instance| instance.jwt_secret_file.as_deref());
+        let secret = secret.or_else(|| file.map(JwtSecret::from_file));
         let access = ServerAccess {
             auth: secret.transpose()?.map_or(defaults.auth, ClientAuth::secret),
             tls: TlsOptions {
@@ -126,8 +191,11 @@ impl ClusterSnapshot {
         };
 
         let number = self.instance_count;
-        let backend = SnapshotCluster { snapshot: self, access };
-        Ok(Cluster::numbered(Arc::new(backend), control, number))
+        let backend = Arc::new(SnapshotCluster { snapshot: self, access });
+        Ok(match number {
+            Some(number) => Cluster::numbered(backend, control, number),
+            None => Cluster::new(backend, control),
+        })
     }
 }
 
@@ -154,6 +222,17 @@ impl Backend for SnapshotCluster {
         self.snapshot.root_dir.clone()
     }
 
+    fn is_single(&self) -> bool {
+        self.snapshot
+            .arangods
+            .iter()
+            .any(|instance| instance.status.role == Role::Single)
+    }
+
+    fn known_urls(&self) -> Vec<String> {
+        self.snapshot.urls()
+    }
+
     fn jwt_secret(&self) -> Option<String> {
         self.snapshot.arangods.iter().find_map(|instance| instance.jwt.clone())
     }
@@ -161,7 +240,7 @@ impl Backend for SnapshotCluster {
     fn capabilities(&self) -> Capabilities {
         let option = |key: &str| self.snapshot.options.get(key);
         let instances = &self.snapshot.arangods;
-        let has_processes = instances.iter().any(|instance| instance.process().is_some());
+        let has_processes = self.snapshot.has_processes();
         let coordinator_api = instances
             .iter()
             .any(|instance| instance.status.role == Role::Coordinator);

@@ -85,6 +85,10 @@ pub trait ClusterLauncher: Send + Sync {
     /// # Errors
     /// The source does not describe a cluster, or the run may not access the cluster's servers or files.
     fn adopt(&self, run: &Run, source: &ClusterSource) -> Result<Cluster>;
+
+    /// Attaches to the processes that a harness describes in `INSTANCEINFO`. Returns `None` unless one of them is the
+    /// run's target, and the run may access them all.
+    fn inherit(&self, run: &Run) -> Option<Cluster>;
 }
 
 /// Description of an existing cluster.
@@ -104,6 +108,7 @@ pub struct Clusters {
     launcher: Option<Arc<dyn ClusterLauncher>>,
     launched: Mutex<Vec<Cluster>>,
     adopted: Mutex<Vec<Cluster>>,
+    inherited: Mutex<Option<Cluster>>,
     /// The time of the last call of [`Self::take_unsupported`]; `None` in a run that cannot have clusters.
     unsupported_taken: Mutex<Option<SystemTime>>,
 }
@@ -117,6 +122,7 @@ impl Clusters {
             launcher: Some(launcher),
             launched: Mutex::default(),
             adopted: Mutex::default(),
+            inherited: Mutex::default(),
             unsupported_taken: Mutex::new(Some(SystemTime::now())),
         }
     }
@@ -124,6 +130,17 @@ impl Clusters {
     /// Records that the run has switched to another target. Its first cluster keeps running until the run ends.
     pub fn leave_current(&self) {
         self.has_left_current.store(true, Ordering::Relaxed);
+        *lock(&self.inherited) = None;
+    }
+
+    /// The cluster of the harness that has started this process. It does not end with the run.
+    pub(crate) fn inherited(&self, run: &Run) -> Option<Cluster> {
+        let mut inherited = lock(&self.inherited);
+        if inherited.is_none() {
+            *inherited = self.launcher.as_ref()?.inherit(run);
+            lock(&self.adopted).extend(inherited.clone());
+        }
+        inherited.clone()
     }
 
     /// The cluster that the run was started with, unless it has switched to another target.

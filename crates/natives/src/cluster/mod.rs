@@ -125,6 +125,7 @@ pub mod natives {
     /// `cluster.snapshot`), whose processes can be suspended and stopped. Servers known by endpoint only cannot be
     /// suspended, stopped or started. No request is sent before the cluster is used. Certificates are verified. The
     /// trust settings default to those of the run, and so do the credentials if all servers belong to its target.
+    /// The result of `instanceManager.getStructure()` in ArangoDB's test framework also counts as a snapshot.
     /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`,
     /// `permission.network` and `permission.files` (11).
     /// arangosh equivalent: `instanceManager.setFromStructure(structure)`.
@@ -163,7 +164,8 @@ pub mod natives {
     /// Its servers are started on first use. If the run has only the endpoint of an agent or a coordinator, the servers
     /// are the ones that this endpoint lists: they have ids, health, requests and waits, but cannot be controlled, and
     /// their `state()` is "running" for as long as they are listed. A single server is listed alone, with the role
-    /// "single".
+    /// "single". If the process was started with a snapshot in `INSTANCEINFO` that has this endpoint and process ids,
+    /// the result is that cluster, as from `cluster::adopt`.
     /// Errors: `cluster.not_ours` (11) when the run has neither a cluster nor an agency; those of `agency.config`.
     /// arangosh equivalent: `global.instanceManager`.
     ///
@@ -172,8 +174,12 @@ pub mod natives {
     /// ```
     fn current(ctx: &Call, run: &Run) -> Result<Cluster> {
         run.control.check()?;
-        let own = run.extension::<Clusters>().current().cloned();
-        let cluster = own.or_else(|error| discovered_cluster(ctx)?.ok_or(error))?;
+        let clusters = run.extension::<Clusters>();
+        let known = clusters
+            .current()
+            .cloned()
+            .or_else(|error| clusters.inherited(run).ok_or(error));
+        let cluster = known.or_else(|error| discovered_cluster(ctx)?.ok_or(error))?;
         cluster.backend().start_deferred_members(cluster.control())?;
         Ok(cluster)
     }
