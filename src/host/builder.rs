@@ -10,6 +10,7 @@ use agencysh_natives::ChildShell;
 use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
 use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
+use agencysh_natives::test::TestRegistry;
 use agencysh_natives::{MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeResult, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
@@ -23,6 +24,7 @@ use super::javascript::CachingTranslator;
 use super::run_lock::RunLock;
 use super::script_stack::ScriptStack;
 use super::target_settings::SharedTargetSettings;
+use super::testing::services::HostTestServices;
 use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, hints, stdlib};
 
 /// Called with the warnings for scripts, before they run.
@@ -419,11 +421,15 @@ impl HostBuilder {
             interpreter.engine.register_static_module(name, module);
         }
 
+        let interpreter = Arc::new(interpreter);
+        let services = HostTestServices::new(&builder, &interpreter);
+        context.extension::<TestRegistry>().set_services(Box::new(services));
+
         let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {
             builder,
             stack: ScriptStack::default(),
-            interpreter: Arc::new(interpreter),
+            interpreter,
             #[cfg(feature = "cli")]
             translator,
             context,

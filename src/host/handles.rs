@@ -2,13 +2,11 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
-use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 
 use agencysh_client::AgencyClient;
 #[cfg(feature = "emulator")]
 use agencysh_cluster::Cluster;
 use agencysh_cluster::Crash;
-use agencysh_control::WAIT_HOOK_INTERVAL;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 
@@ -147,32 +145,10 @@ impl Host {
         let runner = TestRunner::new(self.builder.clone(), target, settings);
         let cancel = runner.cancel_handle();
         self.interrupt_handle.add_test_run(&cancel);
-
-        // the tests run on another thread so that this one can call the wait hook; `running` is dropped at their end
-        let (running, ended) = sync_channel::<()>(0);
-        let mut hook_panic = None;
-        let run = std::thread::scope(|scope| {
-            let tests = std::thread::Builder::new().name("agencysh-tests".to_owned());
-            let thread = tests.spawn_scoped(scope, move || {
-                let _running = running;
-                runner.run(&files, selection, observer)
-            })?;
-            while ended.recv_timeout(WAIT_HOOK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                if hook_panic.is_none()
-                    && let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.context.control.run_wait_hook()))
-                {
-                    cancel.cancel();
-                    hook_panic = Some(panic);
-                }
-            }
-            Ok(thread.join())
-        });
+        let run = catch_unwind(AssertUnwindSafe(|| {
+            runner.run_while(&files, selection, observer, || self.context.control.run_wait_hook())
+        }));
         self.interrupt_handle.remove_test_run(&cancel);
-
-        if let Some(panic) = hook_panic {
-            resume_unwind(panic);
-        }
-        run.map_err(HostError::Thread)?
-            .map_or_else(|panic| resume_unwind(panic), Ok)
+        run.unwrap_or_else(|panic| resume_unwind(panic))
     }
 }

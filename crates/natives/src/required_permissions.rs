@@ -121,6 +121,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ("process", &[Processes], &[], "write_pipe"),
     ("process", &[Processes], &[Files], "run start start_script"),
     ("term", &[Files], &[], "poll_input read_line read_password"),
+    ("test", &[Files, Processes], &[], "run_file"),
     ("writer", &[AgencyWrites], &[], "start"),
 ];
 

@@ -4,6 +4,7 @@
 //!
 //! * `runner`, `hosts`: a run and its hosts
 //! * `cluster_source`, `launch_overrides`: the cluster that a file gets
+//! * `services`: tests that a script runs
 //! * `harness`, `harness_options`: test programs for `cargo test`
 
 mod cluster_source;
@@ -13,6 +14,7 @@ mod hosts;
 #[cfg(feature = "emulator")]
 mod launch_overrides;
 mod runner;
+pub(super) mod services;
 
 pub use agencysh_testing::{
     CheckNameError, ClusterChange, DiscoveryError, EntryKind, Event, Failure, FileResult, FileTags, Glob, KeptCluster,

@@ -1,15 +1,17 @@
 //! Runs test files in hosts.
 
 use std::collections::HashMap;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
+use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 
-use agencysh_control::random_seed;
+use agencysh_control::{WAIT_HOOK_INTERVAL, random_seed};
 use agencysh_testing::{Observer, Runner, Selection, TestRun, TestSettings};
 use serde_json::{Map, Value};
 
 use super::TestRunCancelHandle;
 use super::cluster_source::TestTarget;
-use crate::host::HostBuilder;
+use crate::host::{HostBuilder, HostError};
 
 /// Runs test files.
 pub struct TestRunner {
@@ -61,6 +63,41 @@ impl TestRunner {
     pub fn run(&self, files: &[PathBuf], selection: &Selection, observer: &dyn Observer) -> TestRun {
         self.pin(files);
         self.runner().run(files, selection, observer)
+    }
+
+    /// As [`Self::run`], but on another thread, while this one calls `hook` regularly.
+    pub(in crate::host) fn run_while(
+        &self,
+        files: &[PathBuf],
+        selection: &Selection,
+        observer: &dyn Observer,
+        hook: impl Fn(),
+    ) -> Result<TestRun, HostError> {
+        // `running` is dropped at the end of the tests.
+        let (running, ended) = sync_channel::<()>(0);
+        let mut hook_panic = None;
+        let run = std::thread::scope(|scope| {
+            let tests = std::thread::Builder::new().name("agencysh-tests".to_owned());
+            let thread = tests.spawn_scoped(scope, move || {
+                let _running = running;
+                self.run(files, selection, observer)
+            })?;
+            while ended.recv_timeout(WAIT_HOOK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                if hook_panic.is_none()
+                    && let Err(panic) = catch_unwind(AssertUnwindSafe(&hook))
+                {
+                    self.cancel.cancel();
+                    hook_panic = Some(panic);
+                }
+            }
+            Ok(thread.join())
+        });
+
+        if let Some(panic) = hook_panic {
+            resume_unwind(panic);
+        }
+        run.map_err(HostError::Thread)?
+            .map_or_else(|panic| resume_unwind(panic), Ok)
     }
 
     /// The selected tests of these files, without running them: see [`Runner::list`].

@@ -4,10 +4,11 @@ use std::ops::ControlFlow;
 
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::ExitRequest;
+use agencysh_runtime::script::sources::Sources;
 use rhai::EvalAltResult;
 
 use super::sequence::{self, Step, Suite};
-use super::{SKIPPED_KIND, TestSuite};
+use super::{SKIPPED_KIND, TestRegistry, TestSuite};
 use crate::NativeContext;
 use crate::errors::natives::normalize;
 
@@ -16,6 +17,8 @@ use crate::errors::natives::normalize;
 pub(super) struct Thrown {
     phase: &'static str,
     error: Dynamic,
+    /// The error as text, in a contained suite.
+    report: Option<String>,
 }
 
 /// The run of a suite; see `test::run_suite`.
@@ -24,6 +27,7 @@ pub(super) struct ScriptSuite<'a, 'c> {
     run: &'a NativeContext,
     suite: &'a TestSuite,
     report: &'a FnPtr,
+    is_contained: bool,
     /// Failures of `set_up_all` and `tear_down_all`.
     failures: Vec<Thrown>,
     /// The durations of `set_up_all` and `tear_down_all`, in seconds.
@@ -40,12 +44,14 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         run: &'a NativeContext,
         suite: &'a TestSuite,
         report: &'a FnPtr,
+        is_contained: bool,
     ) -> EngineResult<(bool, Map)> {
         let mut this = Self {
             ctx,
             run,
             suite,
             report,
+            is_contained,
             failures: Vec::new(),
             durations: [0.0; 2],
             has_failed: false,
@@ -77,8 +83,9 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         let seconds = environment.since(begin).as_secs_f64();
         let Err(error) = result else { return (None, seconds) };
 
+        let report = self.is_contained.then(|| self.contain(&error));
         let has_ended = self.run.control.is_stopped() || self.run.extension::<ExitRequest>().is_set();
-        if has_ended || !error.unwrap_inner().is_catchable() {
+        if has_ended || !(self.is_contained || error.unwrap_inner().is_catchable()) {
             self.fatal = Some(error);
             return (None, seconds);
         }
@@ -87,7 +94,21 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             EvalAltResult::ErrorRuntime(value, _) => value.clone(),
             other => other.to_string().into(),
         };
-        (Some(Thrown { phase, error }), seconds)
+        (Some(Thrown { phase, error, report }), seconds)
+    }
+
+    /// Returns the report of an error, and lets the run go on if the error has aborted it.
+    fn contain(&self, error: &EvalAltResult) -> String {
+        let explained = match self.run.extension::<ExitRequest>().recover("port.unsupported") {
+            Some(abort) => Some(self.run.extension::<Sources>().with_original_locations(abort)),
+            None => self
+                .run
+                .extension::<TestRegistry>()
+                .services
+                .get()
+                .and_then(|services| services.explain(error, self.ctx.call_source().unwrap_or_default())),
+        };
+        explained.map_or_else(|| error.to_string(), |error| error.without_secrets().report())
     }
 
     fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> (Option<Thrown>, FLOAT) {
@@ -195,6 +216,13 @@ fn skip_reason(thrown: &Thrown) -> Option<Dynamic> {
 fn to_array(failures: &[Thrown]) -> Array {
     failures
         .iter()
-        .map(|thrown| map_of([("phase", thrown.phase.into()), ("error", thrown.error.clone())]).into())
+        .map(|thrown| {
+            map_of([
+                ("phase", thrown.phase.into()),
+                ("error", thrown.error.clone()),
+                ("report", thrown.report.clone().map_or(Dynamic::UNIT, Dynamic::from)),
+            ])
+            .into()
+        })
         .collect()
 }

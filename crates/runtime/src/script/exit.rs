@@ -60,6 +60,14 @@ impl ExitRequest {
         }
     }
 
+    /// Lets the run go on after an [`abort`] with this kind, and returns its error.
+    pub fn recover(&self, kind: &str) -> Option<ScriptError> {
+        let error = self.error().filter(|error| error.kind == kind)?;
+        *lock(&self.0.exit) = None;
+        self.0.is_set.store(false, Ordering::Release);
+        Some(error)
+    }
+
     /// Lets `cleanup` run although the script has asked to exit. Afterwards, the earlier request is in force again.
     /// If the script `is_failing`, an `exit(0)` of the cleanup is dropped, so that it cannot hide the failure.
     pub fn postponed<T>(&self, is_failing: bool, cleanup: impl FnOnce() -> T) -> T {

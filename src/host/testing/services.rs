@@ -1,0 +1,139 @@
+//! Lets a script explain the failures of its suites, and start the test runner.
+
+use std::path::Path;
+use std::sync::{Arc, Weak};
+
+use agencysh_cluster::Cluster;
+use agencysh_lint::Linter;
+use agencysh_natives::test::TestServices;
+use agencysh_natives::{NativeContext, NativeError, NativeResult, with_causes};
+use agencysh_runtime::script::interpreter::Interpreter;
+use rhai::EvalAltResult;
+use serde_json::{Value, json};
+
+use super::{
+    Event, Failure, FileResult, Glob, Observer, Selection, TestResult, TestRun, TestRunner, TestSettings, TestTarget,
+    Verdict,
+};
+use crate::host::{HostBuilder, ScriptError, Target};
+
+#[derive(derive_more::Debug)]
+#[debug("HostTestServices")]
+pub(in crate::host) struct HostTestServices {
+    builder: HostBuilder,
+    /// The interpreter owns these services.
+    interpreter: Weak<Interpreter>,
+}
+
+impl HostTestServices {
+    pub(in crate::host) fn new(builder: &HostBuilder, interpreter: &Arc<Interpreter>) -> Self {
+        Self {
+            builder: HostBuilder {
+                target: Target::None,
+                leaks_data: false,
+                keeps_objects: false,
+                ..builder.clone()
+            },
+            interpreter: Arc::downgrade(interpreter),
+        }
+    }
+}
+
+impl TestServices for HostTestServices {
+    fn explain(&self, error: &EvalAltResult, script: &str) -> Option<ScriptError> {
+        let interpreter = self.interpreter.upgrade()?;
+        Some(Linter::new(&interpreter).explain(error, script))
+    }
+
+    fn run_file(&self, run: &NativeContext, file: &Path, cluster: Cluster, filters: &[String]) -> NativeResult<Value> {
+        #[cfg(feature = "emulator")]
+        let target = Some(Target::Shared(cluster));
+        #[cfg(not(feature = "emulator"))]
+        let target = {
+            drop(cluster);
+            None
+        };
+        let target = target.map(TestTarget::Existing).ok_or_else(|| {
+            NativeError::internal("cluster.unsupported", "sharing a cluster needs the feature `emulator`")
+        })?;
+
+        let defaults = TestSettings::default();
+        let settings = TestSettings {
+            timeout: run.control.remaining().unwrap_or(defaults.timeout),
+            ..defaults
+        };
+        let files = [file.to_owned()];
+        let selection = Selection {
+            filters: filters.iter().map(|filter| Glob::parse(filter)).collect(),
+            named: files.clone().into(),
+            ..Selection::default()
+        };
+
+        let runner = TestRunner::new(self.builder.clone(), target, settings);
+        let results = runner.run_while(&files, &selection, &OutputForwarder(run), || {
+            run.control.run_wait_hook();
+            // A second interrupt would end the cleanups of the test.
+            if run.control.check().is_err() && !runner.cancel.is_set() {
+                runner.cancel.cancel();
+            }
+        });
+        let results = results.map_err(|error| NativeError::internal("test.runner", with_causes(&error)))?;
+        Ok(run_json(&results))
+    }
+}
+
+/// Passes what tests print on to the script's output.
+struct OutputForwarder<'a>(&'a NativeContext);
+
+impl Observer for OutputForwarder<'_> {
+    fn on_event(&self, event: Event<'_>) {
+        match event {
+            Event::TestEnded { result, .. } => self.0.write(&result.output),
+            Event::FileEnded { result } => self.0.write(&result.output),
+            _ => {}
+        }
+    }
+}
+
+/// The result of `test::run_file`. The run has no file if the filters select nothing.
+fn run_json(run: &TestRun) -> Value {
+    let mut failures: Vec<Value> = run
+        .files
+        .iter()
+        .flat_map(FileResult::failures_outside_tests)
+        .map(failure_json)
+        .collect();
+    if run.stopped.is_some() {
+        failures.push(json!({"phase": "test", "report": "the tests were stopped before their end"}));
+    }
+
+    let tests: Value = run.files.iter().flat_map(FileResult::results).map(test_json).collect();
+    let skip_reason = run.files.first().and_then(|file| file.skip_reason.as_ref());
+    json!({"tests": tests, "failures": failures, "skip_reason": skip_reason})
+}
+
+fn test_json(test: &TestResult) -> Value {
+    let mut failures: Vec<Value> = test.failures.iter().map(failure_json).collect();
+    let mut verdict = test.verdict;
+    if verdict == Verdict::Unsupported {
+        let report = format!("the emulator does not support {}", test.unsupported.join(", "));
+        failures.push(json!({"phase": "test", "report": report}));
+        verdict = Verdict::Failed;
+    }
+
+    json!({
+        "name": test.name,
+        "verdict": verdict.name(),
+        "failures": failures,
+        "skip_reason": test.skip_reason,
+        "set_up": test.set_up.as_secs_f64(),
+        "duration": test.duration.as_secs_f64(),
+        "tear_down": test.tear_down.as_secs_f64(),
+    })
+}
+
+fn failure_json(failure: &Failure) -> Value {
+    let mut parts = vec![failure.error.report()];
+    parts.extend(failure.sections.iter().map(ToString::to_string));
+    json!({"phase": failure.phase.name(), "report": parts.join("\n")})
+}
