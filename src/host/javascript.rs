@@ -64,6 +64,7 @@ impl CachingTranslator {
                 .filter_map(|folder| folder.canonicalize().ok())
                 .collect(),
             working_dir: working_dir.canonicalize().unwrap_or_else(|_| "/".into()),
+            is_standalone: false,
         }
     }
 
@@ -160,9 +161,12 @@ impl Host {
         self.run_str(name, &script.text, arguments)
     }
 
-    /// Where the translator finds the modules of this host's scripts.
+    /// Where `port` finds the modules of this host's scripts.
     pub(crate) fn javascript_search(&self) -> Search {
-        self.translator.search()
+        Search {
+            is_standalone: true,
+            ..self.translator.search()
+        }
     }
 
     /// The untranslatable places in a JavaScript file that has been read, and in its modules.
@@ -209,6 +213,7 @@ impl<'a> SourceFiles<'a> {
             text: translation.text,
             source: lock(&self.texts).remove(&file.source).unwrap_or_default(),
             source_lines: translation.source_lines,
+            functions: translation.functions,
         };
         findings.extend(translation.findings.into_iter().map(|finding| {
             let message = format!("{} has no translation", finding.construct);

@@ -316,15 +316,18 @@ fn _createTransaction(spec) { transactions::open(spec) }
 /// `db::_transactions() -> List`
 fn _transactions() { api::send(#{}, "GET /_api/transaction").transactions }
 
-/// Runs `spec.action`, the text of a JavaScript function, as a transaction in the server, and returns its result.
+/// Runs `spec.action`, a JavaScript function or its text, as a transaction in the server, and returns its result.
 ///
 /// `db::_executeTransaction(spec: Object) -> any`
 ///
 /// If `action` is written as a function in the call, `agencysh port` keeps its source text.
-/// Errors: 10 without `collections` or `action`.
+/// Errors: 10 without `collections` or `action`; `port.unsupported` if `action` is a Rhai function.
 fn _executeTransaction(spec) {
     let body = transactions::body_of(spec);
-    if !js::is_string(api::source_text(body.action)) {
+    if js::is_function(body.action) {
+        body.action = js::text(body.action);
+    }
+    if !js::is_string(body.action) {
         throw api::error(errors::BAD_PARAMETER, "a transaction needs an 'action'");
     }
     api::send(#{}, "POST /_api/transaction", #{ body: body }).result

@@ -7,11 +7,14 @@
 
 import "arangosh/support/api" as api;
 
-/// Registers a task whose `command` is JavaScript source. If it is written as a function, `port` keeps its text.
+/// Registers a task whose `command` is JavaScript: statements in a string, or a function, whose text `port` keeps.
 ///
 /// `tasks::register(spec: Object) -> Object`
 fn register(spec) {
-    api::source_text(spec.command);
+    if js::is_function(spec.command) {
+        // The server expects statements, not a function.
+        spec = js::assign(#{}, spec, #{ command: `(${js::text(spec.command)})(params)` });
+    }
     let route = if js::is_nil(spec.id) { "POST /_api/tasks" } else { "PUT /_api/tasks/{id}" };
     api::send(#{ id: spec.id }, route, #{ body: spec })
 }

@@ -9,6 +9,7 @@ use crate::snapshot;
 use crate::support::{Folder, ProgramOutput, output_of, program};
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/cases");
+const RUN_CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/run");
 
 /// Returns the paths of all files below a folder, relative to it.
 fn files_below(root: &Path) -> BTreeSet<PathBuf> {
@@ -39,14 +40,17 @@ fn agencysh_in(copy: &Folder, args: &[&str]) -> ProgramOutput {
     )
 }
 
-/// Translates a copy of the cases. Returns it, and the report as a failure unless all is translated.
-fn translated_copy() -> (Folder, Vec<String>) {
+fn copy_without_scripts(cases: &Path) -> Folder {
     let copy = Folder::new();
-    let cases = Path::new(CASES);
     for file in files_below(cases).iter().filter(|file| !has_extension(file, "rhai")) {
         copy.file(file.to_str().unwrap(), fs::read(cases.join(file)).unwrap());
     }
+    copy
+}
 
+/// Translates a copy of the cases. Returns it, and the report as a failure unless all is translated.
+fn translated_copy() -> (Folder, Vec<String>) {
+    let copy = copy_without_scripts(Path::new(CASES));
     let report = agencysh_in(&copy, &["port", "--strict", "."]);
     let mut failures = Vec::new();
     if report.code != Some(0) {
@@ -120,5 +124,42 @@ fn translations_print_what_the_originals_print() {
         "{} failures:\n{}",
         failures.len(),
         failures.join("\n")
+    );
+}
+
+#[test]
+fn javascript_that_is_run_prints_what_the_originals_print() {
+    let mut failures = Vec::new();
+    for folder in [CASES, RUN_CASES].map(Path::new) {
+        let mut cases = files_below(folder);
+        let copy = copy_without_scripts(folder);
+        cases.retain(|file| has_extension(file, "js") && file.components().count() == 1);
+        assert!(!cases.is_empty());
+
+        for case in cases {
+            let read = |extension| fs::read_to_string(folder.join(case.with_extension(extension))).unwrap();
+            if read("js").contains("// needs: ") {
+                continue;
+            }
+            let output = agencysh_in(&copy, &["run", case.to_str().unwrap()]);
+            let problem = first_difference(&read("out"), &output.stdout);
+            failures.extend(problem.map(|problem| format!("{}: {problem}\n{}", case.display(), output.stderr)));
+        }
+    }
+
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn a_function_without_javascript_source_has_no_text() {
+    let folder = Folder::new();
+    folder.file("main.rhai", "fn job() { 1 } try { print(js::text(job)); } catch {}");
+
+    let output = output_of(program().current_dir(folder.path()).args(["run", "main.rhai"]));
+    assert_eq!(output.code, Some(1));
+    assert!(
+        output.stderr.contains("source of job is not known"),
+        "{}",
+        output.stderr
     );
 }

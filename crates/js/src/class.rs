@@ -1,15 +1,17 @@
 //! Classes: `class`, `new`, `super`, `instanceof`.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_macros::natives;
 use agencysh_os::lock;
+use agencysh_runtime::script::translation::FunctionOrigin;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::{to_string, type_of};
 use crate::constructors::{array_of_length, new_regex};
 use crate::convert::{elements_of, is_function, to_js, to_object};
 use crate::function::{Function, call};
+use crate::function_object::{holder, may_be_constructor};
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
@@ -18,6 +20,8 @@ use crate::{Call, Optional, Rest, Result, arg, buffer, date, deep, entries, erro
 /// A class that the script defines.
 pub(crate) struct Class {
     pub(crate) name: ImmutableString,
+    /// Set for a `class` of JavaScript that is run.
+    pub(crate) origin: OnceLock<Arc<FunctionOrigin>>,
     constructor: Option<Dynamic>,
     /// True for a function that is used as a class: it can also be called without `new`.
     is_callable: bool,
@@ -33,6 +37,27 @@ pub(crate) struct Class {
 struct Initializer(Dynamic);
 
 impl Class {
+    /// The class whose constructor is a plain function.
+    fn of_function(name: ImmutableString, function: &Dynamic) -> Self {
+        let prototype = JsObject::new(Kind::Plain);
+        prototype.insert_hidden("constructor", function.flatten_clone());
+        Self {
+            name,
+            origin: OnceLock::new(),
+            constructor: Some(function.flatten_clone()),
+            is_callable: true,
+            parent: Dynamic::UNIT,
+            fields: Properties::default(),
+            prototype: Mutex::new(prototype),
+        }
+    }
+
+    /// Creates the object that holds the properties of a function pointer.
+    pub(crate) fn object_of_pointer(name: ImmutableString, pointer: &Dynamic) -> JsObject {
+        let class = Arc::new(Self::of_function(name, pointer));
+        JsObject::new(Kind::Function(Arc::new(Function::Class(class))))
+    }
+
     /// The function to call without `new`.
     pub(crate) fn function(&self) -> Option<&Dynamic> {
         self.constructor.as_ref().filter(|_| self.is_callable)
@@ -70,23 +95,32 @@ impl Class {
     }
 }
 
-fn class_of(value: &Dynamic) -> Option<Arc<Class>> {
+pub(crate) fn class_of(value: &Dynamic) -> Option<Arc<Class>> {
     match JsObject::of(value)?.function()?.as_ref() {
         Function::Class(class) => Some(Arc::clone(class)),
+        Function::Variadic { class, .. } => Some(Arc::clone(
+            class.get_or_init(|| Arc::new(Class::of_function("".into(), value))),
+        )),
         _ => None,
     }
 }
 
-/// Replaces the object of a built-in class with its name. Returns other values unchanged.
-fn by_name(class: &Dynamic) -> Dynamic {
+/// Returns the function that `new` runs for a class. Returns other values unchanged.
+pub(crate) fn constructor_of(value: Dynamic) -> Dynamic {
+    let constructor = class_of(&value).and_then(|class| class.ancestors().find_map(|class| class.constructor.clone()));
+    constructor.unwrap_or(value)
+}
+
+/// Replaces the object of a built-in class with its name, and a function pointer with its object.
+fn resolved(ctx: &Call, class: &Dynamic) -> Dynamic {
     match JsObject::of(class).and_then(|object| object.function()).as_deref() {
         Some(Function::BuiltInClass(name)) => (*name).into(),
-        _ => class.clone(),
+        _ => holder(ctx, class),
     }
 }
 
 fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> Result {
-    let parent = by_name(parent);
+    let parent = resolved(ctx, parent);
     let parent_prototype = class_of(&parent).map(|class| class.prototype());
     if parent_prototype.is_none() && !parent.is_unit() && !parent.is_string() {
         return Err(error::type_error(ctx, "a class can only extend a class"));
@@ -126,6 +160,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
 
     let class = Class {
         name: to_string(ctx, name)?,
+        origin: OnceLock::new(),
         constructor,
         is_callable: false,
         parent,
@@ -139,11 +174,14 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
 fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     let args = args.into_iter().map(to_js).collect();
     let instance = JsObject::new(Kind::Plain);
-    let class = &by_name(class);
+    let class = &resolved(ctx, class);
 
-    let Some(class) = class_of(class) else {
+    let Some(class) = class_of(class).filter(|_| may_be_constructor(ctx, class)) else {
         if !class.is_string() {
-            return Err(error::type_error(ctx, "only classes can be constructed"));
+            return Err(error::type_error(
+                ctx,
+                "only classes and plain functions can be constructed",
+            ));
         }
         initialize_built_in(ctx, &to_string(ctx, class)?, &instance, args)?;
         return Ok(instance.into());
@@ -159,7 +197,7 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
 
     let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
     // a constructor that returns an object replaces the new one
-    Ok(if JsObject::of(&result).is_some() {
+    Ok(if JsObject::of(&result).is_some() || result.is_fnptr() {
         result
     } else {
         instance.into()
@@ -271,13 +309,13 @@ fn is_built_in_instance(value: &Dynamic, class: &str) -> bool {
 
 /// `value instanceof class`
 pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Result<bool> {
-    let class = &by_name(class);
+    let class = &resolved(ctx, class);
     if class.is_string() {
         return Ok(is_built_in_instance(value, &to_string(ctx, class)?));
     }
 
     let Some(class) = class_of(class) else {
-        // only classes can be constructed, so other functions have no instances
+        // built-in and bound functions have no instances
         if is_function(class) {
             return Ok(false);
         }
@@ -327,14 +365,7 @@ pub mod natives {
     /// assert::equal(js::construct(Server, 8529).url(), "tcp://:8529");
     /// ```
     fn constructor(ctx: &Call, name: Dynamic, function: Dynamic) -> Result {
-        let class = Class {
-            name: to_string(ctx, &name)?,
-            constructor: Some(function),
-            is_callable: true,
-            parent: Dynamic::UNIT,
-            fields: Properties::default(),
-            prototype: Mutex::new(JsObject::new(Kind::Plain)),
-        };
+        let class = Class::of_function(to_string(ctx, &name)?, &function);
         Ok(class.into_value(Properties::default(), None))
     }
 
@@ -353,7 +384,7 @@ pub mod natives {
     /// assert::equal(base.n, 1);
     /// ```
     fn create(ctx: &Call, prototype: Dynamic) -> Result {
-        let object = to_object(&prototype);
+        let object = to_object(&holder(ctx, &prototype));
         if object.is_none() && !is_null(&prototype) {
             return Err(error::type_error(ctx, "a prototype must be an object or null"));
         }
@@ -379,10 +410,11 @@ pub mod natives {
     /// js::assert_exception(|| js::set_prototype(base, derived));
     /// ```
     fn set_prototype(ctx: &Call, object: Dynamic, prototype: Dynamic) -> Result {
-        let Some(object) = to_object(&object) else {
+        let value = to_js(object);
+        let Some(object) = to_object(&holder(ctx, &value)) else {
             return Err(error::type_error(ctx, "only an object can be given a prototype"));
         };
-        let parent = to_object(&prototype);
+        let parent = to_object(&holder(ctx, &prototype));
         if parent.is_none() && !is_null(&prototype) {
             return Err(error::type_error(ctx, "a prototype must be an object or null"));
         }
@@ -395,7 +427,7 @@ pub mod natives {
 
         // Return the old prototype from the closure, so that it is dropped after the lock is released.
         object.with(|content| std::mem::replace(&mut content.prototype, parent));
-        Ok(object.into())
+        Ok(value)
     }
 
     /// Returns the class of a value in brackets.
@@ -415,7 +447,7 @@ pub mod natives {
     ///
     /// `js::construct(class: any, argument…: any) -> Object`
     ///
-    /// Errors: what the constructor throws; `TypeError` if `class` is not a class.
+    /// Errors: what the constructor throws; `TypeError` if `class` is neither a class nor a plain function.
     /// arangosh equivalent: `new Class(argument)`.
     ///
     /// ```rhai
@@ -430,7 +462,7 @@ pub mod natives {
     ///
     /// `js::construct_with(class: any, arguments: any) -> Object`
     ///
-    /// Errors: what the constructor throws; `TypeError` if `class` is not a class.
+    /// Errors: what the constructor throws; `TypeError` if `class` is neither a class nor a plain function.
     /// arangosh equivalent: `new Class(...arguments)`.
     ///
     /// ```rhai
@@ -457,7 +489,7 @@ pub mod natives {
     fn call_super(ctx: &Call, parent: Dynamic, name: Dynamic, this: Dynamic, args: Rest) -> Result {
         let name = to_string(ctx, &name)?;
         let args: Vec<Dynamic> = args.0.into_iter().map(to_js).collect();
-        let parent = by_name(&parent);
+        let parent = resolved(ctx, &parent);
         let class = class_of(&parent);
 
         if name == "constructor" {

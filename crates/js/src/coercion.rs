@@ -9,7 +9,7 @@ use crate::function::invoke;
 use crate::null::{is_nil, is_null};
 use crate::number::{number_to_string, parse_number};
 use crate::object::{JsObject, Kind};
-use crate::{Call, Result, date, error};
+use crate::{Call, Result, date, error, function_object};
 
 /// Returns whether a value counts as true in a condition.
 pub(crate) fn truthy(value: &Dynamic) -> bool {
@@ -136,7 +136,10 @@ pub(crate) fn to_string(ctx: &Call, value: &Dynamic) -> Result<ImmutableString> 
 
 /// `enclosing` has the arrays that are being joined, to detect cycles.
 fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) -> Result<ImmutableString> {
-    let Some(object) = to_object(value) else {
+    let Some(object) = to_object(value).or_else(|| function_object::existing(ctx, value)) else {
+        if value.is_fnptr() {
+            return function_object::source_text(ctx, value);
+        }
         return Ok(primitive_to_string(value));
     };
 
@@ -149,6 +152,9 @@ fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) 
 
     if object.is_array() {
         return join_within(ctx, &object, ",", enclosing);
+    }
+    if object.function().is_some() {
+        return function_object::source_text(ctx, value);
     }
     Ok(non_array_to_string(&object))
 }

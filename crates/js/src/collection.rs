@@ -13,7 +13,7 @@ use crate::iteratee::Iteratee;
 use crate::null::is_null;
 use crate::object::{JsObject, Kind, Properties, array_index, define, new_array, new_object};
 use crate::string_methods::char_at;
-use crate::{Call, MAX_ARRAY_LENGTH, Result, error, properties};
+use crate::{Call, MAX_ARRAY_LENGTH, Result, error, function_object, properties};
 
 /// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
 pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
@@ -249,7 +249,7 @@ pub(crate) fn own_keys(value: &Dynamic) -> Vec<ImmutableString> {
 
 /// The properties of [`own_keys`], with their values.
 pub(crate) fn own_entries(ctx: &Call, value: &Dynamic) -> Result<Vec<(ImmutableString, Dynamic)>> {
-    let value = to_js(value.clone());
+    let value = to_js(function_object::holder(ctx, value));
     let entries = own_keys(&value).into_iter().map(|key| {
         let member = member(ctx, &value, &key.clone().into())?;
         Ok((key, member))
@@ -303,7 +303,8 @@ pub(crate) fn assign(ctx: &Call, target: Dynamic, sources: &[Dynamic]) -> Result
 
 /// The object that a function changes; a `TypeError` for other values.
 pub(crate) fn target_object(ctx: &Call, target: &Dynamic) -> Result<JsObject> {
-    JsObject::of(target).ok_or_else(|| error::type_error(ctx, "the target must be an object"))
+    JsObject::of(&function_object::holder(ctx, target))
+        .ok_or_else(|| error::type_error(ctx, "the target must be an object"))
 }
 
 /// `value[key]` of any value; `()` for missing properties.
@@ -328,5 +329,8 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
         return Ok(to_js(map.get(name.as_str()).cloned().unwrap_or_default()));
     }
 
+    if value.is_fnptr() {
+        return function_object::property(ctx, value, &to_string(ctx, key)?);
+    }
     to_object(value).map_or(Ok(Dynamic::UNIT), |object| properties::get(ctx, &object, key))
 }

@@ -6,6 +6,7 @@ use agencysh_runtime::{DataHandle, handle};
 use rhai::{Dynamic, FnPtr, ImmutableString};
 
 use crate::coercion::{as_number, to_number, to_primitive, type_of};
+use crate::function_object::ClosureIdentity;
 use crate::null::is_nil;
 use crate::{Call, Result};
 
@@ -53,6 +54,9 @@ pub(crate) fn is_nan(value: &Dynamic) -> bool {
 
 /// Returns whether two functions have the same code and, if they are closures, the same captured variables.
 pub(crate) fn is_same_function(a: &FnPtr, b: &FnPtr) -> bool {
+    if let (Some(a), Some(b)) = (ClosureIdentity::of(a), ClosureIdentity::of(b)) {
+        return std::sync::Arc::ptr_eq(&a, &b);
+    }
     a.fn_name() == b.fn_name()
         && a.curry().len() == b.curry().len()
         && a.iter_curry().zip(b.iter_curry()).all(|(a, b)| is_same_capture(a, b))

@@ -1,15 +1,22 @@
 //! `Error` objects: created by scripts, thrown by this library, or converted from errors of Rhai.
 
+use std::sync::Arc;
+
 use agencysh_agency::ErrorCode;
 use agencysh_macros::natives;
+use agencysh_runtime::link::{CurrentLine, StackFrame};
 use agencysh_runtime::script::abort;
 use agencysh_runtime::{DataHandle, to_plain};
 use rhai::{Dynamic, EvalAltResult, ImmutableString, Map};
 
+use crate::class::constructor_of;
 use crate::coercion::{self, primitive_to_string};
 use crate::convert::{from_data, to_js};
 use crate::object::{JsObject, Kind};
-use crate::{Call, Optional, Result, collection};
+use crate::{Call, Optional, Result, collection, function_object, run_of};
+
+/// Maximum number of frames in the `stack` of an error.
+const MAX_STACK_FRAMES: usize = 32;
 
 /// Creates an error with a name such as `TypeError`.
 pub(crate) fn create(ctx: &Call, name: &str, message: &str) -> JsObject {
@@ -20,17 +27,42 @@ pub(crate) fn create(ctx: &Call, name: &str, message: &str) -> JsObject {
 
 /// Sets the properties of an error object.
 pub(crate) fn initialize(ctx: &Call, error: &JsObject, name: &str, message: &str) {
-    let file = ctx.call_source().unwrap_or("script");
-    let line = ctx
-        .call_position()
-        .line()
-        .map(|line| format!(":{line}"))
-        .unwrap_or_default();
-    let stack = format!("{name}: {message}\n    at {file}{line}");
+    // `super(message)` initializes an error again. Its stack still begins at `new`, not in the constructor.
+    let known = text_property(error, "stack");
+    let known = known.and_then(|stack| Some(stack[stack.find("\n    at ")?..].to_owned()));
 
-    for (property, text) in [("name", name), ("message", message), ("stack", &stack)] {
-        error.insert(property, text.into());
+    error.insert("name", name.into());
+    error.insert("message", message.into());
+    set_stack(error, &known.unwrap_or_else(|| stack_lines(ctx, &current_frames(ctx))));
+}
+
+fn current_frames(ctx: &Call) -> Vec<StackFrame> {
+    run_of(ctx)
+        .map(|run| run.extension::<CurrentLine>().frames())
+        .unwrap_or_default()
+}
+
+/// Formats frames as V8 does, each after a line break. Rhai code that is not tracked has only the place of the call.
+fn stack_lines(ctx: &Call, frames: &[StackFrame]) -> String {
+    if frames.is_empty() {
+        let file = ctx.call_source().unwrap_or("script");
+        let line = ctx.call_position().line().map(|line| format!(":{line}"));
+        return format!("\n    at {file}{}", line.unwrap_or_default());
     }
+
+    let lines = frames.iter().take(MAX_STACK_FRAMES).map(|frame| match &frame.function {
+        Some(function) if !function.name.is_empty() => format!("\n    at {} ({})", function.name, frame.location()),
+        _ => format!("\n    at {}", frame.location()),
+    });
+    lines.collect()
+}
+
+/// Sets `stack` to the name and message of an object, followed by the result of [`stack_lines`].
+fn set_stack(error: &JsObject, lines: &str) {
+    let name = text_property(error, "name").unwrap_or_else(|| "Error".into());
+    let message = text_property(error, "message").unwrap_or_default();
+    let separator = if message.is_empty() { "" } else { ": " };
+    error.insert("stack", format!("{name}{separator}{message}{lines}").into());
 }
 
 /// `options[name]`, or `default` if that is `()`.
@@ -177,6 +209,36 @@ pub mod natives {
         Ok(error.into())
     }
 
+    /// Sets the `stack` of an object to its name and message, followed by the unfinished calls.
+    ///
+    /// `js::capture_stack_trace(object: Object, function?: function) -> ()`
+    ///
+    /// The innermost call of `function`, if that is JavaScript, is left out together with the calls that it has made.
+    /// Errors: `TypeError` if `object` is not an object.
+    /// arangosh equivalent: `Error.captureStackTrace(object, function)`.
+    ///
+    /// ```rhai
+    /// let problem = js::object(#{ name: "Timeout", message: "no leader" });
+    /// js::capture_stack_trace(problem);
+    /// assert(problem.stack.starts_with("Timeout: no leader\n    at "));
+    /// ```
+    fn capture_stack_trace(ctx: &Call, object: Dynamic, function: Optional) -> Result<()> {
+        let object = collection::target_object(ctx, &object)?;
+        let frames = current_frames(ctx);
+
+        let origin = function.and_then(|function| function_object::origin(ctx, &constructor_of(function)));
+        let hidden = frames.iter().position(
+            |frame| matches!((&frame.function, &origin), (Some(running), Some(origin)) if Arc::ptr_eq(running, origin)),
+        );
+
+        set_stack(
+            &object,
+            &stack_lines(ctx, &frames[hidden.map_or(0, |index| index + 1)..]),
+        );
+        object.with(|content| content.hidden.insert("stack".into()));
+        Ok(())
+    }
+
     /// Converts a caught error to the object that JavaScript would have caught.
     ///
     /// `js::caught(error: any) -> any`
@@ -193,6 +255,7 @@ pub mod natives {
     /// assert(js::instance_of(error, "TypeError"));
     /// ```
     fn caught(ctx: &Call, error: Dynamic) -> Result {
+        let frames = run_of(ctx)?.extension::<CurrentLine>().take_frames_of_error();
         crate::function::report_caught_assertion(ctx, &error)?;
 
         let map = error.read_lock::<Map>().map(|map| map.clone()).unwrap_or_default();
@@ -223,6 +286,9 @@ pub mod natives {
             text("name")
         };
         let converted = create(ctx, name.as_deref().unwrap_or("Error"), &message);
+        if let Some(frames) = frames {
+            set_stack(&converted, &stack_lines(ctx, &frames));
+        }
 
         let present = |key: &str| map.get(key).filter(|value| !value.is_unit()).cloned().map(from_data);
         if let Some(number) = present("error_num") {

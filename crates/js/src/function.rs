@@ -4,15 +4,17 @@ use std::sync::{Arc, OnceLock};
 
 use agencysh_macros::natives;
 use agencysh_runtime::NativeContext;
-use agencysh_runtime::link::LinkedFunction;
+use agencysh_runtime::link::{LinkedFunction, calling_file};
 use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Map, Module};
 
-use crate::class::{Class, call_built_in_class};
+use crate::class::{Class, call_built_in_class, class_of};
 use crate::coercion::{function_name, to_integer, to_string, type_of};
 use crate::convert::{elements_of, is_function, to_js};
+use crate::function_object::{self, ClosureIdentity};
 use crate::methods::call_method;
 use crate::modules::{self, ArangoshModule};
 use crate::native::Native;
+use crate::null::is_nil;
 use crate::object::{Accessor, JsObject, Kind};
 use crate::prototypes::Method;
 use crate::{Call, MethodResult, Rest, Result, error, properties};
@@ -36,6 +38,8 @@ pub(crate) enum Function {
     Variadic {
         function: Dynamic,
         fixed: usize,
+        /// Created when the function is first used as a class.
+        class: OnceLock<Arc<Class>>,
     },
 }
 
@@ -75,7 +79,7 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
             arguments.splice(0..0, first.iter().cloned());
             call(ctx, function, Some(this), arguments)
         }
-        Some(Function::Variadic { function, fixed }) => {
+        Some(Function::Variadic { function, fixed, .. }) => {
             collect_rest(&mut arguments, *fixed);
             call(ctx, function, this, arguments)
         }
@@ -145,8 +149,10 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
         {
             collect_rest(&mut arguments, fixed);
         }
-        // `this` is undefined in a function that is not called as a method
         let mut this = this.cloned().unwrap_or_default();
+        if is_nil(&this) && ClosureIdentity::of(pointer).is_some_and(|identity| identity.origin.has_global_this) {
+            this = modules::global_object(ctx)?.into();
+        }
         return linked.call(ctx, &mut this, arguments.into_iter().map(to_js)).map(to_js);
     }
 
@@ -163,6 +169,9 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
 
 /// The number of parameters of a script's function, without a rest parameter; `None` for other values.
 pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
+    if let Some(origin) = function_object::origin(ctx, function) {
+        return Some(origin.length);
+    }
     if let Some(pointer) = function.read_lock::<FnPtr>() {
         return match LinkedFunction::find(ctx, &pointer, 0) {
             Some(linked) => Some(linked.parameters().len()),
@@ -175,6 +184,7 @@ pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
             function, arguments, ..
         } => Some(function_length(ctx, function)?.saturating_sub(arguments.len())),
         Function::Variadic { fixed, .. } => Some(*fixed),
+        Function::Class(class) => function_length(ctx, class.function()?),
         _ => None,
     }
 }
@@ -348,6 +358,35 @@ pub mod natives {
         .into_value()
     }
 
+    /// Connects a closure or class with its source, in JavaScript that is run.
+    ///
+    /// `js::function(index: integer, function: function) -> function`
+    ///
+    /// Only the translator uses it, and never in the files that `port` writes. `index` counts the functions of the
+    /// calling file. The first parameter of a closure is bound to its identity.
+    /// Errors: `TypeError` if the calling file is not JavaScript, or has no such function.
+    ///
+    /// ```rhai
+    /// js::assert_exception(|| js::function(0, |identity| 1));
+    /// ```
+    fn function(ctx: &Call, index: Dynamic, function: Dynamic) -> Result {
+        let place = calling_file(ctx).zip(properties::to_index(&index));
+        let Some(origin) = place.and_then(|(file, index)| file.translation()?.functions.get(index).cloned()) else {
+            return Err(error::type_error(
+                ctx,
+                "js::function needs a JavaScript file: use the closure itself",
+            ));
+        };
+
+        let mut function = function;
+        if let Some(class) = class_of(&function) {
+            class.origin.get_or_init(|| origin);
+        } else if let Some(mut closure) = function.write_lock::<FnPtr>() {
+            ClosureIdentity::attach(&mut closure, origin);
+        }
+        Ok(function)
+    }
+
     /// Returns a function that gets its last arguments as one list.
     ///
     /// `js::variadic(fixed: integer, function: function) -> function`
@@ -367,7 +406,8 @@ pub mod natives {
         let Some(fixed) = fixed.filter(|fixed| *fixed <= MAX_FIXED) else {
             return Err(error::range_error(ctx, "a function has 0 to 32 fixed arguments"));
         };
-        Ok(Function::Variadic { function, fixed }.into_value())
+        let class = OnceLock::new();
+        Ok(Function::Variadic { function, fixed, class }.into_value())
     }
 
     /// Calls `action`, then calls `cleanup` even if `action` throws.

@@ -9,6 +9,7 @@
 //! * `object`, `ordered_map`, `object_registry`: objects, their properties, and the release of reference cycles
 //! * `convert`, `coercion`, `equality`, `deep`, `number`, `characters`: conversions, comparisons, copies
 //! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
+//! * `function_object`, `primitive_members`: the source and properties of functions, and members of other non-objects
 //! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * `inspection`: an object as the REPL sees it
@@ -38,6 +39,7 @@ mod entries;
 mod equality;
 pub mod error;
 pub mod function;
+mod function_object;
 pub mod inspection;
 mod iteratee;
 pub mod json;
@@ -56,6 +58,7 @@ pub mod operators;
 mod ordered_map;
 mod path;
 pub mod predicates;
+mod primitive_members;
 mod properties;
 mod prototypes;
 mod regex;
@@ -133,6 +136,7 @@ fn add_function(
 /// It sets the engine's callback for missing functions, which finds the methods that scripts give to their objects.
 pub fn register(engine: &mut Engine) {
     properties::register(engine);
+    primitive_members::register_name_getter(engine);
     methods::register(engine);
 }
 

@@ -3,13 +3,13 @@
 use std::collections::HashSet;
 
 use agencysh_macros::natives;
-use rhai::{Dynamic, FnPtr, ImmutableString};
+use rhai::{Dynamic, ImmutableString};
 
 use crate::class::class_name;
-use crate::coercion::{function_name, to_string, truthy};
+use crate::coercion::{to_string, truthy};
 use crate::collection::{self, member, own_entries, own_keys, own_pairs, target_object};
-use crate::convert::{self, elements_of, from_len, to_js};
-use crate::function::function_length;
+use crate::convert::{self, elements_of, to_js};
+use crate::function_object::holder;
 use crate::methods::call_method;
 use crate::modules::{has_own_property, has_property};
 use crate::null::is_nil;
@@ -22,7 +22,7 @@ fn with_properties(ctx: &Call, value: Dynamic) -> Result {
     if is_nil(&value) {
         return Err(error::type_error(ctx, "cannot convert undefined or null to an object"));
     }
-    Ok(to_js(value))
+    Ok(to_js(if value.is_fnptr() { holder(ctx, &value) } else { value }))
 }
 
 fn list_of_names(names: impl IntoIterator<Item = ImmutableString>) -> Dynamic {
@@ -41,16 +41,9 @@ fn enumerable_keys(value: &Dynamic) -> Vec<ImmutableString> {
 }
 
 /// `value[key]`
-fn of_any(ctx: &Call, value: Dynamic, key: &Dynamic) -> Result {
+pub(crate) fn of_any(ctx: &Call, value: Dynamic, key: &Dynamic) -> Result {
     if is_nil(&value) {
         return Err(no_properties(ctx, "read", &value, &to_string(ctx, key)?));
-    }
-    if key
-        .read_lock::<ImmutableString>()
-        .is_some_and(|key| key.as_str() == "length")
-        && let Some(length) = function_length(ctx, &value)
-    {
-        return Ok(from_len(length));
     }
 
     let value = to_js(value);
@@ -63,9 +56,6 @@ fn of_any(ctx: &Call, value: Dynamic, key: &Dynamic) -> Result {
 /// `value[key]` of a string, number, boolean or function pointer.
 fn of_primitive(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
     let name = to_string(ctx, key)?;
-    if let Some(function) = value.read_lock::<FnPtr>().filter(|_| name == "name") {
-        return Ok(function_name(&function).into());
-    }
     match member(ctx, value, key)? {
         own if own.is_unit() => properties::inherited(ctx, class_name(value), &name),
         own => Ok(own),
@@ -190,7 +180,7 @@ pub mod natives {
     /// ```
     fn set_member(ctx: &Call, object: Dynamic, key: Dynamic, value: Dynamic) -> Result {
         let value = to_js(value);
-        let Some(target) = convert::to_object(&object) else {
+        let Some(target) = convert::to_object(&holder(ctx, &object)) else {
             return Err(no_properties(ctx, "set", &object, &to_string(ctx, &key)?));
         };
         properties::set(ctx, &target, &key, value.clone())?;
@@ -243,10 +233,7 @@ pub mod natives {
     /// ```
     fn in_object(ctx: &Call, key: Dynamic, object: Dynamic) -> Result<bool> {
         let name = to_string(ctx, &key)?;
-        let Some(object) = convert::to_object(&object) else {
-            if object.is_fnptr() {
-                return Ok(!of_primitive(ctx, &object, &key)?.is_unit());
-            }
+        let Some(object) = convert::to_object(&holder(ctx, &object)) else {
             return Err(no_properties(ctx, "search for", &object, &name));
         };
 
@@ -321,8 +308,8 @@ pub mod natives {
     /// server.id = "A";
     /// assert::equal(js::keys_in(server), ["id", "role"]);
     /// ```
-    fn keys_in(value: Dynamic) -> Dynamic {
-        list_of_names(enumerable_keys(&value))
+    fn keys_in(ctx: &Call, value: Dynamic) -> Result {
+        Ok(list_of_names(enumerable_keys(&holder(ctx, &value))))
     }
 
     /// Copies the enumerable properties of a value, including inherited ones, to a new object.
@@ -459,9 +446,9 @@ pub mod natives {
     /// assert::equal(js::keys(server), ["port"]);
     /// ```
     fn define_property(ctx: &Call, object: Dynamic, key: Dynamic, descriptor: Dynamic) -> Result {
-        let object = target_object(ctx, &to_js(object))?;
-        define(ctx, &object, to_string(ctx, &key)?, &descriptor)?;
-        Ok(object.into())
+        let object = to_js(object);
+        define(ctx, &target_object(ctx, &object)?, to_string(ctx, &key)?, &descriptor)?;
+        Ok(object)
     }
 
     /// Makes an object or list read-only, and returns it.
@@ -475,11 +462,11 @@ pub mod natives {
     /// let roles = js::freeze(["agent"]);
     /// js::assert_exception(|| roles.push("single"));
     /// ```
-    fn freeze(value: Dynamic) -> Dynamic {
+    fn freeze(ctx: &Call, value: Dynamic) -> Result {
         let value = to_js(value);
-        if let Some(object) = JsObject::of(&value) {
+        if let Some(object) = JsObject::of(&holder(ctx, &value)) {
             object.with(|content| content.is_frozen = true);
         }
-        value
+        Ok(value)
     }
 }

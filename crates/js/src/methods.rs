@@ -17,7 +17,7 @@ use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
 use crate::{
     Call, MethodResult, Result, add_function, arg, array_methods, buffer, check_size, collection, date, entries, error,
-    number, properties, regex_methods, run_of, string_methods,
+    function_object, number, properties, regex_methods, run_of, string_methods,
 };
 
 /// Entry `n` lists the methods that take at most `n` arguments, separated by spaces.
@@ -95,8 +95,11 @@ static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
     module.into()
 });
 
-/// Returns whether a method call on an object reaches a registered function.
-fn is_registered(name: &str, arguments: usize) -> bool {
+/// Returns whether a method call on an object or function pointer reaches a registered function.
+fn is_registered(receiver: &Dynamic, name: &str, arguments: usize) -> bool {
+    if receiver.is_fnptr() {
+        return methods_of(FUNCTION_METHODS).any(|(known, max)| known == name && arguments <= max);
+    }
     REGISTERED_OBJECT_METHODS.get(name).is_some_and(|max| arguments <= *max) || properties::is_implicit(name, arguments)
 }
 
@@ -115,7 +118,7 @@ pub(crate) fn register(engine: &mut Engine) {
             return Ok(None);
         };
         // for `null`, the engine's own error is better than ours, which would have no position
-        if !is_method || JsObject::of(receiver).is_none() {
+        if !is_method || JsObject::of(receiver).is_none() && !receiver.is_fnptr() {
             return Ok(None);
         }
         // Rhai's `map` on arrays first tries to call its closure as a method of the element.
@@ -123,7 +126,7 @@ pub(crate) fn register(engine: &mut Engine) {
             return Ok(None);
         }
         // The engine also calls this hook after a registered function has failed; that function must not run twice.
-        if is_registered(name, args.len()) {
+        if is_registered(receiver, name, args.len()) {
             return Ok(None);
         }
 
@@ -159,6 +162,10 @@ fn find_and_call(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -
     {
         return Ok(Some(result));
     }
+    if function_object::existing(ctx, receiver).is_some_and(|object| object.property(name).is_some()) {
+        let method = function_object::property(ctx, receiver, name)?;
+        return call(ctx, &method, Some(&receiver.flatten_clone()), args.to_vec()).map(Some);
+    }
     call_built_in(ctx, receiver, name, args)
 }
 
@@ -186,7 +193,10 @@ pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[
 
     // the methods that all values have
     match name {
-        // only strings have properties of their own
+        "hasOwnProperty" if let Some(object) = JsObject::of(&function_object::holder(ctx, receiver)) => {
+            call_on_any_object(ctx, &object, name, args)
+        }
+        // of the other values, only strings have properties of their own
         "hasOwnProperty" => {
             let property = collection::member(ctx, receiver, arg(args, 0))?;
             Ok(Some((!property.is_unit()).into()))

@@ -12,6 +12,7 @@ use rhai::{Dynamic, Engine, ImmutableString, Token};
 use crate::coercion::to_string;
 use crate::convert::{is_function, to_js};
 use crate::function::{Function, call, get_property};
+use crate::function_object::FunctionObjects;
 use crate::object::{Accessor, JsObject, Kind, Properties};
 use crate::properties::has_own;
 use crate::{Call, MethodResult, Result, error, run_of};
@@ -30,7 +31,8 @@ const INHERITED_METHODS: [&str; 8] = [
 
 /// The objects of one file, each created on first use.
 #[derive(Default)]
-struct FileObjects {
+pub(crate) struct FileObjects {
+    pub(crate) function_objects: FunctionObjects,
     /// Its functions and exported variables.
     exports: OnceLock<JsObject>,
     /// The result of `js::current_module()`.
@@ -245,6 +247,11 @@ fn script_file(ctx: &Call) -> String {
     }
 }
 
+pub(crate) fn global_object(ctx: &Call) -> Result<JsObject> {
+    let globals = run_of(ctx)?.extension::<Globals>();
+    Ok(globals.0.get_or_init(|| JsObject::new(Kind::Plain)).clone())
+}
+
 #[natives("js")]
 pub mod natives {
     /// Loads a module, and returns it as an object.
@@ -336,8 +343,7 @@ pub mod natives {
     /// assert::equal(js::globals().retries, 3);
     /// ```
     fn globals(ctx: &Call) -> Result {
-        let globals = run_of(ctx)?.extension::<Globals>();
-        Ok(globals.0.get_or_init(|| JsObject::new(Kind::Plain)).clone().into())
+        global_object(ctx).map(Into::into)
     }
 
     /// Returns a member of `js::globals()`, and fails if it does not exist.

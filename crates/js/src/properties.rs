@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use agencysh_runtime::DataHandle;
 use rhai::{Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Map, Module, Shared};
 
+use crate::class::class_of;
 use crate::coercion::{as_number, primitive_to_string, to_string};
 use crate::convert::{from_len, to_js};
 use crate::deep::is_equal;
@@ -15,18 +16,24 @@ use crate::modules::has_property;
 use crate::object::{JsObject, Kind, array_index};
 use crate::operators::OPERATORS;
 use crate::prototypes::Method;
-use crate::{Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error};
+use crate::{
+    Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error,
+    function_object, primitive_members,
+};
 
 /// The engine's name for `object[key] = value`.
 ///
 /// A setter registered in the usual way rejects constants, but JavaScript allows changes to an object in a `const`.
-const INDEX_SETTER: &str = "index$set$";
+pub(crate) const INDEX_SETTER: &str = "index$set$";
+
+/// The engine's name for `object[key]`.
+pub(crate) const INDEX_GETTER: &str = "index$get$";
 
 /// Functions that Rhai calls implicitly: name, number of arguments, action.
 type Implicit = (&'static str, usize, fn(&Call, &JsObject, &[Dynamic]) -> Result);
 
 const IMPLICIT: [Implicit; 7] = [
-    ("index$get$", 1, |ctx, object, args| get(ctx, object, &args[0])),
+    (INDEX_GETTER, 1, |ctx, object, args| get(ctx, object, &args[0])),
     (INDEX_SETTER, 2, |ctx, object, args| {
         assign(ctx, object, &args[0], &args[1]).map(Into::into)
     }),
@@ -125,6 +132,7 @@ fn module() -> Shared<Module> {
         }
     }
 
+    primitive_members::add_indexers(&mut module);
     module.set_iter_result(TypeId::of::<DataHandle>(), |value| collection::elements(&value));
     module.into()
 }
@@ -162,7 +170,7 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
 }
 
 /// Like [`set`], but ignores the write-back of `object.a` that Rhai performs after `object.a.b = 1`.
-fn assign(ctx: &Call, object: &JsObject, key: &Dynamic, value: &Dynamic) -> Result<()> {
+pub(crate) fn assign(ctx: &Call, object: &JsObject, key: &Dynamic, value: &Dynamic) -> Result<()> {
     let would_show = object.is_frozen() || value.is::<DataHandle>() && object.prototype().is_some();
     if would_show {
         let known = if object.is_array() {
@@ -218,7 +226,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     }
 
     if name == "prototype"
-        && let Some(Function::Class(class)) = object.function().as_deref()
+        && let Some(class) = class_of(&object.clone().into())
         && let Some(prototype) = JsObject::of(&value)
     {
         class.set_prototype(prototype);
@@ -267,6 +275,14 @@ pub(crate) fn inherited(ctx: &Call, class: &'static str, name: &str) -> Result {
 
 /// Looks up a built-in property, as opposed to one that the script has assigned.
 pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
+    if object.function().is_some() {
+        let function = object.clone().into();
+        if name == "prototype" && function_object::may_be_constructor(ctx, &function) {
+            return Ok(class_of(&function).map_or(Dynamic::UNIT, |class| class.prototype().into()));
+        }
+        return function_object::built_in_property(ctx, &function, name);
+    }
+
     match computed(object, name) {
         value if value.is_unit() => inherited(ctx, object.class_name(), name),
         value => Ok(value),
@@ -283,11 +299,6 @@ fn computed(object: &JsObject, name: &str) -> Dynamic {
         (Kind::RegExp(regex), "flags") => regex.flags().into(),
         (Kind::RegExp(regex), "global") => regex.has_flag('g').into(),
         (Kind::RegExp(_), "lastIndex") => from_len(0),
-        (Kind::Function(function), "name") => function.name().into(),
-        (Kind::Function(function), "prototype") => match &**function {
-            Function::Class(class) => class.prototype().into(),
-            _ => Dynamic::UNIT,
-        },
         _ => Dynamic::UNIT,
     })
 }

@@ -6,7 +6,7 @@ use agencysh_control::RunControl;
 use agencysh_runtime::{Limits, NativeContextBuilder, compact, to_plain};
 use rhai::{Dynamic, Engine, EvalAltResult};
 
-use crate::{builtins, error, function};
+use crate::{builtins, function};
 
 /// The results are in JSON, in which `()` and NaN are null.
 const EXPRESSIONS: &[(&str, &str)] = &[
@@ -514,11 +514,7 @@ fn engine(context: NativeContextBuilder) -> Engine {
     engine.set_max_expr_depths(0, 0);
     agencysh_runtime::register(&mut engine, context.build());
     crate::register(&mut engine);
-    let without_path = [
-        &builtins::natives::RHAI_MANIFEST,
-        &error::natives::RHAI_MANIFEST,
-        &function::natives::RHAI_MANIFEST,
-    ];
+    let without_path = [&builtins::natives::RHAI_MANIFEST, &function::natives::RHAI_MANIFEST];
     let manifests = builtins::MANIFESTS.iter().copied().chain(without_path);
     engine.register_static_module("js", super::module(manifests).into());
     engine.register_fn("compact", |value: Dynamic| compact(&value));

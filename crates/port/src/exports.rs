@@ -85,8 +85,7 @@ fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Opt
 }
 
 /// Makes a file the body of its [`LOAD_FUNCTION`], which returns the value of the last statement.
-pub(crate) fn as_function(text: &str) -> Result<Source, TranslateError> {
-    let source = Source::parse(text)?;
+pub(crate) fn as_function(source: &Source) -> Result<Source, TranslateError> {
     // Parse again, because `Source` has removed the wrapper function, and we need its result.
     let body = crate::parser::parse(&source.text)
         .map(|program| program.body)

@@ -1,5 +1,7 @@
 //! Replaces functions with their source text wherever the script needs the text rather than the function.
 //!
+//! This is only for scripts that run without their JavaScript. All other functions get their source from `origins`.
+//!
 //! The `action` of a transaction and the `command` of a task are sent to the server as JavaScript, so they must not be
 //! translated. Tests also build such code with `String(f)`, `f.toString()` and `${f}`.
 

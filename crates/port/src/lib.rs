@@ -3,7 +3,7 @@
 //! A file passes through these steps:
 //!
 //! 1. `parser` reads it into the tree of `syntax`; `project` follows its `requires` to the other files.
-//!    `function_text` keeps the source of functions that run in the server.
+//!    `origins` records the source of each function; `function_text` does so for scripts that are written to files.
 //!    `entry` prepares code that is typed and not read from a file.
 //!    `shared_scope` lets a script and the files that it loads see each other's names.
 //! 2. `wrapper`, `specs`, `exports` and `suites` give the file the shape that Rhai needs: top-level declarations.
@@ -19,6 +19,7 @@ mod interface;
 mod names;
 mod numbers;
 mod operator;
+mod origins;
 mod parser;
 mod paths;
 mod plan;
@@ -39,6 +40,9 @@ mod wrapper;
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use agencysh_runtime::script::translation::FunctionOrigin;
 
 pub use entry::split_entries;
 
@@ -67,6 +71,8 @@ pub struct Search {
     pub module_path: Vec<PathBuf>,
     /// arangosh's working directory, as an absolute path. All relative paths are relative to it.
     pub working_dir: PathBuf,
+    /// Whether the scripts are written to files, and so have to work without their JavaScript.
+    pub is_standalone: bool,
 }
 
 /// JavaScript that is not in a file, such as a REPL input.
@@ -117,6 +123,8 @@ pub struct Translation {
     pub findings: Vec<Finding>,
     /// For each line of the script, the line of the JavaScript that it comes from.
     pub source_lines: Vec<Line>,
+    /// The functions and classes that the script refers to by index. A script for a file has none.
+    pub functions: Vec<Arc<FunctionOrigin>>,
     /// The names that neither the file, JavaScript nor arangosh declares. Each use of one is among the findings.
     pub undeclared_names: Vec<String>,
 }

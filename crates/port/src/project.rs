@@ -108,6 +108,12 @@ impl Graph {
                     text.and_then(|text| Source::parse(&text))
                 }
             };
+            let is_in_session = sources.len() == ENTRY && entry.is_some_and(|entry| entry.session.is_some());
+            let source = if finder.search.is_standalone || is_in_session {
+                source.map(Source::standalone)
+            } else {
+                source
+            };
 
             let mut needs = Vec::new();
             if let Ok(source) = &source {
@@ -191,7 +197,7 @@ struct Unit {
 impl Unit {
     fn new(source: Source, id: FileId, graph: &Graph) -> Result<Self, TranslateError> {
         let source = if graph.loaded.contains(&id) {
-            exports::as_function(&source.text)?
+            exports::as_function(&source)?
         } else {
             specs::complete(source, &graph.paths[id])?
         };
@@ -349,7 +355,7 @@ impl Project<'_> {
             .concat(),
             source: &unit.source,
             scopes: &scopes,
-            types: &Types::of(&scopes),
+            types: &Types::of(&scopes, unit.source.origins.is_none()),
             plan: &Plan::of(&scopes, &unit.exports, unit.suite.as_ref()),
             exports: &unit.exports,
             suite: unit.suite.as_ref(),

@@ -1,11 +1,14 @@
 //! A JavaScript file: its text with its syntax tree.
 
+use crate::origins::Origins;
 use crate::syntax::{Program, Span};
 use crate::{Line, TranslateError, function_text, parser, wrapper};
 
 pub(crate) struct Source {
     pub(crate) text: String,
     pub(crate) program: Program,
+    /// `None` if the script has to work without its JavaScript, see [`Self::standalone`].
+    pub(crate) origins: Option<Origins>,
     line_starts: Vec<usize>,
 }
 
@@ -20,11 +23,12 @@ impl Source {
 
         match parser::parse(&text) {
             Ok(mut program) => {
+                let origins = Some(Origins::of(&mut program, &text));
                 wrapper::unwrap(&mut program);
-                function_text::keep(&mut program, &text);
                 Ok(Self {
                     text,
                     program,
+                    origins,
                     line_starts,
                 })
             }
@@ -34,9 +38,17 @@ impl Source {
         }
     }
 
+    /// Prepares the file for a script that runs as plain Rhai: one that `port` writes, or an entry of a session.
+    pub(crate) fn standalone(mut self) -> Self {
+        function_text::keep(&mut self.program, &self.text);
+        self.origins = None;
+        self
+    }
+
     /// Returns the file with `edits` applied. The edits must not overlap. All other code stays on its line.
     pub(crate) fn edited(&self, mut edits: Vec<Edit>) -> Result<Self, TranslateError> {
         edits.sort_by_key(|(span, _)| (span.start, span.end));
+        let origins = self.origins.as_ref().map(|origins| origins.edited(&self.text, &edits));
 
         let mut text = String::with_capacity(self.text.len());
         let mut copied = 0;
@@ -49,7 +61,12 @@ impl Source {
         }
 
         text.push_str(self.between(copied, self.text.len()));
-        Self::parse(&text)
+        let source = Self::parse(&text)?;
+        Ok(if origins.is_some() {
+            Self { origins, ..source }
+        } else {
+            source.standalone()
+        })
     }
 
     pub(crate) fn of(&self, span: Span) -> &str {

@@ -37,6 +37,7 @@ fn translate_tree(files: &[(&str, &str)]) -> Vec<TranslatedFile> {
             .collect(),
     );
     let search = Search {
+        is_standalone: true,
         module_path: vec!["modules".into()],
         working_dir: root.to_owned(),
     };
@@ -299,6 +300,7 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
         ..SessionNames::default()
     };
     let search = Search {
+        is_standalone: true,
         module_path: Vec::new(),
         working_dir: "/tree".into(),
     };

@@ -9,6 +9,10 @@ pub(crate) trait Visitor {
     fn expr(&mut self, _expr: &mut Expr) {}
     /// A name that is declared or assigned to in a pattern.
     fn name(&mut self, _name: &mut Name) {}
+    fn function(&mut self, _function: &Function) {}
+    fn class(&mut self, _class: &Class) {}
+    /// `target = value` in a declaration, an assignment or a default.
+    fn assignment(&mut self, _target: &Pattern, _value: &Expr) {}
 }
 
 pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
@@ -17,7 +21,10 @@ pub(crate) fn stmt(node: &mut Stmt, visitor: &mut impl Visitor) {
         StmtKind::Declare(_, declarators) => {
             for declarator in declarators {
                 pattern(&mut declarator.pattern, visitor);
-                declarator.init.iter_mut().for_each(|init| expr(init, visitor));
+                if let Some(init) = &mut declarator.init {
+                    expr(init, visitor);
+                    visitor.assignment(&declarator.pattern, init);
+                }
             }
         }
         StmtKind::Function(node) => function(node, visitor),
@@ -93,6 +100,7 @@ fn pattern(node: &mut Pattern, visitor: &mut impl Visitor) {
         Pattern::Default(inner, default) => {
             pattern(inner, visitor);
             expr(default, visitor);
+            visitor.assignment(inner, default);
         }
         Pattern::Target(target) => expr(target, visitor),
     }
@@ -114,6 +122,7 @@ fn function(node: &mut Function, visitor: &mut impl Visitor) {
         Body::Expr(value) => expr(value, visitor),
         Body::Block(body, _) => all(body, visitor),
     }
+    visitor.function(node);
 }
 
 fn class(node: &mut Class, visitor: &mut impl Visitor) {
@@ -123,6 +132,7 @@ fn class(node: &mut Class, visitor: &mut impl Visitor) {
         key(&mut member.key, visitor);
         member.value.iter_mut().for_each(|value| expr(value, visitor));
     }
+    visitor.class(node);
 }
 
 pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
@@ -162,6 +172,7 @@ pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
         ExprKind::Assign { target, value } => {
             pattern(target, visitor);
             expr(value, visitor);
+            visitor.assignment(target, value);
         }
         ExprKind::Compound { target, value, .. } => {
             expr(target, visitor);

@@ -64,18 +64,6 @@ fn class_of(name, kind, create) {
 fn error(number) { error(number, errors::message_of(number)) }
 fn error(number, message) { js::arango_error(#{ errorNum: number, errorMessage: message }) }
 
-/// Returns the text of JavaScript that is to run in the server.
-///
-/// `api::source_text(code: any) -> any`
-///
-/// Errors: `port.unsupported` for a function, which has lost its text in the translation.
-fn source_text(code) {
-    if js::is_function(code) {
-        js::unsupported("code for the server must be JavaScript: give it as a string, not as a function");
-    }
-    code
-}
-
 /// Replaces each `{name}` in a path by that member of `target`, and prefixes the database.
 private fn path_of(target, template) {
     let pieces = template.split("{");

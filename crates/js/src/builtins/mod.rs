@@ -68,6 +68,7 @@ pub(crate) static MANIFESTS: &[&ModuleManifest] = &[
     &crate::console::natives::RHAI_MANIFEST,
     &crate::constructors::natives::RHAI_MANIFEST,
     &crate::date::natives::RHAI_MANIFEST,
+    &crate::error::natives::RHAI_MANIFEST,
     &crate::json::natives::RHAI_MANIFEST,
     &crate::lodash::aggregation::natives::RHAI_MANIFEST,
     &crate::lodash::arrays::natives::RHAI_MANIFEST,

@@ -106,6 +106,7 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("Date.UTC", "date_utc"),
     ("Date.now", "now"),
     ("Date.parse", "parse_date"),
+    ("Error.captureStackTrace", "capture_stack_trace"),
     ("JSON.parse", "parse"),
     ("JSON.stringify", "stringify"),
     ("Math.abs", "abs"),

@@ -20,7 +20,7 @@ impl<'a> Emitter<'a> {
         self.at.parent_class = outer;
 
         let args: Items = [name].into_iter().chain(parent).chain([body]).collect();
-        js("class", args)
+        self.with_origin(class.span, false, js("class", args))
     }
 
     fn class_member(&mut self, member: &'a Member) -> (Option<String>, rhai::Expr) {

@@ -5,13 +5,15 @@ use super::calls::MAX_ARGUMENTS;
 use super::conditions::is_nullish;
 use super::effects::is_listed;
 use super::jumps::FrameKind;
+use crate::names::is_member_name;
 use crate::numbers;
 use crate::operator::UnaryOp;
+use crate::origins::required_parameters;
 use crate::paths::Path;
 use crate::rhai::{self, Items, Link, js};
 use crate::scopes::{BindingId, BindingKind, Parent, Source};
 use crate::suites::PHASE_NAMES;
-use crate::syntax::{Expr, ExprKind, Pattern, Span};
+use crate::syntax::{Expr, ExprKind, Span};
 use crate::types::Kinds;
 
 /// Methods that only strings have.
@@ -348,7 +350,7 @@ impl<'a> Emitter<'a> {
         let is_rhai_property = expr.member().is_some_and(|(_, name)| is_listed(RHAI_PROPERTIES, name));
         let may_differ =
             optional || self.may_be_primitive(object) || is_rhai_property && !self.types.expr(object).is(Kinds::OBJECT);
-        let needs_js = has_odd_key || may_differ && !is_length || self.types.expects_any_value(expr, object);
+        let needs_js = has_odd_key || may_differ && !is_length || self.needs_any_value(expr, object);
 
         let (holder, key) = (self.value(object), self.key(expr));
         if needs_js {
@@ -358,17 +360,35 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Returns whether a member of a value of unknown type is read with `js::property`.
+    fn needs_any_value(&self, member: &Expr, object: &Expr) -> bool {
+        if self.source.origins.is_none() {
+            return self.types.expects_any_value(member, object);
+        }
+
+        // In JavaScript that is run, `value.name` works for all values. But Rhai has its own meaning for `text[key]`
+        // and `number[key]`.
+        let has_dot = member.member().is_some_and(|(_, name)| is_member_name(name));
+        !has_dot && self.types.expr(object).is_unknown() && !self.is_in_target(member)
+    }
+
+    /// Returns whether a member is assigned to, or begins a chain that is.
+    fn is_in_target(&self, member: &Expr) -> bool {
+        match self.scopes.parent(member) {
+            Parent::Expr(user) if user.link().is_some_and(|(inner, _)| std::ptr::eq(inner, member)) => {
+                self.is_in_target(user)
+            }
+            _ => self.scopes.is_written(member),
+        }
+    }
+
     fn special_member(&mut self, expr: &'a Expr, object: &'a Expr, name: &str) -> Option<rhai::Expr> {
         if name == "length" && self.is_plain_list(object) {
             return Some(self.value(object).member("len"));
         }
 
         if let ("length", Some(function)) = (name, self.scopes.function_in(object)) {
-            let required = function
-                .params
-                .iter()
-                .take_while(|param| !matches!(param, Pattern::Default(..)));
-            return Some(rhai::Expr::position(required.count()));
+            return Some(rhai::Expr::position(required_parameters(function)));
         }
 
         // iterators are lists: `map.keys().next().value`

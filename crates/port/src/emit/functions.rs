@@ -1,12 +1,14 @@
 //! Functions and closures.
 
+use agencysh_runtime::script::translation::{FunctionOrigin, ORIGIN_PARAMETER};
+
 use super::Emitter;
 use super::jumps::{FrameKind, Tail};
 use super::patterns::Mode;
 use crate::names::singular;
 use crate::rhai::{self, Block, StmtKind, js};
 use crate::scopes::{BindingId, Parent};
-use crate::syntax::{self, Body, Expr, Function, Pattern};
+use crate::syntax::{self, Body, Expr, Function, Pattern, Span};
 
 impl<'a> Emitter<'a> {
     /// A function as a value: a closure.
@@ -15,7 +17,7 @@ impl<'a> Emitter<'a> {
             // Abort only when the function is called, so that the other tests in the file can still run.
             let body =
                 self.block(|this| this.push_unsupported(function.span, construct, "rewrite it as a plain function"));
-            return rhai::Expr::closure(Vec::new(), body);
+            return self.with_origin(function.span, false, rhai::Expr::closure(Vec::new(), body));
         }
 
         // a function expression that calls itself by a name of its own
@@ -53,6 +55,7 @@ impl<'a> Emitter<'a> {
             params,
             body: Box::new(body),
         };
+        let closure = self.with_origin(function.span, self.scopes.info(function).uses_this, closure);
 
         let is_variadic = function.rest.is_some() || self.scopes.info(function).uses_arguments;
         if is_variadic {
@@ -60,6 +63,25 @@ impl<'a> Emitter<'a> {
         } else {
             closure
         }
+    }
+
+    /// Connects the translation of the function or class at `span` with its source, unless the script is standalone.
+    pub(super) fn with_origin(&mut self, span: Span, uses_this: bool, mut value: rhai::Expr) -> rhai::Expr {
+        let Some(mut origin) = self.origin_at(span) else {
+            return value;
+        };
+        origin.has_global_this &= uses_this;
+        let index = self.out.functions.len();
+        self.out.functions.push(origin.into());
+
+        if let rhai::Expr::Closure { params, .. } = &mut value {
+            params.insert(0, format!("{ORIGIN_PARAMETER}{index}"));
+        }
+        js("function", [rhai::Expr::position(index), value])
+    }
+
+    fn origin_at(&self, span: Span) -> Option<FunctionOrigin> {
+        self.source.origins.as_ref()?.get(span).cloned()
     }
 
     /// Emits `fn name(…) { … }`, and an overload for each smaller argument count with which it is called.
@@ -70,6 +92,13 @@ impl<'a> Emitter<'a> {
         self.out.declared.insert(id);
 
         let name = self.plan.name(id).to_owned();
+        if self.source.origins.is_some() {
+            // A function that an edit has put around the file has no source, but its lines belong in a stack.
+            let mut origin = self.origin_at(function.span).unwrap_or_default();
+            origin.declaration = Some((name.clone(), params.len()));
+            self.out.functions.push(origin.into());
+        }
+
         let is_private = self.exports.is_module() && !self.scopes.is_exported(id);
         let title = self.suite.and_then(|suite| suite.functions.get(&name)?.clone());
         self.push(StmtKind::Function {

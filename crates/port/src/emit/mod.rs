@@ -35,7 +35,9 @@ mod switch;
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
 
+use agencysh_runtime::script::translation::FunctionOrigin;
 use jumps::{Frame, Tail};
 
 use crate::exports::Exports;
@@ -116,6 +118,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         text,
         findings,
         source_lines,
+        functions: emitter.out.functions,
         undeclared_names: emitter.out.undeclared_names,
     }
 }
@@ -151,6 +154,8 @@ struct Output {
     declared: HashSet<BindingId>,
     /// Inner functions that have been lifted to the top level, to be inserted before the current top-level statement.
     lifted: rhai::Block,
+    /// The origins of the functions and classes that have been translated.
+    functions: Vec<Arc<FunctionOrigin>>,
 }
 
 /// The surroundings of the code that is being translated.

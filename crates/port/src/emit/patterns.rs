@@ -3,7 +3,7 @@
 use super::Emitter;
 use crate::names::singular;
 use crate::paths::Path;
-use crate::rhai::{self, js};
+use crate::rhai::{self, Link, js};
 use crate::syntax::{Expr, ExprKind, Key, Pattern, PatternEntry};
 use crate::types::Kinds;
 
@@ -144,7 +144,13 @@ impl<'a> Emitter<'a> {
                 }
             };
             keys.push(key.clone());
-            self.destructure(&entry.value, object.clone().index(key), mode);
+
+            // In JavaScript that is run, only `object.name` works for all values.
+            let part = match Link::to(key) {
+                Link::Index(key) if self.source.origins.is_some() => js("property", [object.clone(), *key]),
+                link => object.clone().link(link, false),
+            };
+            self.destructure(&entry.value, part, mode);
         }
 
         if let Some(rest) = rest {

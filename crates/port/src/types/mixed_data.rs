@@ -2,6 +2,7 @@
 //!
 //! In JavaScript, `(7).name` is undefined; in Rhai it is an error. `js::property` is right for all values, but a script
 //! that used it for every member would be unreadable. So it is used only where the code suggests mixed types.
+//! JavaScript that is run does not depend on this guess for reading members.
 
 use super::{Kinds, Types};
 use crate::operator::{BinaryOp, UnaryOp};

@@ -22,6 +22,8 @@ pub(crate) struct Types<'a> {
     scopes: &'a Scopes<'a>,
     bindings: Vec<Type>,
     results: Vec<Type>,
+    /// Whether the script is plain Rhai, in which the `length` of a number is an error rather than undefined.
+    is_standalone: bool,
 }
 
 /// If types still change after this many iterations, none of them is certain.
@@ -45,9 +47,9 @@ const ELEMENT_METHODS: &[&str] = &[
 const READING_MEMBERS: &[&str] = &["concat", "includes", "indexOf", "join", "length", "reduce", "slice"];
 
 impl<'a> Types<'a> {
-    pub(crate) fn of(scopes: &'a Scopes<'a>) -> Self {
+    pub(crate) fn of(scopes: &'a Scopes<'a>, is_standalone: bool) -> Self {
         // Types can depend on each other in cycles, so start with empty types and iterate until nothing changes.
-        let mut types = Self::filled(scopes, Type::default());
+        let mut types = Self::filled(scopes, is_standalone, Type::default());
         for _ in 0..MAX_ITERATIONS {
             let before = (types.bindings.clone(), types.results.clone());
             for (id, info) in scopes.functions.iter().enumerate() {
@@ -63,12 +65,13 @@ impl<'a> Types<'a> {
                 return types;
             }
         }
-        Self::filled(scopes, Type::any())
+        Self::filled(scopes, is_standalone, Type::any())
     }
 
-    fn filled(scopes: &'a Scopes<'a>, initial: Type) -> Self {
+    fn filled(scopes: &'a Scopes<'a>, is_standalone: bool, initial: Type) -> Self {
         Self {
             scopes,
+            is_standalone,
             bindings: vec![initial; scopes.bindings.len()],
             results: vec![initial; scopes.functions.len()],
         }
@@ -267,11 +270,12 @@ impl<'a> Types<'a> {
                 value,
             } => arithmetic(*operator, self.expr(target), self.expr(value)),
             ExprKind::Member { object, name, .. } if name == "length" => {
-                // `length` is an integer for strings and arrays. Assume the same for a value of unknown type.
+                // `length` is an integer for strings and arrays. `port` assumes the same for an unknown type.
                 let object_type = self.expr(object);
                 let is_length = object_type.kinds.is_empty()
                     || object_type.is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH)
                     || object_type.is_unknown()
+                        && self.is_standalone
                         && !self.scopes.methods.contains("length")
                         && !self.is_mixed_data(object);
                 if is_length { Type::of(Kinds::INT) } else { Type::any() }

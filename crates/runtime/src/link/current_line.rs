@@ -4,6 +4,8 @@
 //! each expression of a statement that calls something is wrapped in a custom syntax, which sets the line while it
 //! evaluates that expression. Only the parser can make the body of a function. The new body is therefore another
 //! custom syntax, which runs the changed copy of the statements.
+//!
+//! JavaScript is always tracked, including its top level, because each of its errors has a `stack`.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -13,8 +15,10 @@ use rhai::{
     Position, ScriptFuncDef, Shared, Stmt, StmtBlock,
 };
 
-use super::number_at;
+use super::call_stack::{CallStack, Site, StackFrame, TrackedCode, frames_of};
+use super::{CLOSURE_PREFIX, File, number_at};
 use crate::script::stdlib::SOURCE_PREFIX;
+use crate::script::translation::TranslatedScript;
 use crate::{EngineResult, lock};
 
 /// The keyword of a function's new body. It is followed by the index of its statements in [`CurrentLine::bodies`].
@@ -22,6 +26,9 @@ const TRACKED_BODY: &str = "agencysh_tracked_body";
 
 /// Key of an expression that sets the line. Scripts cannot write it.
 const AT_LINE: &str = "line$";
+
+/// Key of a block that notes where it fails, since an expression without a call can fail as well.
+const WATCHED_BLOCK: &str = "block$";
 
 /// A line of a script or module.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,11 +39,11 @@ pub struct ScriptLine {
     pub position: Position,
 }
 
-/// Tracks the line within functions and closures. It costs time, and so is off until [`Self::enable`] is called.
+/// Tracks the line within functions and closures. It costs time, and so Rhai files need [`Self::enable`].
 #[derive(Debug, Default)]
 pub struct CurrentLine {
     is_enabled: AtomicBool,
-    line: Mutex<Option<ScriptLine>>,
+    stack: Mutex<CallStack>,
     /// The changed statements of each function, as a block.
     bodies: Mutex<Vec<Arc<Expr>>>,
 }
@@ -53,7 +60,38 @@ impl CurrentLine {
 
     /// The innermost line outside of the standard library whose call has not returned.
     pub fn get(&self) -> Option<ScriptLine> {
-        lock(&self.line).clone()
+        lock(&self.stack).sites.last().map(|site| ScriptLine {
+            source: site.code.source.clone(),
+            position: site.position,
+        })
+    }
+
+    /// The unfinished calls of the tracked files, the innermost first.
+    pub fn frames(&self) -> Vec<StackFrame> {
+        frames_of(&lock(&self.stack).sites)
+    }
+
+    /// For a `catch` block: returns what [`Self::frames`] was when its error was raised, if that is known.
+    pub fn take_frames_of_error(&self) -> Option<Vec<StackFrame>> {
+        lock(&self.stack).take_failure()
+    }
+
+    /// Evaluates an [`AT_LINE`] expression or a [`WATCHED_BLOCK`].
+    fn evaluate(
+        &self,
+        context: &mut EvalContext,
+        input: &Expression,
+        site: &Site,
+        is_block: bool,
+    ) -> EngineResult<Dynamic> {
+        if !is_block {
+            lock(&self.stack).sites.push(site.clone());
+        }
+        let result = context.eval_expression_tree(input);
+        if !is_block {
+            lock(&self.stack).sites.pop();
+        }
+        result.inspect_err(|error| lock(&self.stack).note_failure(error, site, is_block))
     }
 
     pub(super) fn register(self: &Arc<Self>, engine: &mut Engine) {
@@ -67,17 +105,17 @@ impl CurrentLine {
             .register_custom_syntax([TRACKED_BODY, "$int$"], false, run_body)
             .expect("the syntax is valid");
 
-        let tracker = Arc::clone(self);
-        let at_line = move |context: &mut EvalContext, inputs: &[Expression], state: &Dynamic| {
-            let expression = inputs.first().ok_or("a line has no expression")?;
-            let line = state.read_lock::<ScriptLine>().map(|line| ScriptLine::clone(&line));
-
-            let outer = std::mem::replace(&mut *lock(&tracker.line), line);
-            let result = context.eval_expression_tree(expression);
-            *lock(&tracker.line) = outer;
-            result
-        };
-        engine.register_custom_syntax_with_state_raw(AT_LINE, |_, _, _| Ok(None), false, at_line);
+        for (key, is_block) in [(AT_LINE, false), (WATCHED_BLOCK, true)] {
+            let tracker = Arc::clone(self);
+            let evaluate = move |context: &mut EvalContext, inputs: &[Expression], state: &Dynamic| {
+                let (input, site) = inputs
+                    .first()
+                    .zip(state.read_lock::<Site>())
+                    .ok_or("a line has no expression")?;
+                tracker.evaluate(context, input, &site, is_block)
+            };
+            engine.register_custom_syntax_with_state_raw(key, |_, _, _| Ok(None), false, evaluate);
+        }
     }
 
     /// Rewrites a function from the file `source` to set the current line. An untracked function stays unchanged.
@@ -85,18 +123,31 @@ impl CurrentLine {
         &self,
         engine: &Engine,
         source: &ImmutableString,
+        translation: Option<&Arc<TranslatedScript>>,
         function: &Shared<ScriptFuncDef>,
     ) -> EngineResult<Shared<ScriptFuncDef>> {
-        if !self.is_enabled() || source.starts_with(SOURCE_PREFIX) {
+        let origin = translation.and_then(|script| script.origin_of(function));
+        let is_tracked = match translation {
+            // A `fn` without an origin is an overload that only passes its arguments on.
+            Some(_) => origin.is_some() || function.name.starts_with(CLOSURE_PREFIX),
+            None => self.is_enabled() && !source.starts_with(SOURCE_PREFIX),
+        };
+        if !is_tracked {
             return Ok(Shared::clone(function));
         }
 
+        let code = Arc::new(TrackedCode {
+            source: source.clone(),
+            translation: translation.cloned(),
+            origin: origin.cloned(),
+            is_added: translation.is_some() && origin.is_none(),
+        });
         let start = function.body.start_position();
         let mut block = StmtBlock::new(statements_of(function), start, function.body.end_position());
-        track_block(&mut block, source);
+        track_block(&mut block, &code);
         let number = {
             let mut bodies = lock(&self.bodies);
-            bodies.push(Arc::new(Expr::Stmt(Box::new(block))));
+            bodies.push(Arc::new(watched(block, &code)));
             bodies.len() - 1
         };
 
@@ -132,66 +183,91 @@ fn statements_of(function: &Shared<ScriptFuncDef>) -> Vec<Stmt> {
     statements
 }
 
-fn track_block(block: &mut StmtBlock, source: &ImmutableString) {
+/// Returns a statement of the top level of `file`, which is tracked only in JavaScript.
+pub(super) fn tracked_top_level(statement: &Stmt, file: &File) -> Stmt {
+    let mut statement = statement.clone();
+    if file.translation.is_some() {
+        let code = TrackedCode {
+            source: file.name.clone(),
+            translation: file.translation.clone(),
+            origin: None,
+            is_added: false,
+        };
+        track_statement(&mut statement, &Arc::new(code));
+    }
+    statement
+}
+
+fn track_block(block: &mut StmtBlock, code: &Arc<TrackedCode>) {
     for statement in block.statements_mut() {
-        track_statement(statement, source);
+        track_statement(statement, code);
     }
 }
 
-fn track_flow(flow: &mut FlowControl, source: &ImmutableString) {
-    track_expression(&mut flow.expr, source);
-    track_block(&mut flow.body, source);
-    track_block(&mut flow.branch, source);
+fn track_flow(flow: &mut FlowControl, code: &Arc<TrackedCode>) {
+    track_expression(&mut flow.expr, code);
+    track_block(&mut flow.body, code);
+    track_block(&mut flow.branch, code);
 }
 
-fn track_statement(statement: &mut Stmt, source: &ImmutableString) {
+fn track_statement(statement: &mut Stmt, code: &Arc<TrackedCode>) {
     match statement {
-        Stmt::If(flow, ..) | Stmt::While(flow, ..) | Stmt::Do(flow, ..) | Stmt::TryCatch(flow, ..) => {
-            track_flow(flow, source);
+        Stmt::If(flow, ..) | Stmt::While(flow, ..) | Stmt::Do(flow, ..) => track_flow(flow, code),
+        Stmt::TryCatch(flow, position) => {
+            track_flow(flow, code);
+            let body = watched(std::mem::take(&mut flow.body), code);
+            flow.body = StmtBlock::new([Stmt::Expr(Box::new(body))], *position, Position::NONE);
         }
-        Stmt::For(parts, ..) => track_flow(&mut parts.2, source),
+        Stmt::For(parts, ..) => track_flow(&mut parts.2, code),
         Stmt::Switch(parts, ..) => {
-            track_expression(&mut parts.0, source);
+            track_expression(&mut parts.0, code);
             for case in &mut parts.1.expressions {
-                track_expression(&mut case.rhs, source);
+                track_expression(&mut case.rhs, code);
             }
         }
-        Stmt::Block(block) => track_block(block, source),
-        Stmt::Var(parts, ..) => track_expression(&mut parts.1, source),
-        Stmt::Assignment(parts) => track_expression(&mut parts.1.rhs, source),
+        Stmt::Block(block) => track_block(block, code),
+        Stmt::Var(parts, ..) => track_expression(&mut parts.1, code),
+        Stmt::Assignment(parts) => track_expression(&mut parts.1.rhs, code),
         Stmt::Expr(expression) | Stmt::Return(Some(expression), ..) | Stmt::BreakLoop(Some(expression), ..) => {
-            track_expression(expression, source);
+            track_expression(expression, code);
         }
         Stmt::FnCall(call, position) => {
             let mut expression = Expr::FnCall(call.clone(), *position);
-            track_expression(&mut expression, source);
+            track_expression(&mut expression, code);
             *statement = Stmt::Expr(Box::new(expression));
         }
         _ => {}
     }
 }
 
-fn track_expression(expression: &mut Expr, source: &ImmutableString) {
+fn track_expression(expression: &mut Expr, code: &Arc<TrackedCode>) {
     if let Expr::Stmt(block) = expression {
-        return track_block(block, source);
+        return track_block(block, code);
     }
-    if !has_call(expression) {
-        return;
+    if has_call(expression) {
+        *expression = wrapped(AT_LINE, std::mem::take(expression), code);
     }
+}
 
+fn watched(block: StmtBlock, code: &Arc<TrackedCode>) -> Expr {
+    wrapped(WATCHED_BLOCK, Expr::Stmt(Box::new(block)), code)
+}
+
+/// Makes an expression the input of the custom syntax `key`.
+fn wrapped(key: &str, expression: Expr, code: &Arc<TrackedCode>) -> Expr {
     let position = expression.position();
-    let line = ScriptLine {
-        source: source.clone(),
+    let site = Site {
+        code: Arc::clone(code),
         position: expression.start_position(),
     };
     let custom = CustomExpr {
-        inputs: [std::mem::take(expression)].into_iter().collect(),
-        tokens: [AT_LINE.into()].into_iter().collect(),
-        state: Dynamic::from(line),
+        inputs: [expression].into_iter().collect(),
+        tokens: [key.into()].into_iter().collect(),
+        state: Dynamic::from(site),
         scope_may_be_changed: false,
         self_terminated: true,
     };
-    *expression = Expr::Custom(Box::new(custom), position);
+    Expr::Custom(Box::new(custom), position)
 }
 
 /// Returns whether an expression calls anything but operators.

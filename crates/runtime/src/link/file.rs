@@ -11,6 +11,7 @@ use rhai::{
 };
 
 use super::{CLOSURE_PREFIX, Imports, Linker, hidden_methods};
+use crate::script::translation::TranslatedScript;
 use crate::{EngineResult, lock};
 
 /// The keyword in the body of a gateway.
@@ -48,6 +49,7 @@ pub struct Export {
 pub struct File {
     pub(super) number: usize,
     pub(super) name: ImmutableString,
+    pub(super) translation: Option<Arc<TranslatedScript>>,
     /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
     pub(super) library: Shared<Module>,
     /// The library in which calls are resolved, with the additions of [`hidden_methods`]. Those must not be in
@@ -102,6 +104,7 @@ impl File {
         is_input: bool,
     ) -> EngineResult<Self> {
         let name = ImmutableString::from(ast.source().unwrap_or_default());
+        let translation = linker.sources.translation(&name);
         let mut library = linker.method_positions.functions(engine, ast, is_input);
         library.set_id(name.clone());
         library.set_var(FILE_NUMBER, number);
@@ -117,7 +120,9 @@ impl File {
         let mut functions = Vec::with_capacity(count);
         let mut overloads = HashMap::<_, Vec<usize>>::new();
         for (index, function) in ast.iter_fn_def().enumerate() {
-            let function = &linker.current_line.tracked(engine, &name, function)?;
+            let function = &linker
+                .current_line
+                .tracked(engine, &name, translation.as_ref(), function)?;
             let body = bodies.shared_lib().get_script_fn(format!("f{index}"), 0);
             let gateway = ScriptFuncDef {
                 body: body.ok_or("a gateway is missing")?.body.clone(),
@@ -150,6 +155,7 @@ impl File {
         Ok(Self {
             number,
             name,
+            translation,
             searched_library: hidden_methods::restore(engine, ast, Shared::clone(&library))?,
             library,
             gateways,
@@ -168,6 +174,11 @@ impl File {
     /// Its name in error locations.
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// The translation that it was compiled from, if it is JavaScript.
+    pub fn translation(&self) -> Option<&TranslatedScript> {
+        self.translation.as_deref()
     }
 
     /// Returns a pointer to one of its functions that any file can call.

@@ -6,6 +6,7 @@ use rhai::{Caches, Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeC
 
 use super::file::is_gateway_name;
 use super::{File, file_number};
+use crate::script::translation::FunctionOrigin;
 use crate::{EngineResult, NativeContext, lock};
 
 /// A function or closure of a linked file, resolved for a call from a built-in function.
@@ -55,6 +56,13 @@ impl<'a> LinkedFunction<'a> {
     /// The file that has the function.
     pub fn file(&self) -> &File {
         &self.file
+    }
+
+    /// The JavaScript function that it was translated from, in this run.
+    pub fn origin(&self) -> Option<&Arc<FunctionOrigin>> {
+        // The overloads with fewer parameters only call the last one.
+        let number = self.file.overloads.get(self.pointer.fn_name())?.last()?;
+        self.file.translation()?.origin_of(self.file.function(*number))
     }
 
     /// Its parameters, without captured variables and curried arguments.

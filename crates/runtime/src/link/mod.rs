@@ -10,6 +10,7 @@
 //! A script that uses neither modules nor `js` is not linked at all, unless its [`CurrentLine`] is tracked or one of
 //! its functions would hide the method of a handle.
 
+mod call_stack;
 mod current_line;
 mod file;
 mod function;
@@ -26,10 +27,12 @@ use rhai::{
     GlobalRuntimeState, ImmutableString, Module, NativeCallContext, Position, Scope, Shared, Stmt,
 };
 
+use crate::script::sources::Sources;
 use crate::{EngineResult, NativeContext, lock};
 use file::{ENTER, FILE_NUMBER};
 use method_positions::MethodPositions;
 
+pub use call_stack::StackFrame;
 pub use current_line::{CurrentLine, ScriptLine};
 pub use file::{Export, File, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
@@ -66,6 +69,7 @@ pub struct Linker {
     renames_pointers: AtomicBool,
     method_positions: MethodPositions,
     current_line: Arc<CurrentLine>,
+    sources: Arc<Sources>,
 }
 
 #[derive(Default)]
@@ -146,9 +150,11 @@ enum Event {
 
 impl Linker {
     /// Creates a linker whose files keep `current_line` up to date once line tracking is enabled.
-    pub fn new(current_line: Arc<CurrentLine>) -> Self {
+    /// `sources` tells which files are translated from JavaScript.
+    pub fn new(current_line: Arc<CurrentLine>, sources: Arc<Sources>) -> Self {
         Self {
             current_line,
+            sources,
             ..Self::default()
         }
     }
@@ -375,7 +381,10 @@ fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
         .statements()
         .chunk_by(|a, b| matches!((a, b), (Stmt::Import(..), Stmt::Import(..))))
     {
-        statements.extend_from_slice(run);
+        statements.extend(
+            run.iter()
+                .map(|statement| current_line::tracked_top_level(statement, file)),
+        );
         statements.extend(event_of(&run[0]).map(|event| record_statement(file, event)));
     }
 

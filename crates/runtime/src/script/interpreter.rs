@@ -48,7 +48,8 @@ impl Interpreter {
     /// Compiles a script and stores its source and functions for error reports.
     pub fn compile(&self, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
         let ast = self.parse(scope, name, text)?;
-        if !Linker::is_needed(&ast) && !self.context.extension::<CurrentLine>().is_enabled() {
+        let is_tracked = self.sources.is_translated(name) || self.context.extension::<CurrentLine>().is_enabled();
+        if !is_tracked && !Linker::is_needed(&ast) {
             return Ok(ast);
         }
 

@@ -111,7 +111,7 @@ impl ModuleSource {
 
 impl Resolver {
     pub(super) fn new(search: ModuleSearch, context: Arc<NativeContext>, repl_input: ReplInput) -> Self {
-        let linker = Arc::new(Linker::new(context.extension()));
+        let linker = Arc::new(Linker::new(context.extension(), context.extension()));
         let parser = Parser::new(engine::for_parsing(&context, &linker, repl_input));
         for name in search.namespaces.iter().chain(&stdlib::PRELUDE.map(|(name, _)| name)) {
             parser.declare_module(name);

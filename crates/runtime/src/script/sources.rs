@@ -46,6 +46,11 @@ impl Sources {
         lock(&self.translations).contains_key(name)
     }
 
+    /// Returns the translation that was last recorded under `name`.
+    pub(crate) fn translation(&self, name: &str) -> Option<Arc<TranslatedScript>> {
+        lock(&self.translations).get(name).cloned()
+    }
+
     /// Maps a location to the user's file: for a translated script, to the corresponding line of the JavaScript.
     pub fn original_location(&self, location: Location) -> Location {
         match lock(&self.translations).get(&location.source) {

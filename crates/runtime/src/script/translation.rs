@@ -1,7 +1,10 @@
 //! JavaScript files that are translated when they are read.
 
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
+
+use rhai::ScriptFuncDef;
 
 use super::error::Location;
 use crate::NativeError;
@@ -27,9 +30,51 @@ pub struct TranslatedScript {
     pub source: String,
     /// For each line of `text`, the line of `source`, from 1.
     pub source_lines: Vec<usize>,
+    /// The functions and classes of the JavaScript. The script refers to them by their index.
+    pub functions: Vec<Arc<FunctionOrigin>>,
+}
+
+/// Begins the name of a closure's extra parameter, which `js::function` binds. The index of its origin follows.
+pub const ORIGIN_PARAMETER: &str = "function__";
+
+/// A function or class as it is written in JavaScript.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct FunctionOrigin {
+    /// Its own name, or that of the variable or property that it initializes. It may be empty.
+    pub name: String,
+    /// The number of parameters before the first optional one.
+    pub length: usize,
+    /// The text of its file.
+    pub file_text: Arc<str>,
+    /// Its bytes in that text.
+    pub range: Range<usize>,
+    /// Whether `new` accepts it, unlike an arrow function or a method.
+    pub is_constructor: bool,
+    /// Whether a call without a receiver gives it the global object as `this`, as happens outside of strict mode.
+    pub has_global_this: bool,
+    /// The name and the parameter count of its `fn`, unless it has become a closure.
+    pub declaration: Option<(String, usize)>,
+}
+
+impl FunctionOrigin {
+    /// Its source text.
+    pub fn text(&self) -> &str {
+        self.file_text.get(self.range.clone()).unwrap_or_default()
+    }
 }
 
 impl TranslatedScript {
+    /// Returns what a function of the script was translated from; `None` if the translator has added it.
+    pub(crate) fn origin_of(&self, function: &ScriptFuncDef) -> Option<&Arc<FunctionOrigin>> {
+        let mut parameters = function.params.iter();
+        if let Some(index) = parameters.find_map(|name| name.strip_prefix(ORIGIN_PARAMETER)) {
+            return self.functions.get(index.parse::<usize>().ok()?);
+        }
+
+        let declaration = Some((function.name.to_string(), function.params.len()));
+        self.functions.iter().find(|origin| origin.declaration == declaration)
+    }
+
     /// Returns the line of the JavaScript for a line of the script; both count from 1.
     pub fn source_line(&self, line: usize) -> usize {
         // An error at the end of the text may be positioned after its last line.

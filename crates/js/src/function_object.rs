@@ -1,0 +1,170 @@
+//! Functions as objects: their source, `name`, `length`, identity and properties.
+//!
+//! A function remains a function pointer of Rhai, so that all Rhai code can call it. A closure of JavaScript that is
+//! run carries a [`ClosureIdentity`] as a curried argument. For all other pointers, their file has [`FunctionObjects`].
+//! The object with a function's properties is created only when it is needed.
+
+use std::sync::{Arc, Mutex, OnceLock};
+
+use agencysh_os::lock;
+use agencysh_runtime::link::LinkedFunction;
+use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
+use agencysh_runtime::script::translation::FunctionOrigin;
+use rhai::{Dynamic, FnPtr, ImmutableString};
+
+use crate::class::Class;
+use crate::coercion::function_name;
+use crate::convert::from_len;
+use crate::equality::is_same_function;
+use crate::function::{Function, function_length, get_property};
+use crate::modules::FileObjects;
+use crate::object::JsObject;
+use crate::{Call, Result, error, properties};
+
+/// Distinguishes the closures that the evaluations of one function expression create.
+pub(crate) struct ClosureIdentity {
+    pub(crate) origin: Arc<FunctionOrigin>,
+    object: OnceLock<JsObject>,
+}
+
+impl ClosureIdentity {
+    /// Gives a closure a new identity, which takes the place of its first parameter.
+    pub(crate) fn attach(closure: &mut FnPtr, origin: Arc<FunctionOrigin>) {
+        let object = OnceLock::new();
+        closure.add_curry(Dynamic::from(Arc::new(Self { origin, object })));
+    }
+
+    pub(crate) fn of(pointer: &FnPtr) -> Option<Arc<Self>> {
+        // A shared value is a captured variable, which may be locked.
+        let last = pointer.curry().last().filter(|last| !last.is_shared())?;
+        last.read_lock::<Arc<Self>>().map(|identity| Arc::clone(&identity))
+    }
+}
+
+/// The objects of a file's functions that have no [`ClosureIdentity`].
+#[derive(Default)]
+pub(crate) struct FunctionObjects(Mutex<Vec<(FnPtr, JsObject)>>);
+
+/// Returns the object with the properties of a function pointer, if it has been created.
+pub(crate) fn existing(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
+    let pointer = function.read_lock::<FnPtr>()?;
+    if let Some(identity) = ClosureIdentity::of(&pointer) {
+        return identity.object.get().cloned();
+    }
+
+    let linked = LinkedFunction::find(ctx, &pointer, 0)?;
+    let objects = lock(&linked.file().extension::<FileObjects>()?.function_objects.0);
+    let entry = objects.iter().find(|(known, _)| is_same_function(known, &pointer));
+    entry.map(|(_, object)| object.clone())
+}
+
+fn create(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
+    let pointer = function.read_lock::<FnPtr>()?.clone();
+    let object = Class::object_of_pointer(name(ctx, function), function);
+    if let Some(identity) = ClosureIdentity::of(&pointer) {
+        return Some(identity.object.get_or_init(|| object).clone());
+    }
+
+    let linked = LinkedFunction::find(ctx, &pointer, 0)?;
+    lock(&linked.file().extension::<FileObjects>()?.function_objects.0).push((pointer.clone(), object.clone()));
+    Some(object)
+}
+
+/// Replaces a function pointer by the object that holds its properties. Returns other values unchanged.
+///
+/// Scripts must not get that object, because it is not identical to the function.
+pub(crate) fn holder(ctx: &Call, value: &Dynamic) -> Dynamic {
+    let object = existing(ctx, value).or_else(|| create(ctx, value));
+    object.map_or_else(|| value.clone(), Into::into)
+}
+
+/// `function[key]` of a function pointer.
+pub(crate) fn property(ctx: &Call, function: &Dynamic, key: &str) -> Result {
+    match (existing(ctx, function), key) {
+        (Some(object), _) => get_property(ctx, &object, key),
+        (None, "prototype") => {
+            create(ctx, function).map_or(Ok(Dynamic::UNIT), |object| get_property(ctx, &object, key))
+        }
+        (None, _) => built_in_property(ctx, function, key),
+    }
+}
+
+/// A property that all functions have, other than `prototype`.
+pub(crate) fn built_in_property(ctx: &Call, function: &Dynamic, key: &str) -> Result {
+    match key {
+        "name" => Ok(name(ctx, function).into()),
+        "length" => Ok(function_length(ctx, function).map_or(Dynamic::UNIT, from_len)),
+        _ => properties::inherited(ctx, "Function", key),
+    }
+}
+
+/// The JavaScript that a function or class was translated from, in this run.
+pub(crate) fn origin(ctx: &Call, function: &Dynamic) -> Option<Arc<FunctionOrigin>> {
+    if let Some(pointer) = function.read_lock::<FnPtr>() {
+        return match ClosureIdentity::of(&pointer) {
+            Some(identity) => Some(Arc::clone(&identity.origin)),
+            None => LinkedFunction::find(ctx, &pointer, 0)?.origin().cloned(),
+        };
+    }
+
+    match &*JsObject::of(function)?.function()? {
+        Function::Class(class) => class.origin.get().cloned().or_else(|| origin(ctx, class.function()?)),
+        Function::Variadic { function, .. } => origin(ctx, function),
+        _ => None,
+    }
+}
+
+/// Returns false for an arrow function or a method.
+pub(crate) fn may_be_constructor(ctx: &Call, function: &Dynamic) -> bool {
+    origin(ctx, function).is_none_or(|origin| origin.is_constructor)
+}
+
+fn name(ctx: &Call, function: &Dynamic) -> ImmutableString {
+    if let Some(origin) = origin(ctx, function) {
+        return origin.name.as_str().into();
+    }
+    if let Some(pointer) = function.read_lock::<FnPtr>() {
+        return function_name(&pointer).into();
+    }
+
+    match JsObject::of(function).and_then(|object| object.function()).as_deref() {
+        Some(Function::Bound { function, .. }) if let Some(origin) = origin(ctx, function) => {
+            format!("bound {}", origin.name).into()
+        }
+        other => other.map(Function::name).unwrap_or_default(),
+    }
+}
+
+/// `String(function)`. It ends the run for a function that the user has written in Rhai, or has ported to it.
+pub(crate) fn source_text(ctx: &Call, function: &Dynamic) -> Result<ImmutableString> {
+    if let Some(origin) = origin(ctx, function) {
+        return Ok(origin.text().into());
+    }
+
+    let name = name(ctx, function);
+    if is_native(ctx, function) {
+        return Ok(format!("function {name}() {{ [native code] }}").into());
+    }
+    let subject = if name.is_empty() {
+        "this function"
+    } else {
+        name.as_str()
+    };
+    let message =
+        format!("the JavaScript source of {subject} is not known: give the code as a string, not as a function");
+    Err(error::unsupported(ctx, &message))
+}
+
+/// Returns whether a function is part of the shell or the result of `bind`. JavaScript has no source for these either.
+fn is_native(ctx: &Call, function: &Dynamic) -> bool {
+    if let Some(pointer) = function.read_lock::<FnPtr>() {
+        let linked = LinkedFunction::find(ctx, &pointer, 0);
+        return linked.is_some_and(|linked| linked.file().name().starts_with(SOURCE_PREFIX));
+    }
+
+    match JsObject::of(function).and_then(|object| object.function()).as_deref() {
+        Some(Function::Class(class)) => class.function().is_some_and(|function| is_native(ctx, function)),
+        Some(Function::Variadic { function, .. }) => is_native(ctx, function),
+        _ => true,
+    }
+}
