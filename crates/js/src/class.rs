@@ -15,7 +15,7 @@ use crate::function_object::{holder, may_be_constructor};
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
-use crate::{Call, Optional, Rest, Result, arg, buffer, date, deep, entries, error};
+use crate::{Call, Optional, Rest, Result, arg, buffer, builtins, date, deep, entries, error};
 
 /// A class that the script defines.
 pub(crate) struct Class {
@@ -307,11 +307,21 @@ fn is_built_in_instance(value: &Dynamic, class: &str) -> bool {
     class == "Object" || class == object.class_name() || error::name_of(&object).is_some_and(|name| name == class)
 }
 
+/// Returns whether `Error.prototype` or an error is among the prototypes of a value.
+fn inherits_from_error(ctx: &Call, value: &Dynamic) -> Result<bool> {
+    let prototype = JsObject::of(&builtins::value(ctx, "Error.prototype")?);
+    let mut ancestors = JsObject::of(value)
+        .into_iter()
+        .flat_map(|object| object.prototype_chain());
+    Ok(ancestors.any(|ancestor| ancestor.class_name() == "Error" || Some(ancestor) == prototype))
+}
+
 /// `value instanceof class`
 pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Result<bool> {
     let class = &resolved(ctx, class);
     if class.is_string() {
-        return Ok(is_built_in_instance(value, &to_string(ctx, class)?));
+        let name = to_string(ctx, class)?;
+        return Ok(is_built_in_instance(value, &name) || name == "Error" && inherits_from_error(ctx, value)?);
     }
 
     let Some(class) = class_of(class) else {

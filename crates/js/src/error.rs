@@ -133,15 +133,20 @@ pub(crate) fn name_of(error: &JsObject) -> Option<ImmutableString> {
 
 /// The string of an error, such as `Error: no leader`; `None` for other objects.
 pub(crate) fn to_string(error: &JsObject) -> Option<ImmutableString> {
-    let name = name_of(error)?;
+    name_of(error).map(|_| summary(error))
+}
+
+/// `Error.prototype.toString.call(error)`, for any object.
+pub(crate) fn summary(error: &JsObject) -> ImmutableString {
+    let name = text_property(error, "name").unwrap_or_else(|| "Error".into());
     let message = text_property(error, "message").unwrap_or_default();
     let number = text_property(error, "errorNum").filter(|_| name == "ArangoError");
-    Some(match number {
+    match number {
         Some(number) => format!("{name} {number}: {message}").into(),
         None if message.is_empty() => name,
         None if name.is_empty() => message,
         None => format!("{name}: {message}").into(),
-    })
+    }
 }
 
 /// Converts a thrown object to the error map that the host reports; `None` for other values.

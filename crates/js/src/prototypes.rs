@@ -78,6 +78,11 @@ impl Method {
         if (self.class, self.name) == ("Object", "toString") {
             return Ok(class_text(&this).into());
         }
+        if (self.class, self.name) == ("Error", "toString")
+            && let Some(object) = JsObject::of(&this)
+        {
+            return Ok(error::summary(&object).into());
+        }
 
         // the methods of arrays also read strings and objects with a `length`
         if self.class == "Array" && !JsObject::of(&this).is_some_and(|this| this.is_array()) {

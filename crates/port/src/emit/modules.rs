@@ -267,11 +267,12 @@ impl<'a> Emitter<'a> {
             _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
             _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
-            // Assertions and `Math` ignore extra arguments. Other functions may have parameters that our versions lack.
+            // Assertions, `parseFloat` and `Math` ignore extra arguments. Others may have parameters that ours lack.
             Some(Builtin::Function { arguments, .. })
                 if args.len() > *arguments.end()
                     && *arguments.end() < MAX_ARGUMENTS
                     && !path.starts_with("assertions.")
+                    && !path.ends_with("parseFloat")
                     && !path.starts_with("Math.") =>
             {
                 let construct = format!("argument {} of {path}", arguments.end() + 1);
