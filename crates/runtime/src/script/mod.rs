@@ -6,7 +6,7 @@
 //! | [`engine`], `runtime_checks`, `exit` | settings of that engine; deadlines, limits and `exit` during a run |
 //! | `timeout_trace` | the place at which the deadline has ended a test |
 //! | [`resolver`], [`stdlib`] | imports; the modules and commands that are written in Rhai |
-//! | [`translation`] | JavaScript files, which a translator of the host turns into scripts |
+//! | [`translation`], [`lookup`] | JavaScript, which a translator of the host turns into scripts; its modules |
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
 //! | [`operands`] | the values that the condition of an assertion has compared |
 
@@ -14,6 +14,7 @@ pub mod engine;
 mod error;
 mod exit;
 pub mod interpreter;
+pub mod lookup;
 pub mod operands;
 pub mod parser;
 pub mod resolver;

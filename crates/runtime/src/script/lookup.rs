@@ -1,0 +1,287 @@
+//! arangosh's lookup of modules, which the translator and `js::require` share.
+
+use std::io;
+use std::path::{Component, Path, PathBuf};
+
+use super::{ScriptFileError, read_script_bytes, stdlib, strip_bom_and_shebang};
+use crate::{NativeError, with_causes};
+
+/// The beginnings of the modules that belong to ArangoDB's tests, not to the shell. Ours are only fallbacks.
+const TEST_SUPPORT: [&str; 3] = [
+    "arangosh/replication_common",
+    "arangosh/test_helper",
+    "arangosh/testutils/",
+];
+
+/// The directories of ArangoDB's tree that have the source of the shell's native modules, such as `internal`.
+const BOOTSTRAP_FOLDERS: [&str; 2] = ["client/bootstrap/modules", "common/bootstrap/modules"];
+
+/// Access to source files.
+pub trait Files: Sync {
+    /// Returns the text of a file.
+    ///
+    /// # Errors
+    /// The file cannot be read, or reading it is not permitted.
+    fn read(&self, file: &Path) -> io::Result<String>;
+
+    /// Returns whether a path is a regular file.
+    fn is_file(&self, path: &Path) -> bool;
+
+    /// Returns the regular files directly in a directory.
+    fn list(&self, folder: &Path) -> Vec<PathBuf>;
+}
+
+/// The file system. Only the files and directories that pass the check are read.
+pub struct CheckedFiles<F>(pub F);
+
+impl<F: Fn(&Path) -> Result<(), NativeError> + Sync> Files for CheckedFiles<F> {
+    fn read(&self, file: &Path) -> io::Result<String> {
+        self.0(file).map_err(|error| io::Error::other(error.message().to_owned()))?;
+        #[expect(clippy::disallowed_methods, reason = "the check comes first")]
+        let bytes = read_script_bytes(file).map_err(|error| match error {
+            ScriptFileError::Missing { .. } => io::ErrorKind::NotFound.into(),
+            other => io::Error::other(with_causes(&other)),
+        })?;
+
+        // V8 also runs a file that has a comment in Latin-1.
+        Ok(strip_bom_and_shebang(String::from_utf8_lossy(&bytes).into_owned()))
+    }
+
+    fn is_file(&self, path: &Path) -> bool {
+        path.is_file()
+    }
+
+    fn list(&self, folder: &Path) -> Vec<PathBuf> {
+        #[expect(clippy::disallowed_methods, reason = "the check comes first")]
+        let entries = self.0(folder).ok().and_then(|()| folder.read_dir().ok());
+        let paths = entries.into_iter().flatten().flatten().map(|entry| entry.path());
+        paths.filter(|path| path.is_file()).collect()
+    }
+}
+
+/// Where modules are found, besides the directory of the file that requires them. All paths are absolute.
+#[derive(Debug, Clone)]
+pub struct Search {
+    /// The directories for names such as `@arangodb/testutils/helper`.
+    pub module_path: Vec<PathBuf>,
+    /// arangosh's working directory.
+    pub working_dir: PathBuf,
+}
+
+/// A module that agencysh provides.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ShellModule {
+    /// A module of the standard library, with its path, such as `arangosh/fs`.
+    Library(String),
+    /// A name for `js::builtin`, such as `lodash`.
+    Builtin(String),
+}
+
+impl ShellModule {
+    /// Returns the module that `require(name)` gives, whatever files exist.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::with_fallbacks(name).filter(|module| match module {
+            Self::Library(path) => !TEST_SUPPORT.iter().any(|start| path.starts_with(start)),
+            Self::Builtin(_) => true,
+        })
+    }
+
+    fn with_fallbacks(name: &str) -> Option<Self> {
+        let name = current_name(name);
+        let module = match name.as_str() {
+            "console" | "lodash" | "underscore" => return Some(Self::Builtin(name)),
+            "@arangodb" | "@arangodb/index" => "arangodb",
+            "buffer" | "chai" | "fs" | "internal" | "jsunity" | "mocha" | "path" | "process" | "semver" => &name,
+            _ => name.strip_prefix("@arangodb/")?.trim_end_matches(".js"),
+        };
+
+        let path = format!("arangosh/{}", module.replace('-', "_"));
+        stdlib::module_source(&path).map(|_| Self::Library(path))
+    }
+}
+
+/// The result of a lookup.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Found {
+    /// One of our modules.
+    Shell(ShellModule),
+    /// A file in JavaScript, JSON or Rhai.
+    File(PathBuf),
+}
+
+/// Looks up names for one file.
+pub struct Lookup<'a> {
+    /// The directories of the run.
+    pub search: &'a Search,
+    /// The files that exist.
+    pub files: &'a dyn Files,
+    /// The absolute directory of the file that asks.
+    pub folder: &'a Path,
+    /// Whether that file is in Rhai. It then gets the ported version of a file, if there is one.
+    pub is_rhai: bool,
+}
+
+impl Lookup<'_> {
+    /// Finds the module for `require(name)`.
+    pub fn module(&self, name: &str) -> Option<Found> {
+        if let Some(module) = ShellModule::named(name) {
+            return Some(Found::Shell(module));
+        }
+
+        let name = current_name(name);
+        for base in self.module_bases(&name) {
+            let path = normalized(&base.join(&name));
+            if let Some(module) = self.shell_module_at(&path) {
+                return Some(Found::Shell(module));
+            }
+
+            let names_folder = matches!(name.rsplit('/').next(), Some("" | "." | ".."));
+            let file = if names_folder { None } else { self.file_at(&path) };
+            if let Some(file) = file.or_else(|| self.package_at(&path)) {
+                return Some(Found::File(file));
+            }
+        }
+        ShellModule::with_fallbacks(&name).map(Found::Shell)
+    }
+
+    /// Finds the file for `internal.load(name)`.
+    pub fn script(&self, name: &str) -> Option<PathBuf> {
+        // `port` writes such paths relative to the file, while arangosh has them relative to its working directory.
+        let bases = self.path_bases(usize::from(self.is_rhai));
+        bases
+            .iter()
+            .find_map(|base| self.file_at(&normalized(&base.join(name))))
+    }
+
+    /// Returns the directories to which the name of a module may be relative, in their order.
+    pub fn module_bases(&self, name: &str) -> Vec<PathBuf> {
+        if is_file_path(name) {
+            return self.path_bases(1);
+        }
+
+        let packages = self.folder.ancestors().map(|folder| folder.join("node_modules"));
+        let others = self.search.module_path.iter().chain([&self.search.working_dir]);
+        packages.chain(others.cloned()).collect()
+    }
+
+    /// The file's directory and its ancestors, with the working directory at `position`. The ancestors count because
+    /// arangosh runs a test as a script, whose paths are relative to the root of the source tree.
+    fn path_bases(&self, position: usize) -> Vec<PathBuf> {
+        let mut bases: Vec<PathBuf> = self.folder.ancestors().map(Path::to_owned).collect();
+        bases.insert(position.min(bases.len()), self.search.working_dir.clone());
+        bases
+    }
+
+    /// Returns our module for a path that names the source of one of arangosh's.
+    fn shell_module_at(&self, path: &Path) -> Option<ShellModule> {
+        let path = without_js(path);
+        let bootstrap = path
+            .parent()
+            .filter(|parent| BOOTSTRAP_FOLDERS.iter().any(|folder| parent.ends_with(folder)));
+        if bootstrap.is_some() {
+            return ShellModule::named(path.file_name()?.to_str()?);
+        }
+
+        let folders = self.search.module_path.iter();
+        let names = folders.filter_map(|folder| path.strip_prefix(folder).ok()?.to_str());
+        names.filter(|name| name.starts_with('@')).find_map(ShellModule::named)
+    }
+
+    /// Tries a path as it is, and with each extension.
+    fn file_at(&self, path: &Path) -> Option<PathBuf> {
+        let mut candidates = [
+            path.to_owned(),
+            suffixed(path, ".js"),
+            suffixed(path, ".json"),
+            script_path(path),
+        ];
+        if self.is_rhai {
+            candidates.rotate_right(1);
+        }
+        candidates.into_iter().find(|file| self.files.is_file(file))
+    }
+
+    /// Returns the file that stands for a directory: the `main` of its `package.json`, or else its `index`.
+    fn package_at(&self, folder: &Path) -> Option<PathBuf> {
+        let main = self.package_main(folder);
+        let main = main.and_then(|main| self.file_at(&main).or_else(|| self.file_at(&main.join("index"))));
+        main.or_else(|| self.file_at(&folder.join("index")))
+    }
+
+    fn package_main(&self, folder: &Path) -> Option<PathBuf> {
+        let manifest = Some(folder.join("package.json")).filter(|file| self.files.is_file(file))?;
+        let text = self.files.read(&manifest).unwrap_or_default();
+        match serde_json::from_str::<serde_json::Value>(&text) {
+            Ok(package) => Some(normalized(&folder.join(package["main"].as_str()?))),
+            // Loading the manifest in place of the package reports why it cannot be read or parsed.
+            Err(_) => Some(manifest),
+        }
+    }
+}
+
+/// Replaces the former prefix of arangosh's modules.
+fn current_name(name: &str) -> String {
+    name.strip_prefix("org/arangodb")
+        .map_or_else(|| name.to_owned(), |rest| format!("@arangodb{rest}"))
+}
+
+/// Returns whether the name of a module is a relative or absolute path, rather than a name on the module path.
+pub fn is_file_path(name: &str) -> bool {
+    name == "." || name == ".." || ["./", "../", "/"].iter().any(|start| name.starts_with(start))
+}
+
+/// Returns whether the name of a file ends in a dot and `extension`.
+pub fn has_extension(file: &Path, extension: &str) -> bool {
+    file.extension().is_some_and(|own| own == extension)
+}
+
+/// Returns the path of the script for a source: `x.rhai` for `x.js`, and `x.inc.rhai` for `x.inc`.
+pub fn script_path(source: &Path) -> PathBuf {
+    suffixed(&without_js(source), ".rhai")
+}
+
+/// Removes a final `.js`.
+pub fn without_js(source: &Path) -> PathBuf {
+    if has_extension(source, "js") {
+        source.with_extension("")
+    } else {
+        source.to_owned()
+    }
+}
+
+fn suffixed(path: &Path, suffix: &str) -> PathBuf {
+    let mut path = path.as_os_str().to_owned();
+    path.push(suffix);
+    path.into()
+}
+
+/// Removes `.` and `..` from an absolute path, without access to the file system.
+pub fn normalized(path: &Path) -> PathBuf {
+    let mut parts = PathBuf::new();
+    for part in path.components() {
+        match part {
+            Component::CurDir => {}
+            Component::ParentDir => drop(parts.pop()),
+            other => parts.push(other),
+        }
+    }
+    parts
+}
+
+/// A file's path in its canonical directory. A link keeps its name and place, as imports are relative to it.
+pub fn absolute_file(file: &Path) -> PathBuf {
+    let absolute = std::path::absolute(file).unwrap_or_else(|_| file.to_owned());
+    let folder = absolute.parent().and_then(|folder| folder.canonicalize().ok());
+    folder
+        .zip(file.file_name())
+        .map_or(absolute, |(folder, name)| folder.join(name))
+}
+
+/// Returns a canonical path as messages show it: relative if it is below the working directory.
+pub fn shortest_path(path: &Path) -> PathBuf {
+    let working_dir = std::env::current_dir().ok();
+    match working_dir.and_then(|folder| path.strip_prefix(folder).ok()) {
+        Some(relative) if relative == Path::new("") => ".".into(),
+        relative => relative.unwrap_or(path).to_owned(),
+    }
+}
