@@ -11,13 +11,14 @@ use agencysh_cluster::LaunchOptions;
 use agencysh_natives::{NativeContext, with_causes};
 use agencysh_os::lock;
 use agencysh_runtime::FinalSymlink;
+use agencysh_runtime::script::lookup::shortest_path;
 use nix::unistd::Uid;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 use toml::Spanned;
 
 use super::{CommandResult, UsageError, options, output};
-use crate::host::{Host, HostBuilder, read_script, shortest_path};
+use crate::host::{Host, HostBuilder, read_script};
 
 const FILE_NAME: &str = "agencysh.toml";
 

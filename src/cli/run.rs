@@ -148,7 +148,7 @@ fn with_empty_agency(target: Target) -> Target {
 fn read_file(host: &Host, file: &Path) -> Result<String, HostError> {
     let text = host.script_text(file)?;
 
-    let count = host.untranslated_places(file).len();
+    let count = host.translation(file).map_or(0, |script| script.findings.len());
     if count > 0 {
         let places = output::plural(count, "place");
         output::note(&format!(

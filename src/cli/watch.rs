@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use agencysh_os::lock;
+use agencysh_runtime::script::lookup::{absolute_file, shortest_path};
 
 use super::project::Project;
 use super::{interrupt, output};
-use crate::host::{absolute_file, shortest_path};
 
 /// Time between two polls. Scripts run again only after a poll that finds no further changes, because editors write
 /// files in several steps.

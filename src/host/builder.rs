@@ -19,8 +19,6 @@ use agencysh_runtime::script::resolver::{ImportHook, ModuleSearch};
 use rhai::{Module, Shared};
 
 use super::interrupt::TestRunCancelHandle;
-#[cfg(feature = "cli")]
-use super::javascript::CachingTranslator;
 use super::run_lock::RunLock;
 use super::script_stack::ScriptStack;
 use super::target_settings::SharedTargetSettings;
@@ -58,7 +56,6 @@ pub struct HostBuilder {
     pub(super) log: Option<LogFunction>,
     pub(super) log_levels: LogLevels,
     pub(super) module_folders: Vec<PathBuf>,
-    #[cfg(feature = "cli")]
     pub(super) javascript_working_dir: Option<PathBuf>,
     pub(super) on_import: Option<ImportHook>,
     pub(super) temp_dir: Option<PathBuf>,
@@ -397,21 +394,16 @@ impl HostBuilder {
         };
         let context = self.target.register(context, settings)?.build();
 
-        #[cfg(feature = "cli")]
-        let translator = Arc::new(CachingTranslator::new(
-            self.module_folders.clone(),
-            self.javascript_working_dir,
-        ));
         let search = ModuleSearch {
-            javascript_files: self.javascript_files,
             host_modules: self.module_sources,
             folders: self.module_folders,
             namespaces: NAMESPACES.iter().map(|(name, _)| *name).collect(),
             on_import: self.on_import,
             #[cfg(feature = "cli")]
-            translator: Some(Arc::clone(&translator) as _),
+            translator: Some(super::javascript::translate),
             #[cfg(not(feature = "cli"))]
             translator: None,
+            working_dir: self.javascript_working_dir,
         };
 
         let mut interpreter = Interpreter::new(Arc::clone(&context), search);
@@ -430,8 +422,6 @@ impl HostBuilder {
             builder,
             stack: ScriptStack::default(),
             interpreter,
-            #[cfg(feature = "cli")]
-            translator,
             context,
             timeout: self.timeout,
             exit,

@@ -78,7 +78,7 @@ pub use future::HostFuture;
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
 #[cfg(feature = "cli")]
-pub(crate) use javascript::{SourceFiles, TranslatedEntry, absolute_file, shortest_path};
+pub(crate) use javascript::TranslatedEntry;
 pub use probe::TargetProbe;
 pub use run::{RunResult, ScriptOutcome};
 pub use run_lock::{RunGuard, RunLock};
@@ -131,8 +131,6 @@ pub struct Host {
     builder: HostBuilder,
     stack: script_stack::ScriptStack,
     interpreter: Arc<Interpreter>,
-    #[cfg(feature = "cli")]
-    translator: Arc<javascript::CachingTranslator>,
     context: Arc<NativeContext>,
     timeout: Option<Duration>,
     exit: ExitRequest,

@@ -10,6 +10,7 @@ use agencysh_lint::{Diagnostic, Linter, stop_error};
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
+use agencysh_runtime::script::translation::{Form, is_javascript};
 use agencysh_runtime::script::{read_script, strip_bom_and_shebang};
 use agencysh_syntax::tokens::tokenize;
 use rhai::{AST, CallFnOptions, Dynamic, EvalAltResult, FnPtr, GlobalRuntimeState, NativeCallContext, Position, Scope};
@@ -119,18 +120,17 @@ impl Host {
     /// Returns the Rhai code of a script file: its text, or the translation of its JavaScript.
     #[expect(clippy::disallowed_methods, reason = "the host names the script")]
     pub(crate) fn script_text(&self, path: &Path) -> Result<String, HostError> {
-        #[cfg(feature = "cli")]
-        self.translator.clear();
-
         let permitted = self.context.check_script_path(path);
         permitted.map_err(|error| self.script_error(error.into()))?;
 
         // a missing file has the same error in both languages
-        if path.exists() {
-            let translated = self.interpreter.resolver.translate(path, Some(path));
-            if let Some(text) = translated.map_err(|error| self.script_error(error.into()))? {
-                return Ok(text);
-            }
+        let is_named = self.builder.javascript_files.iter().any(|file| file == path);
+        if (is_named || is_javascript(path)) && path.exists() {
+            let translated = self.interpreter.resolver.translate_file(path, &Form::Main);
+            return Ok(translated
+                .map_err(|error| self.script_error(error.into()))?
+                .text
+                .clone());
         }
         Ok(read_script(path)?)
     }
@@ -207,12 +207,12 @@ impl Host {
             return Ok(Vec::new());
         }
 
-        let mut findings = self.check_with_translation(path, &text)?;
+        let mut findings = self.check_with_translation(path, &text, path)?;
         for (name, text) in self.linter().imported_files(&path.to_string_lossy(), &text) {
             if !is_new(Path::new(&name)) {
                 continue;
             }
-            for finding in self.check_with_translation(Path::new(&name), &text)? {
+            for finding in self.check_with_translation(Path::new(&name), &text, path)? {
                 // the first syntax error of a module is also reported as an error of the importing script
                 let is_known = findings
                     .iter()
@@ -226,11 +226,16 @@ impl Host {
         Ok(findings)
     }
 
-    /// As [`Self::check_script`]. For a JavaScript file that has been read, also reports untranslatable code.
-    fn check_with_translation(&self, path: &Path, text: &str) -> Result<Vec<ScriptError>, HostError> {
+    /// As [`Self::check_script`], for `script` or one of its modules. Also reports JavaScript without a translation.
+    #[cfg_attr(not(feature = "cli"), expect(unused_variables, reason = "there is no translator"))]
+    fn check_with_translation(&self, path: &Path, text: &str, script: &Path) -> Result<Vec<ScriptError>, HostError> {
         let findings = self.check_script(path, text)?;
+
+        // The places in the modules of a JavaScript file are reported with that file, which may declare their globals.
         #[cfg(feature = "cli")]
-        let findings = [self.untranslated_places(path), findings].concat();
+        if self.translation(path).is_some() && (path == script || self.translation(script).is_none()) {
+            return Ok([self.untranslated_places(path, script), findings].concat());
+        }
         Ok(findings)
     }
 
@@ -531,6 +536,11 @@ impl Host {
         let Some(sink) = &self.builder.warnings else {
             return Ok(());
         };
+
+        // Following the modules of JavaScript would translate those that the run never loads.
+        if self.interpreter.sources.is_translated(name) {
+            return Ok(());
+        }
 
         let mut files = vec![(name.to_owned(), text.to_owned())];
         files.extend(self.linter().imported_files(name, text));

@@ -362,6 +362,7 @@ impl Session {
 
         agencysh_port::SessionNames {
             variables,
+            globals: agencysh_natives::js::globals::assigned_names(&self.host().context),
             constants: names_where(Dynamic::is_read_only),
             rhai_data: names_where(|value| value.is_array() || value.is_map()),
             functions: self

@@ -18,6 +18,7 @@ export const ArangoError = js::builtin("ArangoError");
 export const arango = js::require("arangosh/arango");
 export const db = js::require("arangosh/db");
 export const errors = js::builtin("errors");
+export const load = js::builtin("SYS_LOAD");
 export const print_ = js::builtin("print");
 export const wal = js::require("arangosh/wal");
 
@@ -260,6 +261,21 @@ fn ttlProperties(changes) {
 ///
 /// `internal::isArangod() -> boolean`
 fn isArangod() { false }
+
+/// Runs JavaScript in the global scope, and returns the value of its last statement.
+///
+/// `internal::executeScript(text: string, sandbox?: any, file?: string) -> any`
+///
+/// `file` names the text in errors. An object as `sandbox` is not supported, and any other value is ignored.
+/// Errors: those of `js::execute_script`.
+fn executeScript(text) { executeScript(text, (), ()) }
+fn executeScript(text, sandbox) { executeScript(text, sandbox, ()) }
+fn executeScript(text, sandbox, file) {
+    if js::instance_of(sandbox, "Object") {
+        js::unsupported("the sandbox of internal.executeScript has no translation");
+    }
+    js::execute_script(text, file ?? "<script>")
+}
 
 /// Sends an HTTP request and returns `code`, `message`, `headers` and `body`; with `file` the body is written there.
 ///

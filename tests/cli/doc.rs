@@ -166,9 +166,9 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
 
 #[test]
 fn missing_arangosh_names_show_the_reason() {
-    let result = agencysh(&["doc", "SYS_EXECUTE"]);
+    let result = agencysh(&["doc", "ARANGO_QUIET"]);
     assert_eq!(result.code, Some(0));
-    assert_contains(&result.stdout, "SYS_EXECUTE in arangosh is not provided: ");
+    assert_contains(&result.stdout, "ARANGO_QUIET in arangosh is not provided: ");
     assert!(agencysh(&["doc", "sys_load"]).stdout.contains("import"));
 }
 

@@ -44,12 +44,11 @@ fn objects_are_shared_and_functions_change_their_arguments() {
 #[test]
 fn only_names_that_javascript_lacks_are_to_be_declared() {
     let folder = Folder::new();
-    folder.file("names.js", "eval('1');\nReflect.has({}, 'a');\nfoo(1);\n");
+    folder.file("names.js", "Reflect.has({}, 'a');\nfoo(1);\n");
     let output = agencysh_in(&folder, &["port", "names.js"]);
 
     let report = format!("{}{}", output.stdout, output.stderr);
     for expected in [
-        "the name eval has no translation: write the code in place of the string",
         "the name Reflect has no translation: it is built into JavaScript",
         "the name foo has no translation: nothing declares it",
     ] {

@@ -172,7 +172,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
 
 /// `new class(...args)`; built-in classes are given by name.
 fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
-    let args = args.into_iter().map(to_js).collect();
+    let args: Vec<Dynamic> = args.into_iter().map(to_js).collect();
     let instance = JsObject::new(Kind::Plain);
     let class = &resolved(ctx, class);
 
@@ -183,7 +183,11 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
                 "only classes and plain functions can be constructed",
             ));
         }
-        initialize_built_in(ctx, &to_string(ctx, class)?, &instance, args)?;
+        let name = to_string(ctx, class)?;
+        if name == "Function" {
+            return crate::globals::new_function(ctx, &args);
+        }
+        initialize_built_in(ctx, &name, &instance, args)?;
         return Ok(instance.into());
     };
 
@@ -239,7 +243,10 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
         "Buffer" => Kind::Buffer(buffer::construct(ctx, &first, arg(&args, 1))?),
         "RegExp" => Kind::RegExp(new_regex(ctx, &first, arg(&args, 1))?),
         "Function" => {
-            return Err(error::unsupported(ctx, "a function cannot be created from a string"));
+            return Err(error::unsupported(
+                ctx,
+                "a class that extends Function has no translation",
+            ));
         }
         "Set" => entries::create(ctx, Kind::Set, &first)?.content().kind,
         "Map" => entries::create(ctx, Kind::Map, &first)?.content().kind,

@@ -18,6 +18,9 @@ use crate::{Call, Optional, Result, collection, function_object, run_of};
 /// Maximum number of frames in the `stack` of an error.
 const MAX_STACK_FRAMES: usize = 32;
 
+/// The kind of the error at a place without a translation.
+pub(crate) const UNSUPPORTED: &str = "port.unsupported";
+
 /// Creates an error with a name such as `TypeError`.
 pub(crate) fn create(ctx: &Call, name: &str, message: &str) -> JsObject {
     let error = JsObject::new(Kind::Error);
@@ -97,7 +100,7 @@ pub(crate) fn throw(ctx: &Call, error: JsObject) -> Box<EvalAltResult> {
 /// Aborts the run at a JavaScript feature that we lack. The error cannot be caught, because the script's `catch` blocks
 /// do not expect it.
 pub(crate) fn unsupported(ctx: &Call, message: &str) -> Box<EvalAltResult> {
-    abort(ctx, "port.unsupported", message)
+    abort(ctx, UNSUPPORTED, message)
 }
 
 pub(crate) fn type_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
@@ -117,6 +120,15 @@ fn is_type_error(message: &str) -> bool {
         "Indexer unavailable: ()",
     ];
     beginnings.iter().any(|beginning| message.starts_with(beginning)) || message.contains("for type '()'")
+}
+
+/// Returns whether Rhai has raised an error that JavaScript does not have, such as a data race. Limits do not count.
+pub(crate) fn is_foreign(error: &EvalAltResult) -> bool {
+    match error.unwrap_inner() {
+        EvalAltResult::ErrorRuntime(..) => false,
+        EvalAltResult::ErrorParsing(..) => true,
+        inner => inner.is_catchable() && !is_type_error(&inner.to_string()),
+    }
 }
 
 /// Converts a primitive property to a string without running any script code.

@@ -151,7 +151,7 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
         }
         let mut this = this.cloned().unwrap_or_default();
         if is_nil(&this) && ClosureIdentity::of(pointer).is_some_and(|identity| identity.origin.has_global_this) {
-            this = modules::global_object(ctx)?.into();
+            this = crate::globals::object(ctx)?.into();
         }
         return linked.call(ctx, &mut this, arguments.into_iter().map(to_js)).map(to_js);
     }

@@ -17,7 +17,7 @@ use crate::object::{JsObject, Kind, new_array, new_object};
 use crate::{Call, Optional, Result, buffer, collection, date, error, properties};
 
 /// Converts parsed JSON; objects keep the order of their properties.
-fn from_json(value: Value) -> Dynamic {
+pub(crate) fn from_json(value: Value) -> Dynamic {
     match value {
         Value::Array(elements) => new_array(elements.into_iter().map(from_json).collect()),
         Value::Object(members) => {

@@ -40,6 +40,7 @@ mod equality;
 pub mod error;
 pub mod function;
 mod function_object;
+pub mod globals;
 pub mod inspection;
 mod iteratee;
 pub mod json;

@@ -166,7 +166,13 @@ fn find_and_call(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -
         let method = function_object::property(ctx, receiver, name)?;
         return call(ctx, &method, Some(&receiver.flatten_clone()), args.to_vec()).map(Some);
     }
-    call_built_in(ctx, receiver, name, args)
+    match call_built_in(ctx, receiver, name, args)? {
+        None if crate::is_missing_method(name) => Err(error::unsupported(
+            ctx,
+            &format!("the method {name} has no translation"),
+        )),
+        result => Ok(result),
+    }
 }
 
 /// Calls a method of JavaScript's types; `None` if there is none of this name.

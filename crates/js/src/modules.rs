@@ -1,11 +1,13 @@
-//! CommonJS at run time: modules as objects, `module`, `globalThis`, and the conventions of `stdlib/arangosh`.
+//! CommonJS at run time: modules as objects, `module`, and the conventions of `stdlib/arangosh`.
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_macros::natives;
 use agencysh_runtime::link::{self, Export, File, LinkedFunction};
-use agencysh_runtime::script::resolver;
+use agencysh_runtime::lock;
+use agencysh_runtime::script::resolver::{self, Required};
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, Engine, ImmutableString, Token};
 
@@ -13,9 +15,10 @@ use crate::coercion::to_string;
 use crate::convert::{is_function, to_js};
 use crate::function::{Function, call, get_property};
 use crate::function_object::FunctionObjects;
+use crate::json::from_json;
 use crate::object::{Accessor, JsObject, Kind, Properties};
 use crate::properties::has_own;
-use crate::{Call, MethodResult, Result, error, run_of};
+use crate::{Call, MethodResult, Result, builtins, error, globals, run_of};
 
 /// The methods that JavaScript gives to all objects and functions.
 const INHERITED_METHODS: [&str; 8] = [
@@ -29,6 +32,9 @@ const INHERITED_METHODS: [&str; 8] = [
     "valueOf",
 ];
 
+/// The name of the global object in messages.
+const GLOBAL: &str = "global";
+
 /// The objects of one file, each created on first use.
 #[derive(Default)]
 pub(crate) struct FileObjects {
@@ -37,11 +43,16 @@ pub(crate) struct FileObjects {
     exports: OnceLock<JsObject>,
     /// The result of `js::current_module()`.
     module: OnceLock<JsObject>,
+    /// For the text of an `eval`, the variables of its caller.
+    pub(crate) outer_variables: OnceLock<JsObject>,
 }
 
-/// The result of `js::globals()`.
+/// The modules of a run that never change: ours by their paths, and JSON files with the text that they had.
 #[derive(Default)]
-struct Globals(OnceLock<JsObject>);
+struct LoadedValues {
+    library: Mutex<HashMap<String, JsObject>>,
+    json: Mutex<HashMap<(String, String), Dynamic>>,
+}
 
 /// Marks the object of a module below `stdlib/arangosh`.
 pub(crate) struct ArangoshModule {
@@ -56,6 +67,16 @@ pub(crate) struct ArangoshModule {
 }
 
 impl ArangoshModule {
+    /// The mark of the global object, whose undeclared properties are arangosh's global names.
+    pub(crate) fn global() -> Self {
+        Self {
+            name: GLOBAL.into(),
+            path: globals::MODULE.into(),
+            member: None,
+            assigned: None,
+        }
+    }
+
     /// Returns the module of `object`, which is either the module's own object or one of its handles.
     pub(crate) fn of(object: &JsObject) -> Option<Arc<Self>> {
         Self::of_own(object).or_else(|| object.prototype_chain().find_map(|ancestor| Self::of_own(&ancestor)))
@@ -99,8 +120,12 @@ impl ArangoshModule {
 
 /// Reads a property through the `member` function of an arangosh module. Returns `()` for all other objects.
 pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> Result {
-    match ArangoshModule::of(object).and_then(|module| module.member.clone()) {
-        Some(member) => call(ctx, &member, Some(&object.clone().into()), vec![name.into()]),
+    let Some(module) = ArangoshModule::of(object) else {
+        return Ok(Dynamic::UNIT);
+    };
+    match &module.member {
+        Some(member) => call(ctx, member, Some(&object.clone().into()), vec![name.into()]),
+        None if module.name == GLOBAL => globals::predefined_value(ctx, name),
         None => Ok(Dynamic::UNIT),
     }
 }
@@ -234,6 +259,50 @@ fn objects_of<'a>(ctx: &Call, file: Option<&'a File>) -> Result<&'a FileObjects>
     objects.ok_or_else(|| error::type_error(ctx, "only the scripts of a host are modules"))
 }
 
+/// `require(path)` in the calling file.
+pub(crate) fn require(ctx: &Call, path: &str) -> Result {
+    // JavaScript that is run looks up our module for each call of one of its functions.
+    let loaded = run_of(ctx)?.extension::<LoadedValues>();
+    if let Some(exports) = lock(&loaded.library).get(path) {
+        return Ok(exports.clone().into());
+    }
+
+    let file = match resolver::require(ctx, path)? {
+        Required::Module(file) => file,
+        Required::Builtin(name) => return builtins::value(ctx, &name),
+        Required::Json { path, text } => return json_module(ctx, &loaded, path, text),
+    };
+    let objects = objects_of(ctx, Some(&file))?;
+    if let Some(module) = objects.module.get() {
+        return get_property(ctx, module, "exports");
+    }
+
+    let is_new = objects.exports.get().is_none();
+    let exports = objects.exports.get_or_init(|| new_exports(&file)).clone();
+    if is_new {
+        fill_exports(&file);
+        file.observe_exports(fill_exports);
+    }
+    if file.is_loaded() && ArangoshModule::of(&exports).is_some_and(|module| module.path == path) {
+        lock(&loaded.library).insert(path.to_owned(), exports.clone());
+    }
+    Ok(exports.into())
+}
+
+fn json_module(ctx: &Call, loaded: &LoadedValues, path: String, text: String) -> Result {
+    let key = (path, text);
+    if let Some(value) = lock(&loaded.json).get(&key) {
+        return Ok(value.clone());
+    }
+
+    let (path, text) = &key;
+    let value = serde_json::from_str(text)
+        .map(from_json)
+        .map_err(|problem| error::thrown(ctx, "SyntaxError", &format!("invalid JSON in '{path}': {problem}")))?;
+    lock(&loaded.json).insert(key, value.clone());
+    Ok(value)
+}
+
 /// The absolute path of the calling file; `None` for `<eval>`, REPL input and embedded modules.
 fn script_path(ctx: &Call) -> Option<PathBuf> {
     let name = ctx.call_source().filter(|name| !name.starts_with('<'))?;
@@ -247,19 +316,15 @@ fn script_file(ctx: &Call) -> String {
     }
 }
 
-pub(crate) fn global_object(ctx: &Call) -> Result<JsObject> {
-    let globals = run_of(ctx)?.extension::<Globals>();
-    Ok(globals.0.get_or_init(|| JsObject::new(Kind::Plain)).clone())
-}
-
 #[natives("js")]
 pub mod natives {
     /// Loads a module, and returns it as an object.
     ///
     /// `js::require(path: string) -> any`
     ///
-    /// The module is found as by `import` in the calling file, and runs once, whether it is imported or required. A
-    /// final `.js` is ignored, and a folder stands for its `index`.
+    /// The module is found as by `import` in the calling file, or else as arangosh finds it. It runs once, whether it
+    /// is imported or required. JavaScript is translated at this moment, and a JSON file gives its value. A directory
+    /// stands for the `main` of its `package.json`, or for its `index`.
     ///
     /// Each call returns the same object, which has the module's public functions and exported variables. A name that
     /// is a reserved word followed by `_` appears without the `_`. If the module has called `js::current_module()`, the
@@ -284,19 +349,7 @@ pub mod natives {
             return Err(error::type_error(ctx, "the path of a module must be a string"));
         }
 
-        let file = resolver::require(ctx, &to_string(ctx, &path)?)?;
-        let objects = objects_of(ctx, Some(&file))?;
-        if let Some(module) = objects.module.get() {
-            return get_property(ctx, module, "exports");
-        }
-        if let Some(exports) = objects.exports.get() {
-            return Ok(exports.clone().into());
-        }
-
-        let exports = objects.exports.get_or_init(|| new_exports(&file)).clone();
-        fill_exports(&file);
-        file.observe_exports(fill_exports);
-        Ok(exports.into())
+        super::require(ctx, &to_string(ctx, &path)?)
     }
 
     /// Returns the `module` object of the calling file.
@@ -328,42 +381,6 @@ pub mod natives {
             module
         });
         Ok(module.clone().into())
-    }
-
-    /// Returns the object for global variables, which all files share.
-    ///
-    /// `js::globals() -> Object`
-    ///
-    /// It is empty at first, and lasts as long as the loaded modules do.
-    /// arangosh equivalent: `global`, and variables that are assigned without a declaration.
-    ///
-    /// ```rhai
-    /// const globals = js::globals();
-    /// globals.retries = 3;
-    /// assert::equal(js::globals().retries, 3);
-    /// ```
-    fn globals(ctx: &Call) -> Result {
-        global_object(ctx).map(Into::into)
-    }
-
-    /// Returns a member of `js::globals()`, and fails if it does not exist.
-    ///
-    /// `js::global_variable(name: string) -> any`
-    ///
-    /// Errors: `ReferenceError` if there is none of this name.
-    /// arangosh equivalent: a name that the file does not declare.
-    ///
-    /// ```rhai
-    /// js::set_member(js::globals(), "retries", 3);
-    /// assert::equal(js::global_variable("retries"), 3);
-    /// ```
-    fn global_variable(ctx: &Call, name: Dynamic) -> Result {
-        let name = to_string(ctx, &name)?;
-        let globals = run_of(ctx)?.extension::<Globals>();
-        match globals.0.get().filter(|globals| has_own(globals, &name)) {
-            Some(globals) => get_property(ctx, globals, &name),
-            None => Err(error::thrown(ctx, "ReferenceError", &format!("{name} is not defined"))),
-        }
     }
 
     /// Returns the absolute path of the file in which the call is written.

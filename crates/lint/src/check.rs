@@ -65,7 +65,7 @@ impl Linter<'_> {
             let imported = index.imports().map(|(path, _)| resolver.read_module(&importer, path));
             let required = index
                 .requires()
-                .map(|(path, _)| resolver.read_required(&importer, path));
+                .filter_map(|(path, _)| resolver.read_required(&importer, path).transpose());
 
             // modules of the standard library and of the host have names in angle brackets
             let modules = imported.chain(required).flatten();
@@ -93,7 +93,8 @@ impl Linter<'_> {
 
         // unlike imports, modules of `js::require` may form cycles
         let required = source.index.requires();
-        let required = required.map(|(path, offset)| (resolver.read_required(&source.name, path), offset));
+        let required = required
+            .filter_map(|(path, offset)| Some((resolver.read_required(&source.name, path).transpose()?, offset)));
 
         let mut diagnostics = Vec::new();
         for (module, offset) in imported.chain(required) {

@@ -66,7 +66,7 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ),
     (
         "SYS_EXECUTE",
-        NotProvided("it runs text in a context of V8; `eval` runs Rhai"),
+        Alternative("`js::execute_script(text)`; `eval` runs Rhai"),
     ),
     ("SYS_EXIT_REPL", Alternative("`exit` in the REPL; in code `exit(code)`")),
     ("SYS_IS_ENTERPRISE", Alternative("the `license` in `/_api/version`")),
@@ -80,7 +80,7 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ),
     (
         "SYS_LOAD",
-        Alternative("`import \"file\" as name;`; in the REPL `:load FILE`"),
+        Alternative("`import \"file\" as name;` or `js::load(file)`; in the REPL `:load FILE`"),
     ),
     ("SYS_PARSE", Alternative("`agencysh check FILE`")),
     ("SYS_PARSE_FILE", Alternative("`agencysh check FILE`")),

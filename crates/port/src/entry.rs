@@ -33,27 +33,66 @@ pub(crate) fn renamed_variables(source: &Source, scopes: &Scopes<'_>) -> Vec<Fin
         .collect()
 }
 
-/// Rewrites an entry as a file that returns the entry's value and declares the variables shared with the session.
-pub(crate) fn as_file(text: &str, session: Option<&SessionNames>) -> Result<Source, TranslateError> {
-    let mut source = Source::parse(text)?;
-    if session.is_some() {
-        source = with_last_value(&source)?;
-    }
-
+/// Declares the variables that an entry shares with its session.
+pub(crate) fn in_session(source: &Source, session: &SessionNames) -> Result<Source, TranslateError> {
+    let source = with_last_value(source)?;
     let program = as_written(&source.text);
-    let last = program.body.iter().rfind(|stmt| !stmt.is_empty());
+    let mut edits = declarations(&program, session);
 
-    let mut edits = session.map_or_else(Vec::new, |session| declarations(&program, session));
-    if let Some(last) = last.filter(|last| has_value(last)) {
-        let is_declaration = edits
+    // An assignment that has become a declaration keeps its value.
+    if let Some(last) = program.body.iter().rfind(|stmt| !stmt.is_empty())
+        && let Some(name) = assigned_name(last)
+        && edits
             .iter()
-            .any(|(span, edit)| span.start == last.span.start && edit == "var ");
-        match assigned_name(last).filter(|_| is_declaration) {
-            Some(name) => edits.push(insertion(last.span.end, format!("; return {};", name.text))),
-            None => edits.push(insertion(last.span.start, "return ".to_owned())),
-        }
+            .any(|(span, edit)| span.start == last.span.start && edit == "var ")
+    {
+        edits.push(insertion(last.span.end, format!("; {};", name.text)));
     }
     source.edited(edits)
+}
+
+/// Lets a text return the value of its last statement, and declares the `outer` variables that it uses.
+pub(crate) fn with_value(source: Source, outer: &[String]) -> Result<Source, TranslateError> {
+    let mut edits = Vec::new();
+    if !outer.is_empty() {
+        let scopes = Scopes::of(&source.program);
+        let may_use = |name: &&String| scopes.globals.contains_key(*name) || scopes.globals.contains_key("eval");
+        let declarations = outer.iter().filter(may_use).map(|name| format!("\n;var {name};"));
+        edits.push(insertion(source.text.len(), declarations.collect()));
+    }
+
+    let last = source.program.body.iter().rfind(|stmt| !stmt.is_empty());
+    match source.wrapper {
+        Some(wrapper) if last.is_none_or(|last| last.span.end <= wrapper.end) => {
+            edits.push(insertion(wrapper.start, "return ".to_owned()));
+        }
+        _ => return_last_value(&source.program.body, &mut edits),
+    }
+
+    if edits.is_empty() {
+        return Ok(source);
+    }
+    source.edited(edits)
+}
+
+fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
+    let Some(last) = body.iter().rfind(|stmt| !stmt.is_empty()) else {
+        return;
+    };
+    match &last.kind {
+        StmtKind::Block(body) => return_last_value(body, edits),
+        StmtKind::If { then, otherwise, .. } => {
+            for branch in std::iter::once(then).chain(otherwise) {
+                return_last_value(std::slice::from_ref(branch), edits);
+            }
+        }
+        StmtKind::Try { body, handler, .. } => {
+            return_last_value(body, edits);
+            return_last_value(handler.as_ref().map_or(&[], |handler| &handler.body), edits);
+        }
+        _ if has_value(last) => edits.push(insertion(last.span.start, "return ".to_owned())),
+        _ => {}
+    }
 }
 
 /// Splits text after each line that ends a statement, as a shell reads it. Functions stay with the statement that
@@ -120,7 +159,7 @@ fn declarations(program: &Program, session: &SessionNames) -> Vec<Edit> {
 
     let mut edits = Vec::new();
     for name in scopes.assigned_globals() {
-        if session.has_variable(&name) || Path::global(&name).is_some() {
+        if session.has_variable(&name) || session.globals.contains(&name) || Path::global(&name).is_some() {
             continue;
         }
         // `orders = db._create("orders")` reads best as one `let`.

@@ -12,9 +12,6 @@ use crate::scopes::{BindingId, FILE, Scopes};
 use crate::source::{Edit, Source};
 use crate::syntax::{Expr, ExprKind, Key, MemberKind, Pattern, Property, Span, Stmt, StmtKind};
 
-/// The function that wraps a file which is loaded rather than required. Each `internal.load` runs this function.
-pub(crate) const LOAD_FUNCTION: &str = "run";
-
 #[derive(Debug, Clone)]
 pub(crate) enum Exports {
     /// Pairs of export name and declared name, in the order of the assignments.
@@ -48,6 +45,8 @@ pub(crate) enum Cycle {
     None,
     UsedByFunctions,
     UsedWhileLoading,
+    /// The other files are not known. The assignments stay for `require`, beside the declarations for `import`.
+    Unknown,
 }
 
 /// Rewrites the exports of a file.
@@ -58,10 +57,13 @@ pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports),
         names: Vec::new(),
         edits: Vec::new(),
         seen: HashSet::new(),
+        keeps_object: cycle == Cycle::Unknown,
     };
 
     let (edits, exports) = match rewriter.declare_all(&source.program.body, cycle) {
         Some(()) => (rewriter.edits, Exports::Declared(rewriter.names)),
+        // `exports` is then `module.exports`, unless the file assigns to one of them.
+        None if cycle == Cycle::Unknown && !replaces_object(&scopes) => (Vec::new(), Exports::Object),
         None => {
             let edit = object_declaration(&source, &scopes, cycle);
             (edit.into_iter().collect(), Exports::Object)
@@ -74,32 +76,18 @@ pub(crate) fn rewrite(source: Source, cycle: Cycle) -> Result<(Source, Exports),
     Ok((source.edited(edits)?, exports))
 }
 
+fn replaces_object(scopes: &Scopes<'_>) -> bool {
+    scopes.globals.contains_key("module") || scopes.assigned_globals().any(|name| name == "exports")
+}
+
 /// Returns an edit that adds an early use of `module`, which tells `js::require` to ignore the file's functions.
 fn object_declaration(source: &Source, scopes: &Scopes<'_>, cycle: Cycle) -> Option<Edit> {
-    let is_needed = scopes.globals.contains_key("exports") || cycle != Cycle::None;
+    let is_needed = scopes.globals.contains_key("exports") || !matches!(cycle, Cycle::None | Cycle::Unknown);
     let first = source.program.body.first().filter(|_| is_needed)?;
 
     let is_declared = scopes.bindings_named("exports").any(|binding| binding.function == FILE);
     let declaration = if is_declared { "" } else { "var exports = " };
     Some((at(first.span.start), format!("{declaration}module.exports; ")))
-}
-
-/// Makes a file the body of its [`LOAD_FUNCTION`], which returns the value of the last statement.
-pub(crate) fn as_function(source: &Source) -> Result<Source, TranslateError> {
-    // Parse again, because `Source` has removed the wrapper function, and we need its result.
-    let body = crate::parser::parse(&source.text)
-        .map(|program| program.body)
-        .unwrap_or_default();
-
-    let start = body.first().map_or(source.text.len(), |first| first.span.start);
-    let mut edits = vec![(at(start), format!("exports.{LOAD_FUNCTION} = function () {{ "))];
-    if let Some(last) = body.iter().rfind(|stmt| !stmt.is_empty())
-        && matches!(last.kind, StmtKind::Expr(_))
-    {
-        edits.push((at(last.span.start), "return ".to_owned()));
-    }
-    edits.push((at(source.text.len()), "\n};".to_owned()));
-    source.edited(edits)
 }
 
 /// The empty span for an insertion at an offset.
@@ -117,6 +105,8 @@ struct Rewriter<'a> {
     edits: Vec<Edit>,
     /// Offsets of the uses of `exports` and `module` that have been rewritten.
     seen: HashSet<usize>,
+    /// Whether the file still fills `module.exports`.
+    keeps_object: bool,
 }
 
 impl<'a> Rewriter<'a> {
@@ -127,7 +117,7 @@ impl<'a> Rewriter<'a> {
             return None;
         }
 
-        let is_in_cycle = cycle != Cycle::None;
+        let is_in_cycle = cycle == Cycle::UsedByFunctions;
         let mut functions = HashSet::new();
         let mut may_have_returned = false;
         for stmt in body {
@@ -160,6 +150,9 @@ impl<'a> Rewriter<'a> {
                 .filter(|(_, value)| self.scopes.function_in(value).is_some());
             functions.extend(declared_functions.map(|(name, _)| *name));
             self.declare(stmt, &members)?;
+            if self.keeps_object {
+                self.assign(&members, self.is_exports(target))?;
+            }
         }
 
         self.rename_reads(&functions)?;
@@ -209,6 +202,16 @@ impl<'a> Rewriter<'a> {
         Some(())
     }
 
+    /// Repeats the assignment that [`Self::declare`] has just replaced, with the declared names as its values.
+    fn assign(&mut self, members: &[(&str, &Expr)], replaces_object: bool) -> Option<()> {
+        let mut statements = String::from(if replaces_object { " module.exports = {};" } else { "" });
+        for (name, _) in members {
+            statements += &format!(" module.exports.{name} = {};", self.local_of(name)?);
+        }
+        self.edits.last_mut()?.1 += &statements;
+        Some(())
+    }
+
     /// `exports.f` becomes `f`. `None` if the file uses `exports` or `module` in any other way.
     fn rename_reads(&mut self, functions: &HashSet<&str>) -> Option<()> {
         let uses = ["exports", "module"]
@@ -233,7 +236,9 @@ impl<'a> Rewriter<'a> {
             if !self.is_exports(object) || self.scopes.is_written(read) || is_hidden || reference.function == FILE {
                 return None;
             }
-            self.edits.push((read.span, local));
+            if !self.keeps_object {
+                self.edits.push((read.span, local));
+            }
         }
 
         Some(())

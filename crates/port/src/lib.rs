@@ -1,18 +1,21 @@
-//! Translates arangosh JavaScript into Rhai. Start with [`translate`].
+//! Translates arangosh JavaScript into Rhai. [`translate_text`] is for running, and [`translate`] for `port`.
 //!
-//! A file passes through these steps:
+//! `unit` takes a text through these steps:
 //!
-//! 1. `parser` reads it into the tree of `syntax`; `project` follows its `requires` to the other files.
+//! 1. `parser` reads it into the tree of `syntax`.
 //!    `origins` records the source of each function; `function_text` does so for scripts that are written to files.
-//!    `entry` prepares code that is typed and not read from a file.
-//!    `shared_scope` lets a script and the files that it loads see each other's names.
+//!    `entry` gives a text its value and the variables of its session, and `eval` the variables around a call.
 //! 2. `wrapper`, `specs`, `exports` and `suites` give the file the shape that Rhai needs: top-level declarations.
 //! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
 //!    tells what other modules offer, those of arangosh included.
 //! 4. `emit` builds the tree of `rhai`, which prints it.
+//!
+//! For running, no other file is read. `port` has to write the other files as well, so `project` follows the `requires`
+//! to them, and links them with imports, which read better.
 
 mod emit;
 mod entry;
+mod eval;
 mod exports;
 mod function_text;
 mod interface;
@@ -27,7 +30,6 @@ mod project;
 mod requires;
 mod rhai;
 mod scopes;
-mod shared_scope;
 mod source;
 mod specs;
 mod suites;
@@ -35,53 +37,30 @@ mod syntax;
 #[cfg(test)]
 mod tests;
 mod types;
+mod unit;
 mod walk;
 mod wrapper;
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
-use agencysh_runtime::script::translation::FunctionOrigin;
-
+use agencysh_runtime::script::lookup::{Files, Lookup, Search};
+use agencysh_runtime::script::translation::{Form, FunctionOrigin};
 pub use entry::split_entries;
 
 /// A line of a file, counted from 1.
 pub type Line = usize;
 
-/// Access to the source files.
-pub trait Files: Sync {
-    /// Returns the text of a file.
-    ///
-    /// # Errors
-    /// The file cannot be read, or reading it is not permitted.
-    fn read(&self, file: &Path) -> io::Result<String>;
-
-    /// Returns whether a path is a regular file.
-    fn is_file(&self, path: &Path) -> bool;
-
-    /// Returns the regular files directly in a directory.
-    fn list(&self, folder: &Path) -> Vec<PathBuf>;
-}
-
-/// Where modules are found, besides the directory of the file that requires them.
-#[derive(Debug, Clone)]
-pub struct Search {
-    /// The directories for names such as `@arangodb/testutils/helper`.
-    pub module_path: Vec<PathBuf>,
-    /// arangosh's working directory, as an absolute path. All relative paths are relative to it.
-    pub working_dir: PathBuf,
-    /// Whether the scripts are written to files, and so have to work without their JavaScript.
-    pub is_standalone: bool,
-}
-
-/// JavaScript that is not in a file, such as a REPL input.
+/// JavaScript that is about to run.
 #[derive(Debug, Clone, Copy)]
-pub struct Entry<'a> {
-    /// Its name in errors, such as `<stdin>`.
+pub struct Text<'a> {
+    /// Its path, or a name such as `<stdin>`.
     pub name: &'a str,
-    /// The code. Its paths are relative to the working directory.
-    pub text: &'a str,
+    /// The code.
+    pub source: &'a str,
+    /// How it is run.
+    pub form: &'a Form,
     /// The session that the entry continues, if any. The entry's variables and functions then become session variables.
     pub session: Option<&'a SessionNames>,
 }
@@ -95,6 +74,8 @@ pub struct SessionNames {
     pub constants: Vec<String>,
     /// The variables that hold a Rhai array or map.
     pub rhai_data: Vec<String>,
+    /// The members of the global object, such as the variables of a loaded file.
+    pub globals: Vec<String>,
     /// Its functions.
     pub functions: Vec<String>,
     /// The namespaces and aliases that an import must not hide.
@@ -159,13 +140,15 @@ const STACK_BYTES: usize = 256 << 20;
 
 /// Translates the root files first, then all files that they require or load. Each file is translated once.
 pub fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
-    on_large_stack(|| project::translate(roots, None, search, files))
+    on_large_stack(|| project::translate(roots, search, files))
 }
 
-/// Translates an entry, then all files that it requires or loads. The entry's script returns the value of its last
-/// statement.
-pub fn translate_entry(entry: Entry<'_>, search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
-    on_large_stack(|| project::translate(&[entry.name.into()], Some(entry), search, files))
+/// Translates one text. `lookup` only tells which of its modules are missing, and which are ours.
+///
+/// # Errors
+/// The text is not JavaScript.
+pub fn translate_text(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
+    on_large_stack(|| unit::translate(text, lookup))
 }
 
 fn on_large_stack<T: Send>(translate: impl Fn() -> T + Send + Copy) -> T {
@@ -177,20 +160,4 @@ fn on_large_stack<T: Send>(translate: impl Fn() -> T + Send + Copy) -> T {
             Err(_) => translate(),
         }
     })
-}
-
-/// Returns the path of the script for a source: `x.rhai` for `x.js`, and `x.inc.rhai` for `x.inc`.
-pub fn script_path(source: &Path) -> PathBuf {
-    let mut path = without_js(source).into_os_string();
-    path.push(".rhai");
-    path.into()
-}
-
-fn without_js(source: &Path) -> PathBuf {
-    let is_js = source.extension().is_some_and(|extension| extension == "js");
-    if is_js {
-        source.with_extension("")
-    } else {
-        source.to_owned()
-    }
 }

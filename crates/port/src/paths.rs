@@ -3,7 +3,8 @@
 //! A variable that only stands for such a name is an *alias*, and has no translation of its own: after
 //! `const { time } = require('internal')`, `time` is `internal.time`.
 
-use agencysh_js::{Builtin, builtin, lodash_name};
+use agencysh_js::{Builtin, builtin, globals, lodash_name};
+use agencysh_runtime::script::lookup::ShellModule;
 
 use crate::interface::{Member, Module};
 use crate::requires::Required;
@@ -13,6 +14,9 @@ use crate::syntax::{Expr, ExprKind};
 /// Maximum length of a chain of aliases. The limit breaks cycles such as `var a = b, b = a`.
 const MAX_ALIASES: usize = 16;
 
+/// The built-in name of `internal.load`.
+pub(crate) const LOAD: &str = "SYS_LOAD";
+
 /// What a name or a chain of members refers to, if this is known at translation time.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Path {
@@ -21,8 +25,6 @@ pub(crate) enum Path {
     /// `global`
     Global,
     Require,
-    /// `internal.load`
-    Load,
     Module(Module),
     /// A member of a module, which the module may lack.
     Member(Module, String),
@@ -52,40 +54,40 @@ impl Path {
         }
     }
 
-    /// A global variable of JavaScript or arangosh.
-    pub(crate) fn global(name: &str) -> Option<Self> {
+    /// A global name of JavaScript or arangosh that scripts cannot replace.
+    pub(crate) fn constant(name: &str) -> Option<Self> {
         match name {
-            "global" | "GLOBAL" | "globalThis" => Some(Self::Global),
+            _ if globals::OWN_NAMES.contains(&name) => Some(Self::Global),
             "require" => Some(Self::Require),
-            "aql" | "arango" | "db" | "fs" | "internal" | "jsunity" | "process" => Self::library_module(name),
-            "instanceManager" | "theInstanceManager" => Self::library_module("instance_manager"),
             "ARGUMENTS" => Self::library_module("internal")?.member(name),
-            "NORMALIZE_STRING" | "SYS_IS_V8_BUILD" | "V8_TO_VPACK" | "VPACK_TO_V8" => {
-                Self::library_module("globals")?.member(name)
-            }
-            "_" => Some(Self::Builtin("lodash".to_owned())),
-            // These are not globals: a script has to `require` them.
-            "assertions" | "errors" | "lodash" | "underscore" => None,
-            _ => [name.to_owned(), format!("assertions.{name}")]
-                .into_iter()
-                .find(|path| builtin(path).is_some())
-                .map(Self::Builtin),
+            _ => Self::of_shell(globals::constant(name)?),
         }
     }
 
-    /// A module that arangosh has, by its name in `require`.
-    pub(crate) fn library(name: &str) -> Option<Self> {
-        let module = match name {
-            "console" | "lodash" | "underscore" => return Some(Self::Builtin(name.to_owned())),
-            "@arangodb" | "org/arangodb" => "arangodb",
-            "assert" | "chai" | "fs" | "internal" | "jsunity" | "mocha" | "path" | "process" | "semver" | "util" => {
-                name
-            }
-            _ => name
-                .strip_prefix("@arangodb/")
-                .or_else(|| name.strip_prefix("org/arangodb/"))?,
-        };
-        Self::library_module(&module.replace('-', "_"))
+    /// The value that a global name has before any script assigns to it.
+    pub(crate) fn global(name: &str) -> Option<Self> {
+        if let Some(module) = globals::initial_module(name) {
+            return Self::library_module(module);
+        }
+        Self::constant(name).or_else(|| {
+            let module = Module::library(globals::MODULE).filter(|module| module.member(name).is_some())?;
+            Self::Module(module).member(name)
+        })
+    }
+
+    fn of_shell(module: ShellModule) -> Option<Self> {
+        match module {
+            ShellModule::Library(path) => Self::library_module(&path),
+            ShellModule::Builtin(name) => Some(Self::Builtin(name)),
+        }
+    }
+
+    /// Returns whether the path has no translation.
+    pub(crate) fn is_missing(&self) -> bool {
+        match self {
+            Self::Member(module, name) => is_missing(module, name),
+            path => matches!(path, Self::Missing(_)),
+        }
     }
 
     fn library_module(name: &str) -> Option<Self> {
@@ -98,7 +100,6 @@ impl Path {
             Self::Builtin(path) if path == "underscore" => builtin_member("lodash", lodash_name(name)),
             Self::Builtin(path) => builtin_member(path, name),
             Self::Global => Self::global(name),
-            Self::Module(module) if name == "load" && module.path == "arangosh/internal" => Some(Self::Load),
             Self::Module(module) if name.starts_with("ERROR_") && module.path == "arangosh/arangodb" => {
                 builtin_member(&format!("errors.{name}"), "code")
             }
@@ -117,7 +118,7 @@ impl Path {
             },
             Self::Require => Some(Self::Missing(Missing::Builtin(format!("require.{name}")))),
             Self::Missing(_) => Some(self.clone()),
-            Self::Member(..) | Self::Load => None,
+            Self::Member(..) => None,
         }
     }
 
@@ -125,9 +126,7 @@ impl Path {
     fn is_constant(&self) -> bool {
         match self {
             Self::Builtin(path) => !matches!(builtin(path), Some(Builtin::Value)) || path.starts_with("errors."),
-            Self::Member(module, name) => {
-                matches!(module.member(name), Some(Member::Function(_))) || is_missing(module, name)
-            }
+            Self::Member(module, name) => matches!(module.member(name), Some(Member::Function(_))),
             _ => true,
         }
     }
@@ -183,13 +182,13 @@ impl Scopes<'_> {
         match &expr.kind {
             ExprKind::Name(name) => match self.binding_of(expr) {
                 Some(id) => self.alias_within(id, aliases.checked_sub(1)?),
-                None => Path::global(name),
+                None => self.global_path(name),
             },
             ExprKind::Call { callee, args, .. } if self.path_within(callee, aliases) == Some(Path::Require) => {
                 match (self.requires.get(&expr.span), args.as_slice()) {
                     (Some(Required::Module(module)), _) => Some(Path::Module(module.clone())),
                     (Some(Required::Missing(name)), _) => Some(Path::Missing(Missing::Module(name.clone()))),
-                    (None, [arg]) if let ExprKind::Str(name) = &arg.kind => Path::library(name),
+                    (None, [arg]) if let ExprKind::Str(name) = &arg.kind => Path::of_shell(ShellModule::named(name)?),
                     _ => None,
                 }
             }
@@ -199,17 +198,66 @@ impl Scopes<'_> {
 
     /// Returns the path of a member, unless some file assigns to it, which makes its value unknown.
     pub(crate) fn member_path(&self, object: &Path, name: &str) -> Option<Path> {
+        if *object == Path::Global {
+            return self.global_path(name);
+        }
         let member = object.member(name)?;
         (!self.assigned_members.contains(&member)).then_some(member)
     }
 
+    /// Returns the path of an undeclared name, unless its value is only known at run time.
+    pub(crate) fn global_path(&self, name: &str) -> Option<Path> {
+        if self.binds_late || self.known_globals.contains(name) {
+            Path::constant(name)
+        } else {
+            Path::global(name)
+        }
+    }
+
+    /// Returns whether the members of a module are read from its object, where other code may have replaced them.
+    /// Calls of jsunity and mocha always stay visible, because the test runner recognizes a suite by them.
+    pub(crate) fn is_bound_late(&self, module: &Module) -> bool {
+        self.binds_late && !["jsunity", "mocha"].contains(&module.name())
+    }
+
+    /// The members of modules that this file assigns to.
+    pub(crate) fn own_assigned_members(&self) -> Vec<Path> {
+        let written = self.written_members.iter().filter_map(|target| target.member());
+        let members = written.filter_map(|(object, name)| match self.path(object)? {
+            module @ Path::Module(_) => module.member(name),
+            _ => None,
+        });
+        members.filter(|member| matches!(member, Path::Member(..))).collect()
+    }
+
+    /// The global variables that this file assigns to, by their name or as `global.NAME`.
+    pub(crate) fn own_assigned_globals(&self) -> Vec<String> {
+        let written = self.written_members.iter().filter_map(|target| target.member());
+        let members = written.filter(|(object, _)| self.path(object) == Some(Path::Global));
+        members
+            .map(|(_, name)| name.to_owned())
+            .chain(self.assigned_globals())
+            .collect()
+    }
+
+    /// The path from which a constant has its value, even if the constant is no alias.
+    pub(crate) fn initial_path(&self, id: BindingId) -> Option<Path> {
+        self.initial_path_within(id, MAX_ALIASES)
+    }
+
     fn alias_within(&self, id: BindingId, aliases: usize) -> Option<Path> {
+        let path = self.initial_path_within(id, aliases)?;
+        let may_be_replaced = matches!(&path, Path::Member(module, _) if self.is_bound_late(module));
+        (path.is_missing() || path.is_constant() && !may_be_replaced).then_some(path)
+    }
+
+    fn initial_path_within(&self, id: BindingId, aliases: usize) -> Option<Path> {
         let binding = &self.bindings[id];
         if !binding.is_constant() || binding.kind == BindingKind::Param || self.is_exported(id) {
             return None;
         }
 
-        let path = match binding.sources[0] {
+        Some(match binding.sources[0] {
             Source::Value(value) => self.path_within(value, aliases)?,
             Source::Part(value) => {
                 let whole = self.path_within(value, aliases)?;
@@ -219,7 +267,6 @@ impl Scopes<'_> {
                     .try_fold(whole, |path, key| self.member_path(&path, key))?
             }
             _ => return None,
-        };
-        path.is_constant().then_some(path)
+        })
     }
 }

@@ -31,9 +31,10 @@ pub(crate) struct Plan {
     pub(crate) functions: HashMap<BindingId, BTreeSet<usize>>,
     /// Variables that become constants of the file.
     pub(crate) constants: HashSet<BindingId>,
-    /// Variables that become members of the object `state_name`.
+    /// Variables that become members of the object `state_name`, or of `shared_name` if other files share them.
     pub(crate) state: BTreeSet<BindingId>,
     pub(crate) state_name: String,
+    pub(crate) shared_name: String,
     /// The variable in which closures find the `this` of the function around them.
     pub(crate) this_name: String,
     /// The name in Rhai of each binding.
@@ -59,7 +60,7 @@ impl Plan {
             let is_constant = scopes.is_top_level(id) && binding.is_constant();
             if is_constant && (binding.is_captured() || scopes.is_exported(id) || is_literal(scopes, id)) {
                 plan.constants.insert(id);
-            } else if plan.is_used_by_fn(scopes, id) {
+            } else if scopes.shared.contains(&id) || plan.is_used_by_fn(scopes, id) {
                 plan.state.insert(id);
             }
         }
@@ -151,6 +152,7 @@ impl Plan {
         }
 
         self.state_name = self.unused_name("state");
+        self.shared_name = self.unused_name("globals");
         self.this_name = self.unused_name("self");
     }
 

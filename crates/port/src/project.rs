@@ -1,62 +1,50 @@
-//! Translates files together with all that they need.
+//! Translates files for `port`, together with all that they need.
+//!
+//! These files are linked with imports, and keep their variables to themselves, unless one of them needs more.
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use crate::emit::{self, Analysis};
-use crate::exports::{self, Cycle, Exports};
+use agencysh_runtime::script::lookup::{Files, Lookup, Search, normalized};
+use agencysh_runtime::script::translation::Form;
+
+use crate::exports::Cycle;
 use crate::interface::{Interface, Module};
 use crate::paths::Path;
 use crate::plan::Plan;
-use crate::requires::{Finder, Request, Required, Target, normalized};
+use crate::requires::{self, Request, Required, Target};
 use crate::scopes::Scopes;
-use crate::shared_scope::SharedScope;
 use crate::source::Source;
-use crate::suites::{self, Suite};
-use crate::types::Types;
-use crate::{Entry, Files, Finding, Search, TranslateError, TranslatedFile, Translation, entry, specs};
+use crate::unit::{self, Unit};
+use crate::{Finding, TranslateError, TranslatedFile, Translation};
 
 type FileId = usize;
 
-/// The position of an [`Entry`], which takes the place of the first root.
-const ENTRY: FileId = 0;
-
-pub(crate) fn translate(
-    roots: &[PathBuf],
-    entry: Option<Entry<'_>>,
-    search: &Search,
-    files: &dyn Files,
-) -> Vec<TranslatedFile> {
+pub(crate) fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
     let finder = Finder { search, files };
     let mut graph = Graph::default();
     for root in roots {
         graph.add(normalized(&search.working_dir.join(root)));
     }
     let root_count = graph.paths.len();
-    let sources = graph.discover(&finder, entry);
+    let sources = graph.discover(&finder);
 
     let lines: Vec<usize> = sources
         .iter()
         .map(|source| source.as_ref().map_or(0, |source| source.text.lines().count()))
         .collect();
-    let mut assigned_globals = HashSet::new();
-    let shared_scopes: Vec<_> = (0..sources.len()).map(|id| graph.shared_scope(id, &sources)).collect();
     let units = sources
         .into_iter()
         .enumerate()
-        .map(|(id, source)| match &shared_scopes[id] {
-            Some(shared) => Unit::new(shared.publish(source?, &mut assigned_globals)?, id, &graph),
-            None => Unit::new(source?, id, &graph),
-        })
+        .map(|(id, source)| LinkedUnit::new(source?, id, &graph))
         .collect();
     let mut project = Project {
         finder,
-        entry,
         graph,
         units,
         assigned_members: Vec::new(),
-        assigned_globals,
+        known_globals: HashSet::new(),
     };
     project.find_assignments();
 
@@ -75,6 +63,23 @@ pub(crate) fn translate(
             result: unit.map(|_| translation.expect("each unit has a translation")),
         })
         .collect()
+}
+
+struct Finder<'a> {
+    search: &'a Search,
+    files: &'a dyn Files,
+}
+
+impl Finder<'_> {
+    fn requests<'a>(&self, file: &FilePath, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
+        let lookup = Lookup {
+            search: self.search,
+            files: self.files,
+            folder: file.parent().unwrap_or(file),
+            is_rhai: false,
+        };
+        requires::requests(&lookup, scopes)
+    }
 }
 
 /// The dependencies between the files.
@@ -98,22 +103,11 @@ impl Graph {
     }
 
     /// Reads the files that have been added, and adds their dependencies.
-    fn discover(&mut self, finder: &Finder<'_>, entry: Option<Entry<'_>>) -> Vec<Result<Source, TranslateError>> {
+    fn discover(&mut self, finder: &Finder<'_>) -> Vec<Result<Source, TranslateError>> {
         let mut sources = Vec::new();
         while let Some(path) = self.paths.get(sources.len()).cloned() {
-            let source = match entry.filter(|_| sources.len() == ENTRY) {
-                Some(entry) => entry::as_file(entry.text, entry.session),
-                None => {
-                    let text = finder.files.read(&path).map_err(TranslateError::Read);
-                    text.and_then(|text| Source::parse(&text))
-                }
-            };
-            let is_in_session = sources.len() == ENTRY && entry.is_some_and(|entry| entry.session.is_some());
-            let source = if finder.search.is_standalone || is_in_session {
-                source.map(Source::standalone)
-            } else {
-                source
-            };
+            let text = finder.files.read(&path).map_err(TranslateError::Read);
+            let source = text.and_then(|text| Source::parse(&text)).map(Source::standalone);
 
             let mut needs = Vec::new();
             if let Ok(source) = &source {
@@ -122,7 +116,7 @@ impl Graph {
                     let is_early = request.is_used_at_once(&scopes);
                     let files = match request.target {
                         Target::File { file, .. } => vec![file],
-                        Target::AnyOf(files) => files,
+                        Target::AtRunTime(files) => files,
                         _ => continue,
                     };
                     let ids: Vec<FileId> = files.into_iter().map(|file| self.add(file)).collect();
@@ -139,21 +133,14 @@ impl Graph {
         sources
     }
 
-    /// The global scope of a file that is loaded, or that loads others. A module has a scope of its own.
-    fn shared_scope(&self, id: FileId, sources: &[Result<Source, TranslateError>]) -> Option<SharedScope> {
-        let is_main = |id: &FileId| !self.needs.iter().flatten().any(|needed| needed == id);
-        let scripts: Vec<FileId> = if self.loaded.contains(&id) {
-            (0..sources.len()).filter(|script| self.reaches(*script, id)).collect()
+    fn form(&self, id: FileId) -> Form {
+        if self.loaded.contains(&id) {
+            Form::Script
+        } else if self.needs.iter().any(|needs| needs.contains(&id)) {
+            Form::Module
         } else {
-            Some(id).filter(is_main).into_iter().collect()
-        };
-
-        let loaded = self
-            .loaded
-            .iter()
-            .filter(|loaded| scripts.iter().any(|script| self.reaches(*script, **loaded)));
-        let others: Vec<_> = loaded.chain(&scripts).filter(|other| **other != id).collect();
-        (!others.is_empty()).then(|| SharedScope::of(others.iter().filter_map(|other| sources[**other].as_ref().ok())))
+            Form::Main
+        }
     }
 
     fn cycle(&self, id: FileId) -> Cycle {
@@ -172,6 +159,10 @@ impl Graph {
 
     /// Returns whether `from` depends on `to`, directly or indirectly.
     fn reaches(&self, from: FileId, to: FileId) -> bool {
+        self.dependencies(from).contains(&to)
+    }
+
+    fn dependencies(&self, from: FileId) -> HashSet<FileId> {
         let mut seen = HashSet::new();
         let mut pending = self.needs[from].clone();
         while let Some(id) = pending.pop() {
@@ -179,114 +170,101 @@ impl Graph {
                 pending.extend(&self.needs[id]);
             }
         }
-        seen.contains(&to)
+        seen
     }
 }
 
-/// A file in the shape of a Rhai file.
-struct Unit {
-    source: Source,
-    exports: Exports,
-    suite: Option<Suite>,
+/// A file, with what the others have to know about it.
+struct LinkedUnit {
+    unit: Unit,
     /// `None` if others cannot import it.
     interface: Option<Arc<Interface>>,
     /// Names of the methods of its objects and classes.
     methods: HashSet<String>,
+    /// The global variables that it uses. A loaded file also uses those that it declares.
+    used_globals: HashSet<String>,
 }
 
-impl Unit {
+impl LinkedUnit {
     fn new(source: Source, id: FileId, graph: &Graph) -> Result<Self, TranslateError> {
-        let source = if graph.loaded.contains(&id) {
-            exports::as_function(&source)?
-        } else {
-            specs::complete(source, &graph.paths[id])?
-        };
-        let (mut source, exports) = exports::rewrite(source, graph.cycle(id))?;
-        // only the functions of the file that is run can be tests
-        let is_required = graph.needs.iter().any(|needs| needs.contains(&id));
-        let suite = if exports.is_module() || is_required {
-            None
-        } else {
-            suites::flatten(&mut source.program)
-        };
-
-        let scopes = Scopes::of(&source.program).with_exports(&exports);
-        let interface = Plan::of(&scopes, &exports, suite.as_ref())
-            .interface(&scopes, &exports)
+        let unit = Unit::new(source, graph.form(id), &graph.paths[id], graph.cycle(id))?;
+        let mut scopes = unit.scopes();
+        let interface = Plan::of(&scopes, &unit.exports, unit.suite.as_ref())
+            .interface(&scopes, &unit.exports)
             .map(Arc::new);
+
+        let (mut used_globals, _) = unit::members_of_global(&scopes);
+        unit.share_variables(&mut scopes, |_| true);
+        used_globals.extend(scopes.globals.keys().cloned().chain(scopes.shared_names()));
         let methods = scopes.methods;
 
         Ok(Self {
-            source,
-            exports,
-            suite,
+            unit,
             interface,
             methods,
+            used_globals,
         })
     }
 }
 
 struct Project<'a> {
     finder: Finder<'a>,
-    entry: Option<Entry<'a>>,
     graph: Graph,
-    units: Vec<Result<Unit, TranslateError>>,
-    /// Members of modules that any file assigns to.
+    units: Vec<Result<LinkedUnit, TranslateError>>,
+    /// Members of modules that one of the files assigns to, which an import would not see.
     assigned_members: Vec<Path>,
-    /// Undeclared variables that any file assigns to.
-    assigned_globals: HashSet<String>,
+    /// The global variables that one of the files creates. Other undeclared names are reported.
+    known_globals: HashSet<String>,
 }
 
 impl Project<'_> {
-    /// Collects the globals and module members that any file assigns to. Their values are unknown in every file.
     fn find_assignments(&mut self) {
         let mut members = Vec::new();
         let mut globals = HashSet::new();
-        for id in 0..self.units.len() {
-            let Some((_, scopes)) = self.scopes(id) else { continue };
-            globals.extend(scopes.assigned_globals());
-
-            for (object, name) in scopes.written_members.iter().filter_map(|target| target.member()) {
-                match scopes.path(object) {
-                    Some(Path::Global) => drop(globals.insert(name.to_owned())),
-                    Some(module @ Path::Module(_)) => {
-                        members.extend(module.member(name).filter(|member| matches!(member, Path::Member(..))));
-                    }
-                    _ => {}
-                }
-            }
+        for (_, scopes) in (0..self.units.len()).filter_map(|id| self.scopes(id)) {
+            members.extend(scopes.own_assigned_members());
+            globals.extend(scopes.shared_names().chain(scopes.own_assigned_globals()));
         }
 
         self.assigned_members = members;
-        self.assigned_globals.extend(globals);
+        self.known_globals = globals;
     }
 
     /// The scopes of a file, including what is known about the other files.
     fn scopes(&self, id: FileId) -> Option<(&Unit, Scopes<'_>)> {
-        let unit = self.units[id].as_ref().ok()?;
-        let mut scopes = Scopes::of(&unit.source.program).with_exports(&unit.exports);
-        if let Some(session) = self.entry.filter(|_| id == ENTRY).and_then(|entry| entry.session) {
-            scopes.join_session(session);
-        }
+        let unit = &self.units[id].as_ref().ok()?.unit;
+        let mut scopes = unit.scopes();
 
         let requests = self.finder.requests(&self.graph.paths[id], &scopes);
         let requires = requests
             .iter()
-            .map(|request| (request.call.span, self.required(id, request, &scopes)));
+            .filter_map(|request| Some((request.call.span, self.required(id, request, &scopes)?)));
         scopes.requires = requires.collect();
         scopes.assigned_members.clone_from(&self.assigned_members);
+        scopes.known_globals.clone_from(&self.known_globals);
 
         // objects from other files can have methods with the same names as built-in methods
-        let needed = self.graph.needs[id]
-            .iter()
-            .filter_map(|needed| self.units[*needed].as_ref().ok());
+        let needed = self.units_of(self.graph.needs[id].iter().copied());
         scopes
             .methods
-            .extend(needed.flat_map(|unit| unit.methods.iter().cloned()));
+            .extend(needed.iter().flat_map(|unit| unit.methods.iter().cloned()));
+
+        let loads_unknown_file = requests
+            .iter()
+            .any(|request| request.is_load && matches!(request.target, Target::AtRunTime(_)));
+        let shares_all = self.graph.loaded.contains(&id) || loads_unknown_file || unit::runs_texts(&scopes);
+        let others = self.units_of(self.graph.dependencies(id));
+        unit.share_variables(&mut scopes, |name| {
+            shares_all || others.iter().any(|other| other.used_globals.contains(name))
+        });
         Some((unit, scopes))
     }
 
-    fn required(&self, id: FileId, request: &Request<'_>, scopes: &Scopes<'_>) -> Required {
+    fn units_of(&self, ids: impl IntoIterator<Item = FileId>) -> Vec<&LinkedUnit> {
+        ids.into_iter().filter_map(|id| self.units[id].as_ref().ok()).collect()
+    }
+
+    fn required(&self, id: FileId, request: &Request<'_>, scopes: &Scopes<'_>) -> Option<Required> {
         let (interface, path) = match &request.target {
             Target::File { file, import_path } => (self.importable(id, file), import_path),
             Target::Script { file, import_path } => {
@@ -294,20 +272,21 @@ impl Project<'_> {
                 let interface = text.and_then(|text| Interface::of_script(&text));
                 (interface.map(Arc::new), import_path)
             }
-            Target::Library(module) => return Required::Module(module.clone()),
-            Target::AnyOf(_) => return Required::Computed,
-            Target::Unknown => return Required::Unknown,
-            Target::Missing(name) => return Required::Missing(name.clone()),
+            Target::Library(module) => return Some(Required::Module(module.clone())),
+            Target::AtRunTime(_) => return None,
+            Target::Missing(name) => return Some(Required::Missing(name.clone())),
         };
 
         // an import runs the module at once, so it can only stand where the `require` is certain to be reached
-        match interface.filter(|_| !request.is_load && request.is_top_level(scopes)) {
-            Some(interface) => Required::Module(Module {
-                path: path.clone(),
-                interface,
-            }),
-            None => Required::Object(path.clone()),
-        }
+        Some(
+            match interface.filter(|_| !request.is_load && request.is_top_level(scopes)) {
+                Some(interface) => Required::Module(Module {
+                    path: path.clone(),
+                    interface,
+                }),
+                None => Required::Object(path.clone()),
+            },
+        )
     }
 
     /// The interface of `file`, if `importer` can import it: imports must not form a cycle.
@@ -347,20 +326,6 @@ impl Project<'_> {
 
     fn translate(&self, id: FileId) -> Option<Translation> {
         let (unit, scopes) = self.scopes(id)?;
-        Some(emit::script(Analysis {
-            findings: [
-                self.enumerations(id, unit),
-                entry::renamed_variables(&unit.source, &scopes),
-            ]
-            .concat(),
-            source: &unit.source,
-            scopes: &scopes,
-            types: &Types::of(&scopes, unit.source.origins.is_none()),
-            plan: &Plan::of(&scopes, &unit.exports, unit.suite.as_ref()),
-            exports: &unit.exports,
-            suite: unit.suite.as_ref(),
-            has_value: self.entry.is_some() && id == ENTRY,
-            assigned_globals: &self.assigned_globals,
-        }))
+        Some(unit.emit(&scopes, self.enumerations(id, unit)))
     }
 }

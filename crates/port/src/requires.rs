@@ -1,30 +1,31 @@
 //! Resolves the arguments of `require` and `internal.load` to files.
 
-use std::path::{Component, Path as FilePath, PathBuf};
+use std::path::{Path as FilePath, PathBuf};
 
+use agencysh_runtime::script::lookup::{
+    Found, Lookup, ShellModule, has_extension, is_file_path, normalized, without_js,
+};
 use agencysh_runtime::script::stdlib;
 
 use crate::interface::Module;
 use crate::operator::BinaryOp;
-use crate::paths::Path;
+use crate::paths::{LOAD, Path};
 use crate::scopes::{Parent, Scopes};
 use crate::syntax::{Declarator, Expr, ExprKind, Part, Pattern};
-use crate::{Files, Search, script_path, without_js};
 
 /// Maximum number of variables through which a path is followed.
 const MAX_VARIABLES: usize = 16;
 
-/// How a call of `require` or `internal.load` is translated, unless it names a module of arangosh.
+/// Modules that every arangosh has. A `catch` must not hide that we lack one.
+const NATIVE_MODULES: [&str; 5] = ["assert", "events", "module", "util", "vm"];
+
+/// How a call of `require` or `internal.load` is translated, if its argument does not simply stay as it is.
 #[derive(Debug, Clone)]
 pub(crate) enum Required {
     /// An `import`.
     Module(Module),
-    /// `js::require` with this path.
+    /// `js::require` or `js::load` with this path.
     Object(String),
-    /// `js::require` with the argument unchanged. It points into a directory whose files have all been translated.
-    Computed,
-    /// `js::require` with the argument unchanged. Nothing is known about its value.
-    Unknown,
     Missing(String),
 }
 
@@ -47,17 +48,11 @@ pub(crate) enum Target {
         file: PathBuf,
         import_path: String,
     },
-    /// A module of arangosh, named by the path of its file.
+    /// A module of arangosh that is named by the path of its file, or our fallback for ArangoDB's test support.
     Library(Module),
-    /// One of these files; the name is computed.
-    AnyOf(Vec<PathBuf>),
-    Unknown,
+    /// A module that is found at run time. `port` writes these files, as the name may mean any of them.
+    AtRunTime(Vec<PathBuf>),
     Missing(String),
-}
-
-pub(crate) struct Finder<'a> {
-    pub(crate) search: &'a Search,
-    pub(crate) files: &'a dyn Files,
 }
 
 /// The beginning of a computed string, as far as constants determine it.
@@ -84,122 +79,90 @@ impl Prefix {
     }
 }
 
-impl Finder<'_> {
-    /// All requests of a file, except those for modules of arangosh.
-    pub(crate) fn requests<'a>(&self, file: &FilePath, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
-        let folder = file.parent().unwrap_or(file);
-        scopes
-            .all_calls()
-            .filter_map(|call| self.request(call, folder, scopes))
-            .collect()
-    }
+/// All requests of a file, except those for modules of arangosh.
+pub(crate) fn requests<'a>(lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
+    scopes
+        .all_calls()
+        .filter_map(|call| request(call, lookup, scopes))
+        .collect()
+}
 
-    fn request<'a>(&self, call: &'a Expr, folder: &FilePath, scopes: &Scopes<'a>) -> Option<Request<'a>> {
-        let ExprKind::Call { callee, args, .. } = &call.kind else {
-            return None;
-        };
-        let is_load = match scopes.path(callee)? {
-            Path::Require if scopes.path(call).is_none() => false,
-            Path::Load => true,
-            _ => return None,
-        };
+fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Option<Request<'a>> {
+    let ExprKind::Call { callee, args, .. } = &call.kind else {
+        return None;
+    };
+    let is_load = match scopes.path(callee)? {
+        Path::Require if scopes.path(call).is_none() => false,
+        Path::Builtin(name) if name == LOAD => true,
+        _ => return None,
+    };
 
-        let name = match args.as_slice() {
-            [name] => prefix(scopes, name, folder, MAX_VARIABLES),
-            _ => Prefix::unknown(),
-        };
-        let target = if !name.is_open {
-            self.named_target(&name.text, folder, is_load)
-        } else if is_load {
-            Target::Unknown
-        } else {
-            self.computed_target(&name.text, folder)
-        };
-        Some(Request { call, is_load, target })
-    }
+    let name = match args.as_slice() {
+        [name] => prefix(scopes, name, lookup.folder, MAX_VARIABLES),
+        _ => Prefix::unknown(),
+    };
+    let target = if !name.is_open {
+        named_target(&name.text, lookup, is_load)
+    } else if is_load {
+        Target::AtRunTime(Vec::new())
+    } else {
+        Target::AtRunTime(candidates(&name.text, lookup))
+    };
 
-    /// Resolves a name of which only a prefix is known. It may mean any source file in the first matching directory
-    /// that has source files.
-    fn computed_target(&self, beginning: &str, folder: &FilePath) -> Target {
-        let Some((known, _)) = beginning.rsplit_once('/') else {
-            return Target::Unknown;
-        };
+    // A script may try a module that is optional.
+    let is_tried = scopes.tried.iter().any(|block| block.contains(call.span.start));
+    let target = match target {
+        Target::Missing(name) if is_tried && !NATIVE_MODULES.contains(&name.as_str()) => Target::AtRunTime(Vec::new()),
+        target => target,
+    };
+    Some(Request { call, is_load, target })
+}
 
-        for base in self.bases(beginning, folder, false) {
-            let mut files = self.files.list(&normalized(&base.join(known)));
-            files.retain(|file| file.extension().is_some_and(|extension| extension == "js"));
-            files.sort();
-            if !files.is_empty() {
-                return Target::AnyOf(files);
-            }
+/// The files that a name may mean if only its beginning is known: those of the first matching directory that has any.
+fn candidates(beginning: &str, lookup: &Lookup<'_>) -> Vec<PathBuf> {
+    let Some((known, _)) = beginning.rsplit_once('/') else {
+        return Vec::new();
+    };
+
+    for base in lookup.module_bases(beginning) {
+        let mut files = lookup.files.list(&normalized(&base.join(known)));
+        files.retain(|file| has_extension(file, "js"));
+        files.sort();
+        if !files.is_empty() {
+            return files;
         }
-        Target::Unknown
     }
+    Vec::new()
+}
 
-    fn named_target(&self, name: &str, folder: &FilePath, is_load: bool) -> Target {
-        for base in self.bases(name, folder, is_load) {
-            let path = normalized(&base.join(name));
-            let is_by_name = !is_load && !is_file_path(name) && self.module_folders().any(|folder| folder == base);
-            let module_folder = is_by_name.then_some(&base);
-
-            if let Some(file) = self.source_at(&path) {
-                if let Some(module) = self.library_at(&file).filter(|_| !is_load) {
-                    return Target::Library(module);
-                }
-                return Target::File {
-                    import_path: import_path(&file, folder, module_folder),
-                    file,
-                };
-            }
-
-            let script = script_path(&path);
-            if self.files.is_file(&script) {
-                return Target::Script {
-                    import_path: import_path(&path, folder, module_folder),
-                    file: script,
-                };
-            }
+fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> Target {
+    let found = if is_load {
+        lookup.script(name).map(Found::File)
+    } else {
+        lookup.module(name)
+    };
+    let file = match found {
+        Some(Found::Shell(ShellModule::Library(path))) if let Some(module) = Module::library(&path) => {
+            return Target::Library(module);
         }
-        Target::Missing(name.to_owned())
-    }
+        Some(Found::File(file)) if !has_extension(&file, "json") => file,
+        Some(_) => return Target::AtRunTime(Vec::new()),
+        None => return Target::Missing(name.to_owned()),
+    };
 
-    /// Resolves a path to a JavaScript file, trying the path itself, then with `.js`, then its `index.js`.
-    fn source_at(&self, path: &FilePath) -> Option<PathBuf> {
-        let with_js = PathBuf::from(format!("{}.js", path.display()));
-        [path.to_owned(), with_js, path.join("index.js")]
-            .into_iter()
-            .find(|file| self.files.is_file(file) && file.extension().is_none_or(|extension| extension != "json"))
-    }
-
-    /// The standard library module that replaces a file on the module path.
-    fn library_at(&self, file: &FilePath) -> Option<Module> {
-        let file = without_js(file);
-        self.module_folders().find_map(
-            |folder| match Path::library(file.strip_prefix(folder).ok()?.to_str()?)? {
-                Path::Module(module) => Some(module),
-                _ => None,
-            },
-        )
-    }
-
-    fn module_folders(&self) -> impl Iterator<Item = PathBuf> {
-        self.search
-            .module_path
-            .iter()
-            .map(|folder| normalized(&self.search.working_dir.join(folder)))
-    }
-
-    /// The directories to which a name may be relative.
-    fn bases(&self, name: &str, folder: &FilePath, is_load: bool) -> Vec<PathBuf> {
-        let working_dir = &self.search.working_dir;
-        if !is_load && !is_file_path(name) {
-            return self.module_folders().chain([working_dir.clone()]).collect();
-        }
-
-        // arangosh runs a test as a script, whose paths are relative to the root of the source tree
-        let mut bases: Vec<PathBuf> = folder.ancestors().map(FilePath::to_owned).collect();
-        bases.insert(usize::from(!is_load).min(bases.len()), working_dir.clone());
-        bases
+    let is_by_name = !is_load && !is_file_path(name);
+    let folders = lookup
+        .search
+        .module_path
+        .iter()
+        .filter(|folder| is_by_name && file.starts_with(folder));
+    let module_folder = folders.max_by_key(|folder| folder.as_os_str().len());
+    if has_extension(&file, "rhai") {
+        let import_path = import_path(&file.with_extension(""), lookup.folder, module_folder);
+        Target::Script { file, import_path }
+    } else {
+        let import_path = import_path(&file, lookup.folder, module_folder);
+        Target::File { file, import_path }
     }
 }
 
@@ -270,10 +233,6 @@ impl<'a> Request<'a> {
     }
 }
 
-fn is_file_path(name: &str) -> bool {
-    name == "." || name == ".." || ["./", "../", "/"].iter().any(|start| name.starts_with(start))
-}
-
 /// The path of a file in an `import`: its name below `module_folder`, or relative to the importing `folder`.
 fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBuf>) -> String {
     let file = without_js(file);
@@ -285,7 +244,10 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
         return name.into_owned();
     }
 
+    // Only the directories are compared, because `shape.js` may stand beside a directory `shape`.
     let common = file
+        .parent()
+        .unwrap_or(&file)
         .components()
         .zip(folder.components())
         .take_while(|(ours, theirs)| ours == theirs)
@@ -294,19 +256,6 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
     let down: PathBuf = file.components().skip(common).collect();
     let up = if up.is_empty() { "./" } else { &up };
     format!("{up}{}", down.display())
-}
-
-/// Removes `.` and `..` from an absolute path, without access to the file system.
-pub(crate) fn normalized(path: &FilePath) -> PathBuf {
-    let mut parts = PathBuf::new();
-    for part in path.components() {
-        match part {
-            Component::CurDir => {}
-            Component::ParentDir => drop(parts.pop()),
-            other => parts.push(other),
-        }
-    }
-    parts
 }
 
 /// Evaluates a path as far as it consists of literals, constants, `__dirname` and functions that join paths.

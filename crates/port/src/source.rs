@@ -1,6 +1,7 @@
 //! A JavaScript file: its text with its syntax tree.
 
 use crate::origins::Origins;
+use crate::scopes::{BindingId, BindingKind, FILE, Scopes};
 use crate::syntax::{Program, Span};
 use crate::{Line, TranslateError, function_text, parser, wrapper};
 
@@ -9,6 +10,8 @@ pub(crate) struct Source {
     pub(crate) program: Program,
     /// `None` if the script has to work without its JavaScript, see [`Self::standalone`].
     pub(crate) origins: Option<Origins>,
+    /// The call of the function whose statements have moved to the top level.
+    pub(crate) wrapper: Option<Span>,
     line_starts: Vec<usize>,
 }
 
@@ -24,11 +27,12 @@ impl Source {
         match parser::parse(&text) {
             Ok(mut program) => {
                 let origins = Some(Origins::of(&mut program, &text));
-                wrapper::unwrap(&mut program);
+                let wrapper = wrapper::unwrap(&mut program);
                 Ok(Self {
                     text,
                     program,
                     origins,
+                    wrapper,
                     line_starts,
                 })
             }
@@ -67,6 +71,13 @@ impl Source {
         } else {
             source.standalone()
         })
+    }
+
+    /// Returns whether a name belongs to the outermost scope of the text as it was written.
+    pub(crate) fn is_outermost(&self, scopes: &Scopes<'_>, id: BindingId) -> bool {
+        let binding = &scopes.bindings[id];
+        let is_of_file = scopes.is_top_level(id) || binding.function == FILE && binding.kind == BindingKind::Var;
+        is_of_file && self.wrapper.is_none_or(|wrapper| !wrapper.contains(binding.at))
     }
 
     pub(crate) fn of(&self, span: Span) -> &str {

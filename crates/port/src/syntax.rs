@@ -366,6 +366,14 @@ impl Expr {
         }
     }
 
+    /// The function of a call, with or without `new`.
+    pub(crate) fn callee(&self) -> Option<&Self> {
+        match &self.kind {
+            ExprKind::Call { callee, .. } | ExprKind::New { callee, .. } => Some(callee),
+            _ => None,
+        }
+    }
+
     pub(crate) fn is_spread(&self) -> bool {
         matches!(self.kind, ExprKind::Spread(_))
     }

@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::{Entry, Files, Search, SessionNames, TranslateError, TranslatedFile, Translation};
-use crate::{split_entries, translate, translate_entry};
+use agencysh_runtime::script::lookup::{Files, Lookup, Search};
+use agencysh_runtime::script::translation::Form;
+
+use crate::{SessionNames, Text, TranslateError, TranslatedFile, Translation};
+use crate::{split_entries, translate, translate_text};
 
 struct Tree(BTreeMap<PathBuf, String>);
 
@@ -37,8 +40,7 @@ fn translate_tree(files: &[(&str, &str)]) -> Vec<TranslatedFile> {
             .collect(),
     );
     let search = Search {
-        is_standalone: true,
-        module_path: vec!["modules".into()],
+        module_path: vec![root.join("modules")],
         working_dir: root.to_owned(),
     };
     translate(&[files[0].0.into()], &search, &tree)
@@ -131,7 +133,6 @@ fn all_files_that_a_root_needs_are_translated_once() {
 fn places_without_a_translation_are_reported_and_end_the_run() {
     for (source, construct) in [
         ("require('missing');", "the module missing"),
-        ("require(ARGUMENTS[0]);", "require(ARGUMENTS[0])"),
         ("require('fs').noSuchFunction();", "fs.noSuchFunction"),
         ("require('fs').exists('a', 'b');", "argument 2 of fs.exists"),
         ("db._create('c').noSuchMethod();", "collection.noSuchMethod"),
@@ -166,7 +167,13 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
             "{}",
             translation.text
         );
-        assert!(translation.text.contains("js::unsupported("), "{}", translation.text);
+        // Another file may yet declare a name.
+        let stop = if construct.starts_with("the name") {
+            "js::global_variable("
+        } else {
+            "js::unsupported("
+        };
+        assert!(translation.text.contains(stop), "{}", translation.text);
     }
 }
 
@@ -300,7 +307,6 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
         ..SessionNames::default()
     };
     let search = Search {
-        is_standalone: true,
         module_path: Vec::new(),
         working_dir: "/tree".into(),
     };
@@ -319,15 +325,21 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
             "var {a, b} = db.x",
             "let parts2 = db.x;\nlet a = parts2.a;\nlet b = parts2.b;",
         ),
-        ("fs.exists('a')", "import \"arangosh/fs\" as fs_;\n\nfs_::exists(\"a\")"),
+        ("fs.exists('a')", "js::require(\"arangosh/fs\").exists(\"a\")"),
     ] {
-        let entry = Entry {
+        let entry = Text {
             name: "<input>",
-            text,
+            source: text,
+            form: &Form::Entry,
             session: Some(&session),
         };
-        let translated = translate_entry(entry, &search, &Tree(BTreeMap::new())).remove(0);
-        assert_eq!(translated.result.unwrap().text.trim(), expected, "{text}");
+        let lookup = Lookup {
+            search: &search,
+            files: &Tree(BTreeMap::new()),
+            folder: &search.working_dir,
+            is_rhai: false,
+        };
+        assert_eq!(translate_text(entry, &lookup).unwrap().text.trim(), expected, "{text}");
     }
 }
 

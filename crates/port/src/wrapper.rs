@@ -3,44 +3,44 @@
 use std::collections::HashSet;
 
 use crate::scopes::{BindingKind, FILE, Scopes};
-use crate::syntax::{Body, Expr, ExprKind, Program, Stmt, StmtKind, has_return};
+use crate::syntax::{Body, ExprKind, Program, Span, Stmt, StmtKind, has_return};
 use crate::walk::Identifiers;
 
 /// Replaces the call by the statements of the function, so that its inner functions move to the top level.
-pub(crate) fn unwrap(program: &mut Program) {
+/// Returns the span of that call.
+pub(crate) fn unwrap(program: &mut Program) -> Option<Span> {
     let mut calls = program
         .body
         .iter()
         .enumerate()
         .filter_map(|(at, stmt)| Some((at, wrapped(stmt)?)));
     let (Some((at, body)), None) = (calls.next(), calls.next()) else {
-        return;
+        return None;
     };
 
     // a `return` would end the file
     let is_last = at + 1 == program.body.len();
-    if !is_last && body.iter().any(has_return) {
-        return;
+    if !is_last && (has_return(&program.body[at]) || body.iter().any(has_return)) {
+        return None;
     }
 
     // The function's variables move to the top level, so no other code there may use the same names.
     let others = [&program.body[..at], &program.body[at + 1..]].concat();
     let outer = Identifiers::of(&others).names;
-    if top_level_names(body).iter().any(|name| outer.contains(name)) {
-        return;
+    if !outer.is_empty() && top_level_names(body).iter().any(|name| outer.contains(name)) {
+        return None;
     }
 
     let body = body.to_vec();
-    program.body.splice(at..=at, body);
+    program.body.splice(at..=at, body).next().map(|call| call.span)
 }
 
 /// Returns the body of a function that `stmt` calls without arguments, if the unchanged body can replace the call.
 fn wrapped(stmt: &Stmt) -> Option<&[Stmt]> {
-    let StmtKind::Expr(Expr {
-        kind: ExprKind::Call { callee, args, .. },
-        ..
-    }) = &stmt.kind
-    else {
+    let (StmtKind::Expr(call) | StmtKind::Return(Some(call))) = &stmt.kind else {
+        return None;
+    };
+    let ExprKind::Call { callee, args, .. } = &call.kind else {
         return None;
     };
     let (function, keeps_this) = match (callee.member(), args.as_slice()) {

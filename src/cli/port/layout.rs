@@ -4,10 +4,9 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 use agencysh_os::atomic_file;
-use agencysh_port::script_path;
+use agencysh_runtime::script::lookup::{absolute_file, script_path, shortest_path};
 
 use super::error::PortError;
-use crate::host::{absolute_file, shortest_path};
 
 /// Decides where one run of `port` writes its scripts. Source paths are canonical.
 pub(super) struct Layout {

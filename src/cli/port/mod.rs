@@ -16,6 +16,7 @@ use std::time::SystemTime;
 
 use agencysh_os::atomic_file;
 use agencysh_port::{Finding, TranslatedFile, Translation};
+use agencysh_runtime::script::lookup::{CheckedFiles, absolute_file, shortest_path};
 use agencysh_syntax::index::ScriptIndex;
 use clap::Args;
 use error::PortError;
@@ -24,7 +25,7 @@ use layout::Layout;
 use super::project::{ModuleSettings, Project};
 use super::script_files::files_below;
 use super::{CommandResult, ExitCode, GlobalOptions, UsageError, options, output};
-use crate::host::{Host, HostBuilder, SourceFiles, absolute_file, read_script, shortest_path};
+use crate::host::{Host, HostBuilder, read_script};
 
 #[derive(Debug, Args)]
 pub(super) struct PortOptions {
@@ -143,7 +144,7 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
     for (settings, own_roots) in groups {
         let builder = settings.apply(builder.clone());
         let search = options::build(builder.clone())?.javascript_search();
-        let mut files = agencysh_port::translate(&own_roots, &search, &SourceFiles::new(&|_| Ok(())));
+        let mut files = agencysh_port::translate(&own_roots, &search, &CheckedFiles(|_: &Path| Ok(())));
 
         // a file that is a root of another batch gets the settings of its own project
         files.retain(|file| file.is_root || (!roots.contains(&file.source) && modules.insert(file.source.clone())));

@@ -2,7 +2,6 @@
 //!
 //! Rhai has priority: `7 / 2` is 3. An entry is JavaScript only if it cannot be meant as Rhai.
 
-use agencysh_port::Entry;
 use rhai::ParseErrorType;
 
 use super::tokens::{KEYWORDS, TokenKind, tokenize};
@@ -45,11 +44,9 @@ pub(super) fn language_of(session: &Session, text: &str) -> Language {
 /// # Errors
 /// It is not valid JavaScript.
 pub(super) fn translate(session: &Session, text: &str) -> Result<TranslatedEntry, HostError> {
-    session.host().translate_entry(Entry {
-        name: &session.next_input_name(),
-        text,
-        session: Some(&session.names()),
-    })
+    session
+        .host()
+        .translate_entry(&session.next_input_name(), text, &session.names())
 }
 
 /// Returns whether an entry continues on the next line.

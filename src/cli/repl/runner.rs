@@ -246,8 +246,9 @@ impl<'o> EntryRunner<'o> {
             Ok(translated) => translated,
             Err(error) => return self.finish(Err(error), show),
         };
-        if !translated.findings.is_empty() {
+        if !translated.script.findings.is_empty() {
             translated
+                .script
                 .findings
                 .iter()
                 .for_each(|finding| self.reporter.script_error(finding));

@@ -1,16 +1,12 @@
-let count = ();
-js::define_property(js::globals(), "count", #{ get: || count, set: |new_count| { count = new_count; } });
-js::define_property(js::globals(), "label", #{ get: || Fn("label") });
-js::define_property(js::globals(), "names", #{ get: || global::names });
-js::define_property(js::globals(), "prefix", #{ get: || global::prefix });
-const prefix = "shop";
-const names = js::list();
-count = 0;
+const globals = js::globals(["prefix", "names", "count", "label"]);
 
-fn label(n) {
-    global::prefix + js::text(n)
-}
+globals.label = |n| {
+    js::add(global::globals.prefix, n)
+};
+globals.prefix = "shop";
+globals.names = js::list();
+globals.count = 0;
 
-js::require("./lib/plug-in").run();
-js::invoke(js::globals().addName);
-js::print_line(count, names.join());
+js::load("./lib/plug-in");
+js::invoke(js::global_variable("addName"));
+js::print_line(globals.count, globals.names.join());

@@ -7,7 +7,7 @@ fn label(box) {
         print(tag);
     } else {
         js::set_member(js::globals(), "tag", `L${js::text(box.id)}`);
-        js::print_line(js::globals().tag);
+        js::print_line(js::global_variable("tag"));
     }
 }
 

@@ -69,6 +69,7 @@ pub(crate) static MANIFESTS: &[&ModuleManifest] = &[
     &crate::constructors::natives::RHAI_MANIFEST,
     &crate::date::natives::RHAI_MANIFEST,
     &crate::error::natives::RHAI_MANIFEST,
+    &crate::globals::natives::RHAI_MANIFEST,
     &crate::json::natives::RHAI_MANIFEST,
     &crate::lodash::aggregation::natives::RHAI_MANIFEST,
     &crate::lodash::arrays::natives::RHAI_MANIFEST,

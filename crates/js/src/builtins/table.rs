@@ -87,6 +87,8 @@ pub(super) const UNDERSCORE: &[(&str, &str)] = &[
 
 /// The path of each function, and its name in `js`.
 pub(super) const FUNCTIONS: &[(&str, &str)] = &[
+    ("SYS_LOAD", "load"),
+    ("eval", "evaluate"),
     ("Boolean", "truthy"),
     ("Number", "number"),
     ("String", "text"),

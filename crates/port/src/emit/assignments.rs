@@ -22,7 +22,7 @@ impl<'a> Emitter<'a> {
             // Skip `db = require('internal').db`, a common first line in scripts that do not declare their variables.
             Pattern::Name(name)
                 if self.variable_of(target).is_none()
-                    && Path::global(&name.text).is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
+                    && Path::constant(&name.text).is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
             _ => self.destructure_expr(target, value, Mode::Assign),
         }
     }
@@ -51,7 +51,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn assign_name(&mut self, name: &Name, value: rhai::Expr) {
         match self.scopes.binding_at(name.span.start) {
             Some(id) => self.push_assign(self.variable(id), value),
-            None if Path::global(&name.text).is_some() => self.reject_assignment(name.span),
+            None if Path::constant(&name.text).is_some() => self.reject_assignment(name.span),
             None => self.set(js("globals", []), rhai::Expr::string(&name.text), value),
         }
     }
@@ -156,8 +156,10 @@ impl<'a> Emitter<'a> {
 
         let (object, key) = match self.scopes.global_name(target) {
             // A session has declared all of its globals, so this reports a typo.
-            Some(_) if self.scopes.session.is_some() => return Some(self.operand(target)),
-            Some(name) if Path::global(name).is_none() => (js("globals", []), rhai::Expr::string(name)),
+            Some(name) if self.scopes.session.is_some() && !self.scopes.known_globals.contains(name) => {
+                return Some(self.operand(target));
+            }
+            Some(name) if Path::constant(name).is_none() => (js("globals", []), rhai::Expr::string(name)),
             _ => self.object_and_key(target)?,
         };
 

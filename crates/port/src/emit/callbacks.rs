@@ -104,7 +104,7 @@ impl<'a> Emitter<'a> {
                     optional: false,
                 },
                 [callback],
-            ) if name == "forEach" && !self.scopes.methods.contains(name) && self.scopes.path(callee).is_none() => {
+            ) if name == "forEach" && self.types.has_built_in(object, name) && self.scopes.path(callee).is_none() => {
                 (&**object, callback.function()?, false)
             }
             (_, [collection, callback])

@@ -4,6 +4,7 @@ use agencysh_js::{builtin, is_missing_method};
 
 use super::Emitter;
 use super::effects::is_listed;
+use crate::interface::Member;
 use crate::names::is_member_name;
 use crate::paths::Path;
 use crate::rhai::{self, Items, Link, js};
@@ -31,6 +32,15 @@ impl<'a> Emitter<'a> {
         }
         if let Some(path) = self.scopes.path(callee) {
             return self.path_call(&path, call, args);
+        }
+        if let Some(Path::Member(module, name)) = self
+            .scopes
+            .binding_of(callee)
+            .and_then(|id| self.scopes.initial_path(id))
+            && let Some(Member::Function(function)) = module.member(&name)
+            && !function.uses(args.len())
+        {
+            return self.surplus_arguments(call.span, &module, &name, function);
         }
         if let Some(name) = self.scopes.session_function(callee).filter(|_| !needs_list(args)) {
             return rhai::Expr::call(name, self.arguments(call, args));
@@ -174,7 +184,7 @@ impl<'a> Emitter<'a> {
         }
 
         let args = self.operands(call, args);
-        let is_string = self.types.expr(object).is(Kinds::STRING) || !self.scopes.methods.contains(name);
+        let is_string = self.types.expr(object).is(Kinds::STRING) || self.types.has_built_in(object, name);
         match (name, args.len()) {
             ("split", 1 | 2) | ("trim", 0) | ("replace", 2) if is_string => js(name, args.after([receiver])),
             ("match", 1) if is_string => js("matches", args.after([receiver])),
@@ -227,12 +237,6 @@ impl<'a> Emitter<'a> {
             return Some(self.super_call(call, name, args));
         }
 
-        if let ("hasOwnProperty", [key]) = (name, args)
-            && let Some(answer) = self.has_global(object, key)
-        {
-            return Some(answer);
-        }
-
         // In `[].slice.call(arguments)`, the method has to be taken from the prototype.
         if let Some((owner, method)) = object.member()
             && matches!(owner.kind, ExprKind::Array(_))
@@ -255,7 +259,7 @@ impl<'a> Emitter<'a> {
             return Some(js("call_on", self.operands(call, rest).after(first)));
         }
 
-        if is_missing_method(name) && !self.scopes.methods.contains(name) {
+        if is_missing_method(name) && self.types.has_built_in(object, name) {
             return Some(self.unsupported(call.span, &format!("the method {name}"), "rewrite it with a loop"));
         }
         self.check_handle_call(call, object, name, args.len())

@@ -108,6 +108,10 @@ impl<'a> Emitter<'a> {
             return false;
         }
 
+        if self.scopes.shared.contains(&id) && self.scopes.calls_in(span).next().is_some() {
+            return true;
+        }
+
         // a write in another function happens here only if this code calls that function
         self.writes(id).any(|write| {
             span.contains(write.at) || write.function != binding.function && self.may_call_user_of(id, span)

@@ -31,9 +31,7 @@ impl<'a> Emitter<'a> {
             ExprKind::Binary(operator @ (BinaryOp::Lt | BinaryOp::Gt | BinaryOp::Le | BinaryOp::Ge), left, right) => {
                 self.comparison(*operator, left, right)
             }
-            ExprKind::Binary(BinaryOp::In, key, object) => self
-                .has_global(object, key)
-                .unwrap_or_else(|| self.operator_call("in_object", key, object)),
+            ExprKind::Binary(BinaryOp::In, key, object) => self.operator_call("in_object", key, object),
             ExprKind::Binary(BinaryOp::Instanceof, value, class) => {
                 js("instance_of", [self.operand(value), self.class_value(class)])
             }

@@ -1,5 +1,7 @@
 //! Declarations of variables and functions.
 
+use agencysh_runtime::script::translation::Form;
+
 use super::Emitter;
 use super::jumps::FrameKind;
 use super::patterns::Mode;
@@ -76,7 +78,11 @@ impl<'a> Emitter<'a> {
         let mut first: Vec<usize> = functions
             .iter()
             .enumerate()
-            .map(|(at, id)| if id.is_some() { body.len() } else { at })
+            .map(|(at, id)| match id {
+                Some(id) if self.scopes.shared.contains(id) => 0,
+                Some(_) => body.len(),
+                None => at,
+            })
             .collect();
 
         // a function may run as early as any statement that names it; that statement may itself declare a function, so
@@ -176,7 +182,12 @@ impl<'a> Emitter<'a> {
         }
         if self.plan.state.contains(&id) {
             let prefix = if self.is_in_function() { "global::" } else { "" };
-            return rhai::Expr::name(format!("{prefix}{}", self.plan.state_name)).member(&name);
+            let (object, member) = if self.scopes.shared.contains(&id) {
+                (&self.plan.shared_name, &self.scopes.bindings[id].name)
+            } else {
+                (&self.plan.state_name, &name)
+            };
+            return rhai::Expr::name(format!("{prefix}{object}")).member(member);
         }
 
         // a closure can capture a constant only after its declaration
@@ -294,17 +305,39 @@ impl<'a> Emitter<'a> {
     /// Returns whether a variable is initialized directly in the literal of the file's state object.
     fn starts_in_state(&self, id: BindingId) -> bool {
         let binding = &self.scopes.bindings[id];
-        let is_once = self.scopes.is_top_level(id) && binding.kind == BindingKind::Let;
+        let is_once =
+            self.scopes.is_top_level(id) && binding.kind == BindingKind::Let && !self.scopes.shared.contains(&id);
         match binding.sources[0] {
             Source::Value(value) => is_once && value.is_literal() && self.writes(id).all(|write| write.at > binding.at),
             source => is_once && matches!(source, Source::Uninitialized),
         }
     }
 
-    /// Declares the object that holds the variables shared by functions.
+    /// Declares the object that holds the variables shared with other files.
+    fn declare_shared(&mut self) {
+        if self.scopes.shared.is_empty() {
+            return;
+        }
+
+        let value = if matches!(self.form, Form::LocalEval(_)) {
+            js("outer_variables", [])
+        } else {
+            let names = self.scopes.shared_names().map(rhai::Expr::Str);
+            js("globals", [rhai::Expr::Array(names.collect())])
+        };
+        self.push(rhai::StmtKind::Declare {
+            keywords: "const",
+            name: self.plan.shared_name.clone(),
+            value,
+        });
+    }
+
+    /// Declares the objects that hold the variables shared by functions.
     pub(super) fn declare_state(&mut self) {
+        self.declare_shared();
+
         let mut members = Items::default();
-        for id in self.plan.state.iter().copied() {
+        for id in self.plan.state.difference(&self.scopes.shared).copied() {
             let value = match self.scopes.bindings[id].sources[0] {
                 Source::Value(value) if self.starts_in_state(id) => self.operand(value),
                 _ => rhai::Expr::Unit,

@@ -97,7 +97,7 @@ impl<'a> Emitter<'a> {
     pub(super) fn is_built_in_method(&self, callee: &Expr, names: &str) -> bool {
         callee
             .member()
-            .is_some_and(|(_, name)| is_listed(names, name) && !self.scopes.methods.contains(name))
+            .is_some_and(|(object, name)| is_listed(names, name) && self.types.has_built_in(object, name))
             && self.scopes.path(callee).is_none()
     }
 

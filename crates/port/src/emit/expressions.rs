@@ -1,5 +1,8 @@
 //! Expressions: names, members and optional chains.
 
+use agencysh_js::globals::may_be_predefined;
+use agencysh_runtime::script::translation::Form;
+
 use super::Emitter;
 use super::calls::MAX_ARGUMENTS;
 use super::conditions::is_nullish;
@@ -27,23 +30,9 @@ const RHAI_PROPERTIES: &str = "bits bytes ceiling chars floor fraction int is_an
 /// Maximum number of characters of the source in a report.
 const MAX_EXCERPT_CHARS: usize = 60;
 
-/// Globals of JavaScript, arangosh and mocha that look like a script's own variables.
-const LOWER_CASE_GLOBALS: &str = "after afterEach aqlQuery before beforeEach clear clearInterval clearTimeout describe \
-    escape eval exit fm help it more quit setInterval setTimeout testOptions tutorial unescape";
-
-/// Returns whether arangosh may define this global. If it does, a `catch` must not hide that we lack it.
-fn may_be_predefined(name: &str) -> bool {
-    !name.starts_with(char::is_lowercase)
-        || ["assert", "print", "start_", "stop_"]
-            .iter()
-            .any(|start| name.starts_with(start))
-        || is_listed(LOWER_CASE_GLOBALS, name)
-}
-
 /// What to do about a name that has neither a declaration nor a translation.
 fn advice_for_undeclared(name: &str) -> &'static str {
     match name {
-        "eval" => "write the code in place of the string, or read data with JSON.parse",
         "Promise" => "call the functions one after the other",
         "Atomics" | "FinalizationRegistry" | "Intl" | "Proxy" | "Reflect" | "WeakRef" | "WebAssembly" => {
             "it is built into JavaScript; rewrite the code without it"
@@ -164,7 +153,15 @@ impl<'a> Emitter<'a> {
             }
         }
 
-        js("current_module", []).member("exports")
+        match self.form {
+            Form::Script | Form::GlobalEval => js("globals", []),
+            Form::LocalEval(_) => self.unsupported(
+                Span::default(),
+                "this in the text of eval",
+                "put it into a variable first",
+            ),
+            _ => js("current_module", []).member("exports"),
+        }
     }
 
     fn name(&mut self, expr: &'a Expr, name: &str) -> rhai::Expr {
@@ -195,20 +192,26 @@ impl<'a> Emitter<'a> {
             Parent::Expr(user) if matches!(user.kind, ExprKind::Unary(UnaryOp::Typeof, _))
         );
 
+        let is_known = self.scopes.known_globals.contains(name) || Path::global(name).is_some();
+
         match name {
             _ if self.scopes.session_function(expr).is_some() => rhai::Expr::call("Fn", [rhai::Expr::string(name)]),
             "module" => js("current_module", []),
+            "exports" => js("current_module", []).member("exports"),
             "__dirname" => js("script_dir", []),
             "__filename" => js("script_file", []),
             "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
-            _ if PHASE_NAMES.contains(&name) && !self.assigned_globals.contains(name) => {
+            _ if PHASE_NAMES.contains(&name) && !is_known => {
                 rhai::Expr::call("test::in_phase", [rhai::Expr::string(name)])
             }
-            _ if is_asked_for || self.assigned_globals.contains(name) => js("globals", []).member(name),
-            _ if self.at.is_in_try && !may_be_predefined(name) => js("global_variable", [rhai::Expr::string(name)]),
+            _ if is_asked_for => js("globals", []).member(name),
             _ => {
-                self.out.undeclared_names.push(name.to_owned());
-                self.unsupported(expr.span, &format!("the name {name}"), advice_for_undeclared(name))
+                let is_tried = self.at.is_in_try && !may_be_predefined(name);
+                if !is_known && !is_tried && !self.scopes.meets_unknown_code {
+                    self.out.undeclared_names.push(name.to_owned());
+                    self.report(expr.span, &format!("the name {name}"), advice_for_undeclared(name));
+                }
+                js("global_variable", [rhai::Expr::string(name)])
             }
         }
     }

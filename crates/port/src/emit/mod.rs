@@ -37,7 +37,7 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
-use agencysh_runtime::script::translation::FunctionOrigin;
+use agencysh_runtime::script::translation::{Form, FunctionOrigin};
 use jumps::{Frame, Tail};
 
 use crate::exports::Exports;
@@ -60,10 +60,7 @@ pub(crate) struct Analysis<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) exports: &'a Exports,
     pub(crate) suite: Option<&'a Suite>,
-    /// Whether the caller uses the value that the file returns.
-    pub(crate) has_value: bool,
-    /// Undeclared variables that this or another file assigns to.
-    pub(crate) assigned_globals: &'a HashSet<String>,
+    pub(crate) form: &'a Form,
 }
 
 pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
@@ -75,9 +72,9 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         plan,
         exports,
         suite,
-        has_value,
-        assigned_globals,
+        form,
     } = analysis;
+    let has_value = !matches!(form, Form::Main | Form::Module);
     let mut emitter = Emitter {
         source,
         scopes,
@@ -85,7 +82,7 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         plan,
         exports,
         suite,
-        assigned_globals,
+        form,
         captured: vec![Cell::new(None); scopes.bindings.len()],
         out: Output::default(),
         at: Place::default(),
@@ -99,6 +96,10 @@ pub(crate) fn script(analysis: Analysis<'_>) -> Translation {
         this.heading();
         heading = this.out.block.len();
         this.convert_session_variables();
+        if *form == Form::Module && scopes.binds_late {
+            // From here on, `require` returns `module.exports` and not the functions of the file.
+            this.push_effect(js("current_module", []));
+        }
         this.statements(
             &source.program.body,
             if has_value { Tail::Function } else { Tail::File },
@@ -131,7 +132,7 @@ struct Emitter<'a> {
     plan: &'a Plan,
     exports: &'a Exports,
     suite: Option<&'a Suite>,
-    assigned_globals: &'a HashSet<String>,
+    form: &'a Form,
     /// Caches for each variable whether a closure captures it.
     captured: Vec<Cell<Option<bool>>>,
     out: Output,
@@ -284,7 +285,7 @@ impl Emitter<'_> {
         variables.any(|(_, binding)| is_near(binding.at) || binding.references.iter().any(|usage| is_near(usage.at)))
             || plan.has_function(name, None)
             || scopes.session.is_some_and(|session| session.variables.contains(name))
-            || [&plan.state_name, &plan.this_name].contains(&name)
+            || [&plan.state_name, &plan.shared_name, &plan.this_name].contains(&name)
             || self.at.temporaries.contains(name)
     }
 

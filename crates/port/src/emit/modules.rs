@@ -1,16 +1,16 @@
 //! Built-in JavaScript names, arangosh's modules and the user's modules.
 //!
 //! A call of a module's function becomes a plain Rhai call through an `import`. Anything that Rhai's modules cannot
-//! do uses the same module as an object, obtained with `js::require(path)`.
+//! do uses the same module as an object, obtained with `js::require(path)`. So does all code that runs together with
+//! JavaScript that the translator has not seen, because that may replace any member.
 
 use agencysh_js::{Builtin, builtin};
 
 use super::Emitter;
 use super::calls::{MAX_ARGUMENTS, needs_list};
-use crate::exports::LOAD_FUNCTION;
 use crate::interface::{Function, Member, Module};
 use crate::names::rhai_name;
-use crate::paths::{Missing, Path};
+use crate::paths::{LOAD, Missing, Path};
 use crate::requires::Required;
 use crate::rhai::{self, Block, Items, StmtKind, js};
 use crate::syntax::{Expr, ExprKind, Span};
@@ -115,10 +115,19 @@ impl<'a> Emitter<'a> {
                 }
             }
             Path::Global => js("globals", []),
-            Path::Require | Path::Load => {
-                self.unsupported(span, &format!("{} as a value", self.excerpt(span)), "call it")
-            }
+            Path::Require => rhai::Expr::Closure {
+                params: vec!["path".to_owned()],
+                body: Box::new(js("require", [rhai::Expr::name("path")])),
+            },
             Path::Module(module) => object_of(module),
+            Path::Member(module, name) if self.scopes.is_bound_late(module) => {
+                let value = object_of(module).member(name);
+                if path.is_missing() {
+                    value.binary("??", self.missing_member(span, module, name))
+                } else {
+                    value
+                }
+            }
             Path::Member(module, name) => match (module.member(name), &module.interface.other_members) {
                 (Some(Member::Value(variable)), _) => {
                     rhai::Expr::name(format!("{}::{variable}", self.alias_of(module)))
@@ -153,25 +162,11 @@ impl<'a> Emitter<'a> {
         self.unsupported(span, &format!("{}.{name}", module.name()), &advice)
     }
 
-    /// The result of `typeof` for a path that cannot be used as a value.
-    pub(super) fn type_of_path(&self, expr: &Expr) -> Option<rhai::Expr> {
-        matches!(self.scopes.path(expr)?, Path::Require | Path::Load).then(|| rhai::Expr::string("function"))
-    }
-
-    /// `global.hasOwnProperty("db")` for the globals that the translation knows.
-    pub(super) fn has_global(&self, object: &Expr, key: &Expr) -> Option<rhai::Expr> {
-        let ExprKind::Str(name) = &key.kind else { return None };
-        (self.scopes.path(object)? == Path::Global && Path::global(name).is_some()).then_some(rhai::Expr::Bool(true))
-    }
-
     pub(super) fn path_call(&mut self, path: &Path, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         let (module, name, function) = match path {
+            Path::Builtin(name) if name == LOAD => return self.file_call("load", call, args),
             Path::Builtin(name) => return self.builtin_call(name, call, args),
-            Path::Require => return self.require(call, args),
-            Path::Load => {
-                let file = self.require(call, args);
-                return self.method(file, LOAD_FUNCTION, Items::default(), false);
-            }
+            Path::Require => return self.file_call("require", call, args),
             Path::Module(module) => match &module.interface.call {
                 Some(function) => (module, &function.name, function),
                 None => return self.invoke(object_of(module), call, args),
@@ -179,7 +174,12 @@ impl<'a> Emitter<'a> {
             Path::Member(module, name) => match module.member(name) {
                 Some(Member::Function(function)) => (module, name, function),
                 None if module.interface.is_library => {
-                    return self.missing_member(call.span, module, name);
+                    let stop = self.missing_member(call.span, module, name);
+                    if !self.scopes.is_bound_late(module) {
+                        return stop;
+                    }
+                    let added = object_of(module).member(name).binary("??", stop);
+                    return js("apply", [added, object_of(module), self.argument_list(call, args)]);
                 }
                 _ => {
                     let function = self.path_value(path, call.span);
@@ -206,7 +206,8 @@ impl<'a> Emitter<'a> {
             return self.surplus_arguments(call.span, module, name, function);
         }
 
-        if function.has_rest && function.counts == [1] {
+        let is_direct = !self.scopes.is_bound_late(module);
+        if is_direct && function.has_rest && function.counts == [1] {
             let list = if spreads {
                 self.argument_list(call, args)
             } else {
@@ -216,7 +217,7 @@ impl<'a> Emitter<'a> {
         }
 
         let overload = function.counts.iter().filter(|count| **count >= args.len()).min();
-        if let Some(params) = overload.filter(|_| !spreads && !function.has_rest) {
+        if let Some(params) = overload.filter(|_| is_direct && !spreads && !function.has_rest) {
             let args = self.arguments(call, args).padded(*params);
             return self.module_call(module, function, args);
         }
@@ -246,18 +247,15 @@ impl<'a> Emitter<'a> {
         rhai::Expr::call(format!("{}::{}", self.alias_of(module), function.name), args)
     }
 
-    /// Translates a call of `require` that cannot become an `import`.
-    fn require(&mut self, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
+    /// Translates a call of `require` or `load` that does not become an `import`.
+    fn file_call(&mut self, function: &str, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         match (self.scopes.requires.get(&call.span), args) {
-            (Some(Required::Object(path)), _) => js("require", [rhai::Expr::string(path)]),
-            (Some(Required::Computed), [path]) => js("require", [self.operand(path)]),
+            (Some(Required::Object(path)), _) => js(function, [rhai::Expr::string(path)]),
             (Some(Required::Missing(name)), _) => {
                 self.path_value(&Path::Missing(Missing::Module(name.clone())), call.span)
             }
-            _ => {
-                let advice = "build the path from constants and __dirname, so that the file is translated, too";
-                self.unsupported(call.span, &self.excerpt(call.span), advice)
-            }
+            (_, [path]) if !path.is_spread() => js(function, [self.operand(path)]),
+            _ => self.unsupported(call.span, &self.excerpt(call.span), "give it one path"),
         }
     }
 

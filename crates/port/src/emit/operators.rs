@@ -28,9 +28,7 @@ impl<'a> Emitter<'a> {
             UnaryOp::Minus => js("negate", [self.operand(value)]),
             UnaryOp::Plus => js("number", [self.operand(value)]),
             UnaryOp::BitNot => js("bit_not", [self.operand(value)]),
-            UnaryOp::Typeof => self
-                .type_of_path(value)
-                .unwrap_or_else(|| js("typeof", [self.operand(value)])),
+            UnaryOp::Typeof => js("typeof", [self.operand(value)]),
             UnaryOp::Void => self.block_value(|this| {
                 this.effect(value);
                 rhai::Expr::Unit

@@ -141,8 +141,18 @@ pub(crate) struct Scopes<'a> {
     pub(crate) written_members: Vec<&'a Expr>,
     /// The calls of `require` and `internal.load` that refer to files.
     pub(crate) requires: HashMap<Span, Required>,
-    /// Members of modules that this or another file assigns to.
+    /// Members of modules that this file, or one that is ported with it, assigns to.
     pub(crate) assigned_members: Vec<Path>,
+    /// The global variables that are known to be assigned or declared.
+    pub(crate) known_globals: HashSet<String>,
+    /// The variables that are members of the global object, or of the caller of `eval`.
+    pub(crate) shared: BTreeSet<BindingId>,
+    /// Whether the file runs, or is run by, JavaScript that the translator has not seen.
+    pub(crate) meets_unknown_code: bool,
+    /// Whether any global variable or member of a module may have been replaced.
+    pub(crate) binds_late: bool,
+    /// The blocks of `try` that have a `catch`.
+    pub(crate) tried: Vec<Span>,
     /// The operands of `throw`.
     pub(crate) thrown: Vec<&'a Expr>,
     /// The statements of the file itself.
@@ -204,6 +214,26 @@ impl<'a> Scopes<'a> {
     pub(crate) fn is_top_level(&self, id: BindingId) -> bool {
         let binding = &self.bindings[id];
         binding.function == FILE && binding.block.end > self.statements.last().map_or(0, |last| last.span.end)
+    }
+
+    pub(crate) fn shared_names(&self) -> impl Iterator<Item = String> {
+        self.shared.iter().map(|id| self.bindings[*id].name.clone())
+    }
+
+    /// The part of the source in which a name is declared.
+    pub(crate) fn scope_of(&self, id: BindingId) -> Span {
+        let binding = &self.bindings[id];
+        if binding.kind != BindingKind::Var {
+            return binding.block;
+        }
+        let function = self.functions[binding.function].function;
+        function.map_or(
+            Span {
+                start: 0,
+                end: usize::MAX,
+            },
+            |function| function.span,
+        )
     }
 
     /// Returns whether `span` is a top-level statement, or part of a top-level declaration.

@@ -190,7 +190,7 @@ impl<'a> Types<'a> {
         let lodash = path.as_deref().and_then(|path| path.strip_prefix("lodash."));
         let (list, method, args) = match (lodash, callee.member(), args) {
             (Some(name), _, [list, args @ ..]) => (self.expr(list), name, args),
-            (_, Some((list, name)), _) if self.scopes.path(callee).is_none() && !self.scopes.methods.contains(name) => {
+            (_, Some((list, name)), _) if self.scopes.path(callee).is_none() && self.has_built_in(list, name) => {
                 (self.expr(list), name, args)
             }
             _ => return Type::any(),

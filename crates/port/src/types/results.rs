@@ -23,11 +23,25 @@ impl Types<'_> {
                 let handle = self.handle_without_own(object, name);
                 match handle.as_ref().and_then(|handle| handle.member(name)) {
                     Some(Member::Function(function)) => documented_type(function),
-                    _ => self.method(self.expr(object), name, args),
+                    _ => match self.expr(object) {
+                        receiver if self.may_be_foreign(receiver) => Type::any(),
+                        receiver => self.method(receiver, name, args),
+                    },
                 }
             }
             _ => Type::any(),
         }
+    }
+
+    /// Returns whether a method with the name of a built-in one is certain to be that one.
+    pub(crate) fn has_built_in(&self, object: &Expr, method: &str) -> bool {
+        !self.scopes.methods.contains(method)
+            && !(self.scopes.meets_unknown_code && self.may_be_foreign(self.expr(object)))
+    }
+
+    /// Returns whether a value may be an object of another file, which can have methods of any name.
+    fn may_be_foreign(&self, value: Type) -> bool {
+        self.scopes.meets_unknown_code && value.may_be(Kinds::OBJECT)
     }
 
     fn method(&self, object: Type, name: &str, args: &[Expr]) -> Type {

@@ -50,6 +50,8 @@ pub struct File {
     pub(super) number: usize,
     pub(super) name: ImmutableString,
     pub(super) translation: Option<Arc<TranslatedScript>>,
+    /// For a text of [`Linker::run_text`], the depth of calls at which it begins.
+    pub(super) text_level: Option<usize>,
     /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
     pub(super) library: Shared<Module>,
     /// The library in which calls are resolved, with the additions of [`hidden_methods`]. Those must not be in
@@ -156,6 +158,7 @@ impl File {
             number,
             name,
             translation,
+            text_level: None,
             searched_library: hidden_methods::restore(engine, ast, Shared::clone(&library))?,
             library,
             gateways,
@@ -278,6 +281,17 @@ impl File {
         result
     }
 
+    /// Drops the references to the gateways of all files. [`Self::frame`] sets them again.
+    pub(super) fn release_gateways(&self) {
+        let Environment { state, idle_frames, .. } = &mut *lock(&self.environment);
+        for global in state
+            .iter_mut()
+            .chain(idle_frames.iter_mut().map(|frame| &mut frame.global))
+        {
+            global.lib[1] = Shared::clone(&self.library);
+        }
+    }
+
     pub(super) fn clear_caches(&self) {
         lock(&self.environment).idle_frames.clear();
     }
@@ -398,6 +412,16 @@ impl File {
         }
 
         Shared::clone(self.exports.get_or_init(|| exports.into()))
+    }
+
+    /// Returns whether it is a text, which may have the name of a module or of an earlier text.
+    pub(super) fn is_text(&self) -> bool {
+        self.text_level.is_some()
+    }
+
+    /// Returns whether it is a module that has run to its end.
+    pub fn is_loaded(&self) -> bool {
+        self.exports.get().is_some()
     }
 
     pub(super) fn exports(&self) -> Option<Shared<Module>> {

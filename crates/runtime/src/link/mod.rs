@@ -51,6 +51,9 @@ const POINTER_TO: &str = "Fn$";
 /// The number of the running script among the files.
 const SCRIPT: usize = 0;
 
+/// The number of calls that a text counts as, because running it takes that much more of the native stack.
+const LEVELS_PER_TEXT: usize = 4;
+
 /// Name of the script's functions as a sub-module of the gateways.
 const SCRIPT_MODULE: &str = "script";
 
@@ -84,6 +87,9 @@ struct Files {
 
 impl Files {
     fn add_gateways(&mut self, file: &File) {
+        if file.gateways.is_empty() {
+            return;
+        }
         Arc::make_mut(&mut self.gateways).merge(&file.gateways);
         self.owners
             .extend(file.overloads.keys().map(|name| (name.clone(), file.number)));
@@ -120,7 +126,10 @@ impl Files {
 
     /// The file that was loaded last under the id of `exports`.
     fn module_with_id(&self, exports: &Module) -> Option<&Arc<File>> {
-        self.modules.iter().rev().find(|file| exports.id() == Some(&file.name))
+        self.modules
+            .iter()
+            .rev()
+            .find(|file| !file.is_text() && exports.id() == Some(&file.name))
     }
 
     fn all(&self) -> impl Iterator<Item = &Arc<File>> {
@@ -207,20 +216,13 @@ impl Linker {
             .modules
             .iter()
             .rev()
-            .find(|file| file.name == name)
+            .find(|file| !file.is_text() && file.name == name)
             .cloned()
     }
 
     /// Runs a module that [`Self::prepare`] has returned. Returns its exports, for [`Self::view`].
     pub fn load_module(&self, engine: &Engine, ast: &AST) -> EngineResult<Shared<Module>> {
-        let number = lock(&self.files).modules.len() + 1;
-        let file = Arc::new(File::new(engine, number, ast, self, false)?);
-        {
-            let mut files = lock(&self.files);
-            files.modules.push(Arc::clone(&file));
-            files.add_gateways(&file);
-            self.publish(&files);
-        }
+        let file = self.add_file(engine, ast, None)?;
 
         // no lock is held while the module runs: its imports load further ones
         let mut scope = Scope::new();
@@ -229,6 +231,50 @@ impl Linker {
         // as in Rhai, the imports of a module are its sub-modules
         let files = lock(&self.files);
         Ok(file.finish(scope, |import| files.module_with_id(import)?.exports()))
+    }
+
+    /// Runs a text that is neither the script nor a module, and returns its value. `prepare` gets it before that.
+    pub(crate) fn run_text(
+        &self,
+        call: &NativeCallContext,
+        ast: &AST,
+        prepare: impl FnOnce(&File),
+    ) -> EngineResult<Dynamic> {
+        let (engine, level) = (call.engine(), call.call_level() + LEVELS_PER_TEXT);
+        if level > engine.max_call_levels() {
+            return Err(EvalAltResult::ErrorStackOverflow(Position::NONE).into());
+        }
+        let file = self.add_file(engine, ast, Some(level))?;
+        prepare(&file);
+
+        let result = engine.eval_ast(&with_records(ast, &file, Imports::new()));
+
+        // Nothing can refer to a text without functions, so `eval` in a loop need not use up memory.
+        if file.gateways.is_empty() {
+            lock(&self.files).modules.pop_if(|last| Arc::ptr_eq(last, &file));
+        }
+        result.map(Dynamic::flatten)
+    }
+
+    /// The number that the next module or text gets.
+    pub(crate) fn next_number(&self) -> usize {
+        lock(&self.files).modules.len() + 1
+    }
+
+    fn add_file(&self, engine: &Engine, ast: &AST, text_level: Option<usize>) -> EngineResult<Arc<File>> {
+        let mut file = File::new(engine, self.next_number(), ast, self, false)?;
+        file.text_level = text_level;
+        let file = Arc::new(file);
+
+        let mut files = lock(&self.files);
+        files.modules.push(Arc::clone(&file));
+        // The idle frames refer to the present gateways, and would keep each version of them alive.
+        if !file.gateways.is_empty() {
+            files.all().for_each(|file| file.release_gateways());
+        }
+        files.add_gateways(&file);
+        self.publish(&files);
+        Ok(file)
     }
 
     /// Returns the exports of a module for an import, pruned to the levels of sub-modules that some file refers to.
@@ -321,6 +367,7 @@ impl Linker {
 
         let global = context.global_runtime_state_mut();
         global.constants = Some(Arc::new(rhai::Locked::new(constants.into_iter().collect())));
+        global.level = file.text_level.unwrap_or(global.level);
         global.extend(inherited.iter().cloned());
         global.lib.clear();
         global

@@ -13,6 +13,9 @@ use crate::script::stdlib;
 /// Maximum number of attempts to make the closure names of a file unique among all files.
 const MAX_ATTEMPTS: usize = 100;
 
+/// Number of those attempts that shift a closure by just one column, which keeps the columns in errors nearly right.
+const SINGLE_STEPS: usize = 2;
+
 /// The constructs of a script that matter for parsing and linking.
 #[derive(Default)]
 pub(crate) struct Usage {
@@ -94,16 +97,19 @@ impl Linker {
         // Rhai names a closure after its text and position. If another file has the same closure at the same position,
         // the only way to get distinct names is to shift one closure by a column.
         let mut shifted = text.to_owned();
-        for _ in 0..MAX_ATTEMPTS {
+        for attempt in 0..MAX_ATTEMPTS {
             let mut places = self.ambiguous_closures(&ast, name);
             if places.is_empty() {
                 break;
             }
 
+            // A text may have run thousands of times, so after a few columns, try one that depends on its number.
+            let columns = if attempt == SINGLE_STEPS { self.next_number() } else { 1 };
+
             // Insert from the end, so that a space does not shift the remaining positions.
             places.sort_unstable_by_key(|place| (place.line(), place.position()));
             for place in places.into_iter().rev() {
-                insert_blank(&mut shifted, place);
+                insert_blanks(&mut shifted, place, columns);
             }
             ast = self.with_renamed_pointers(|| parse(&shifted))?;
         }
@@ -138,7 +144,7 @@ impl Linker {
         let closures = closures.filter(|function| FnPtr::from(Shared::clone(function)).is_anonymous());
 
         let ambiguous = closures.filter(|closure| {
-            let mut others = files.all().filter(|file| file.name != name);
+            let mut others = files.all().filter(|file| file.is_text() || file.name != name);
             others.any(|file| {
                 file.library
                     .get_script_fn(&closure.name, closure.params.len())
@@ -149,12 +155,12 @@ impl Linker {
     }
 }
 
-fn insert_blank(text: &mut String, place: Position) {
+fn insert_blanks(text: &mut String, place: Position, count: usize) {
     let (Some(line), Some(column)) = (place.line(), place.position()) else {
         return;
     };
     let line_start: usize = text.split_inclusive('\n').take(line - 1).map(str::len).sum();
     if let Some((offset, _)) = text[line_start..].char_indices().nth(column - 1) {
-        text.insert(line_start + offset, ' ');
+        text.insert_str(line_start + offset, &" ".repeat(count));
     }
 }

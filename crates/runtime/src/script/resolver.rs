@@ -1,5 +1,6 @@
 //! Resolves imports: standard library, modules of the host, files beside the importing script, module directories.
 
+mod javascript;
 mod lazy;
 mod require;
 
@@ -14,17 +15,19 @@ use rhai::{
 };
 
 use super::engine::{self, ReplInput};
+use super::lookup::has_extension;
 use super::operands::Operands;
 use super::parser::Parser;
 use super::sources::Sources;
-use super::translation::{Translator, is_javascript};
+use super::translation::{Form, Translator, is_javascript};
 use super::{script_text, stdlib};
 use crate::link::Linker;
 use crate::{ErrorName, NativeContext, NativeError, lock, with_causes};
 
+pub use javascript::{execute, load};
 pub use lazy::add_library_functions;
 pub(super) use lazy::register_prelude;
-pub use require::require;
+pub use require::{Required, require};
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;
@@ -41,9 +44,9 @@ pub struct ModuleSearch {
     /// Called for each candidate file of a module, before the file is read.
     pub on_import: Option<ImportHook>,
     /// If set, JavaScript files can be imported as well.
-    pub translator: Option<Arc<dyn Translator>>,
-    /// Scripts that are JavaScript whatever their names are.
-    pub javascript_files: Vec<PathBuf>,
+    pub translator: Option<Translator>,
+    /// The working directory for the paths in JavaScript; by default that of the process.
+    pub working_dir: Option<PathBuf>,
 }
 
 /// The built-in namespaces with their names, for the imports that [`stdlib::imported_namespace`] allows.
@@ -171,7 +174,7 @@ impl Resolver {
     /// It is not found, or cannot be read.
     pub fn read_module(&self, importer: &str, path: &str) -> Result<(String, String), NativeError> {
         let module = self.locate(Some(importer), path)?;
-        let text = self.read(&module)?;
+        let text = self.read(&module, &Form::Module)?;
         Ok((module.name, text))
     }
 
@@ -195,7 +198,9 @@ impl Resolver {
         if module.name.starts_with(stdlib::SOURCE_PREFIX) || !seen.insert(module.id.clone()) {
             return Ok(());
         }
-        let Ok(text) = self.read(&module) else { return Ok(()) };
+        let Ok(text) = self.read(&module, &Form::Module) else {
+            return Ok(());
+        };
 
         let name = module.name.clone();
         lock(&self.loading).push(module);
@@ -275,37 +280,11 @@ impl Resolver {
         } else {
             format!("{path}.js")
         };
-        if importer.is_some_and(|importer| self.is_javascript(Path::new(importer))) {
+        if importer.is_some_and(|importer| is_javascript(Path::new(importer))) {
             vec![source, script]
         } else {
             vec![script, source]
         }
-    }
-
-    /// Translates a JavaScript file, which is either `script` or one of its modules. Returns `None` if the file is not
-    /// JavaScript or there is no translator.
-    ///
-    /// # Errors
-    /// The file cannot be read, or is not JavaScript.
-    pub fn translate(&self, file: &Path, script: Option<&Path>) -> Result<Option<String>, NativeError> {
-        let Some(translator) = self.search.translator.as_ref().filter(|_| self.is_javascript(file)) else {
-            return Ok(None);
-        };
-
-        let check = |dependency: &Path| {
-            if let Some(hook) = &self.search.on_import {
-                hook(file, dependency);
-            }
-            self.check_readable(dependency, script)
-        };
-        let translated = translator.translate(file, &check)?;
-        self.sources
-            .add_translation(&file.to_string_lossy(), Arc::clone(&translated));
-        Ok(Some(translated.text.clone()))
-    }
-
-    fn is_javascript(&self, file: &Path) -> bool {
-        is_javascript(file) || self.search.javascript_files.iter().any(|known| known == file)
     }
 
     /// Allows modules beside the running `script`, in module directories, and where the run has file access.
@@ -320,12 +299,12 @@ impl Resolver {
     }
 
     #[expect(clippy::disallowed_methods, reason = "`locate` has checked the file")]
-    fn read(&self, module: &ModuleSource) -> Result<String, NativeError> {
+    fn read(&self, module: &ModuleSource, form: &Form) -> Result<String, NativeError> {
         if let Some(text) = &module.text {
             return Ok(text.to_string());
         }
-        if let Some(text) = self.translate(&module.path, self.context.invocation().script.as_deref())? {
-            return Ok(text);
+        if !has_extension(&module.path, "rhai") {
+            return Ok(self.translate_file(&module.path, form)?.text.clone());
         }
         script_text::read(&module.path).map_err(|error| {
             NativeError::without_number(error.kind(), ErrorName::Error, with_causes(&error))
@@ -348,26 +327,31 @@ impl Resolver {
 
     /// Reads, parses and runs a module, and returns its exports.
     fn load(&self, engine: &Engine, module: &ModuleSource) -> Result<Shared<Module>, Box<EvalAltResult>> {
-        let name = &module.name;
         let text = self
-            .read(module)
+            .read(module, &Form::Module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
-        self.sources.add_text(name, &text);
-
-        // a module does not see the variables of the importing script
-        let parse = |text: &str| self.parse_to_run(&Scope::new(), text);
-        let ast = if name.starts_with(stdlib::SOURCE_PREFIX) {
-            parsed_once(name, || parse(&text))?
-        } else {
-            parse(&text)?
-        };
-        let ast = self.linker.prepare(ast, name, &text, parse)?;
-        self.sources.add_functions(name, &ast);
+        let ast = self.compile(&module.name, &text)?;
 
         lock(&self.loading).push(module.clone());
         let exports = self.linker.load_module(engine, &ast);
         lock(&self.loading).pop();
         exports
+    }
+
+    /// Parses a text other than the script of the run, and prepares it for the linker.
+    fn compile(&self, name: &str, text: &str) -> Result<AST, ParseError> {
+        self.sources.add_text(name, text);
+
+        // a module does not see the variables of the importing script
+        let parse = |text: &str| self.parse_to_run(&Scope::new(), text);
+        let ast = if name.starts_with(stdlib::SOURCE_PREFIX) {
+            parsed_once(name, || parse(text))?
+        } else {
+            parse(text)?
+        };
+        let ast = self.linker.prepare(ast, name, text, parse)?;
+        self.sources.add_functions(name, &ast);
+        Ok(ast)
     }
 
     /// Returns a module's exports. Loads the module first if it is new or has changed since its last import.

@@ -41,14 +41,14 @@ impl Sources {
         lock(&self.translations).insert(name.to_owned(), script);
     }
 
+    /// Returns the latest translation that has this name.
+    pub fn translation(&self, name: &str) -> Option<Arc<TranslatedScript>> {
+        lock(&self.translations).get(name).cloned()
+    }
+
     /// Returns whether the source called `name` was translated from JavaScript.
     pub fn is_translated(&self, name: &str) -> bool {
         lock(&self.translations).contains_key(name)
-    }
-
-    /// Returns the translation that was last recorded under `name`.
-    pub(crate) fn translation(&self, name: &str) -> Option<Arc<TranslatedScript>> {
-        lock(&self.translations).get(name).cloned()
     }
 
     /// Maps a location to the user's file: for a translated script, to the corresponding line of the JavaScript.

@@ -1,4 +1,4 @@
-//! JavaScript files that are translated when they are read.
+//! JavaScript that is translated when its text becomes known.
 
 use std::ops::Range;
 use std::path::Path;
@@ -6,19 +6,29 @@ use std::sync::Arc;
 
 use rhai::ScriptFuncDef;
 
-use super::error::Location;
+use super::error::{Location, ScriptError};
+use super::lookup::Lookup;
 use crate::NativeError;
 
-/// Decides whether a file that a translation depends on may be read.
-pub type ReadCheck<'a> = &'a (dyn Fn(&Path) -> Result<(), NativeError> + Sync);
+/// Translates a text, whose name in errors comes first. It reads no other file, but asks which modules exist. The host
+/// provides this function, as the translator depends on this crate.
+pub type Translator = fn(&str, &str, &Form, &Lookup<'_>) -> Result<TranslatedScript, NativeError>;
 
-/// Translates JavaScript files to Rhai. The host provides it, as the translator depends on this crate.
-pub trait Translator: Send + Sync {
-    /// Returns the translation of `file`. All other files that it reads have to pass `check`.
-    ///
-    /// # Errors
-    /// The file cannot be read, or is not JavaScript.
-    fn translate(&self, file: &Path, check: ReadCheck<'_>) -> Result<Arc<TranslatedScript>, NativeError>;
+/// How a text is run, which decides where its top-level names live, and whether it has a value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Form {
+    /// The script of a run. Its names are global, unless it is a test file or has exports.
+    Main,
+    /// As [`Self::Main`], for code that is typed or given on the command line. It has a value.
+    Entry,
+    /// The file of a `require`. Its names are its own.
+    Module,
+    /// The text of `load` or `executeScript`. Its names are global, and it has a value.
+    Script,
+    /// The text of an `eval` in the global scope. As [`Self::Script`], but `let`, `const` and `class` stay local.
+    GlobalEval,
+    /// The text of any other `eval`, which can use these variables of its caller. It has a value.
+    LocalEval(Vec<String>),
 }
 
 /// A script in memory, and the JavaScript that it was made from.
@@ -32,6 +42,10 @@ pub struct TranslatedScript {
     pub source_lines: Vec<usize>,
     /// The functions and classes of the JavaScript. The script refers to them by their index.
     pub functions: Vec<Arc<FunctionOrigin>>,
+    /// The form for which it was translated.
+    pub form: Form,
+    /// The places that have no translation.
+    pub findings: Vec<ScriptError>,
 }
 
 /// Begins the name of a closure's extra parameter, which `js::function` binds. The index of its origin follows.

@@ -1,11 +1,14 @@
-fn run() {
-    let addName = || {
-        let target = js::globals();
-        target.count = js::add(target.count, 1);
-        js::apply_method(js::globals().names, "push", [js::invoke(js::globals().label, js::globals().count)]);
-        ()
-    };
-    js::define_property(js::globals(), "addName", #{ get: || addName });
-    js::invoke(addName);
-    js::print_line(js::globals().prefix)
-}
+const globals = js::globals(["addName"]);
+
+globals.addName = || {
+    let target = js::globals();
+    target.count = js::add(target.count, 1);
+    js::apply_method(
+        js::global_variable("names"),
+        "push",
+        [js::invoke(js::global_variable("label"), js::global_variable("count"))]
+    );
+    ()
+};
+js::invoke(globals.addName);
+js::print_line(js::global_variable("prefix"))

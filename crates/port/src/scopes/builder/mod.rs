@@ -322,6 +322,7 @@ impl<'a> Walker<'a> {
             } => {
                 self.block_of(body, *body_span);
                 if let Some(handler) = handler {
+                    self.scopes.tried.push(*body_span);
                     self.open(handler.span);
                     if let Some(param) = &handler.param {
                         for name in param.names() {

@@ -1,31 +1,61 @@
-//! Loads modules for `js::require`: as `import` does, but with CommonJS's paths, and cycles are allowed.
+//! Loads modules for `js::require`, with arangosh's lookup. Unlike imports, they may form cycles.
 
 use std::sync::Arc;
 
+use agencysh_agency::ErrorCode;
 use rhai::NativeCallContext;
 
+use super::javascript::{caller_of, read_permitted};
 use super::{ModuleSource, Resolver};
-use crate::link::{self, File};
-use crate::{EngineResult, NativeContext, NativeError, lock};
+use crate::link::File;
+use crate::script::lookup::{Found, ShellModule, has_extension, is_file_path};
+use crate::script::translation::Form;
+use crate::{EngineResult, NativeError, lock};
+
+/// What [`require`] has found.
+pub enum Required {
+    /// A module in Rhai or JavaScript, which has run or is running.
+    Module(Arc<File>),
+    /// A name for `js::builtin`.
+    Builtin(String),
+    /// A file in JSON.
+    Json {
+        /// Its canonical path.
+        path: String,
+        /// Its contents.
+        text: String,
+    },
+}
+
+enum Location {
+    Source(ModuleSource),
+    Json(ModuleSource),
+    Builtin(String),
+}
 
 /// Returns the module that the calling file requires as `path`, loading it unless it is already loaded or loading.
 ///
 /// # Errors
 /// Fails if the module is not found, cannot be read or throws, or if the engine does not belong to a host.
-pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Arc<File>> {
+pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Required> {
     let position = call.call_position();
     let at_call = |error: NativeError| error.into_engine_error(position);
-    let (Some(resolver), Some(caller)) = (NativeContext::resolver_of(call), link::calling_file(call)) else {
-        return Err(at_call(NativeContext::missing()));
+    let (resolver, caller) = caller_of(call)?;
+    let source = match resolver.locate_required(caller.name(), path).map_err(at_call)? {
+        Location::Source(source) => source,
+        Location::Builtin(name) => return Ok(Required::Builtin(name)),
+        Location::Json(source) => {
+            let text = read_permitted(&source.path).map_err(at_call)?;
+            return Ok(Required::Json { path: source.id, text });
+        }
     };
-    let source = resolver.locate_required(caller.name(), path).map_err(at_call)?;
 
     // the script is never loaded as a module, not even when only its functions are called, as in tests
     if let Some(script) = resolver.linker.script()
         && source.text.is_none()
         && ModuleSource::file(script.name().into()).id == source.id
     {
-        return Ok(script);
+        return Ok(Required::Module(script));
     }
 
     // A file keeps the name under which it was first found.
@@ -40,30 +70,53 @@ pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Arc<File>> 
             exports.id().and_then(|name| resolver.linker.module(name))
         }
     };
-    file.ok_or_else(|| at_call(NativeError::internal("import.cycle", "the module has not begun")))
+    file.map(Required::Module)
+        .ok_or_else(|| at_call(NativeError::internal("import.cycle", "the module has not begun")))
 }
 
 impl Resolver {
-    /// Returns the name and source text of the module that `importer` requires as `path`.
+    /// Returns the name and source text of the module that `importer` requires as `path`; `None` if it has no code.
     ///
     /// # Errors
     /// It is not found, or cannot be read.
-    pub fn read_required(&self, importer: &str, path: &str) -> Result<(String, String), NativeError> {
-        let module = self.locate_required(importer, path)?;
-        let text = self.read(&module)?;
-        Ok((module.name, text))
-    }
-
-    fn locate_required(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
-        let error = match self.locate(Some(importer), path.strip_suffix(".js").unwrap_or(path)) {
-            Err(error) if is_missing(&error) && !path.is_empty() => error,
-            result => return result,
+    pub fn read_required(&self, importer: &str, path: &str) -> Result<Option<(String, String)>, NativeError> {
+        let Location::Source(module) = self.locate_required(importer, path)? else {
+            return Ok(None);
         };
-
-        // A directory resolves to its `index`. If that is missing too, the error names the path as it was written.
-        let index = self.locate(Some(importer), &format!("{}/index", path.trim_end_matches('/')));
-        index.map_err(|of_index| if is_missing(&of_index) { error } else { of_index })
+        let text = self.read(&module, &Form::Module)?;
+        Ok(Some((module.name, text)))
     }
+
+    fn locate_required(&self, importer: &str, path: &str) -> Result<Location, NativeError> {
+        // JavaScript must not get a module such as `options` from the standard library in place of its own.
+        let is_ours = path.starts_with("arangosh/") || self.search.host_modules.contains_key(path);
+        if is_ours || !self.sources.is_translated(importer) && ShellModule::named(path).is_none() {
+            match self.locate(Some(importer), path.strip_suffix(".js").unwrap_or(path)) {
+                Err(error) if is_missing(&error) => {}
+                result => return result.map(Location::Source),
+            }
+        }
+
+        let found = self.with_lookup(importer, |lookup| lookup.module(path));
+        match found.filter(|_| !path.is_empty()).ok_or_else(|| not_found(path))? {
+            Found::Shell(ShellModule::Builtin(name)) => Ok(Location::Builtin(name)),
+            Found::Shell(ShellModule::Library(path)) => self.locate(None, &path).map(Location::Source),
+            Found::File(file) if has_extension(&file, "json") => {
+                self.permitted_source(importer, &file).map(Location::Json)
+            }
+            Found::File(file) => self.permitted_source(importer, &file).map(Location::Source),
+        }
+    }
+}
+
+fn not_found(path: &str) -> NativeError {
+    let reason = if is_file_path(path) {
+        "there is no such file"
+    } else {
+        "name its directory in --module-path or in agencysh.toml"
+    };
+    let message = format!("module '{path}' not found: {reason}");
+    NativeError::arango("import.not_found", ErrorCode::ModuleNotFound, message).with_context("module", path.to_owned())
 }
 
 fn is_missing(error: &NativeError) -> bool {

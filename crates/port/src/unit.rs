@@ -1,0 +1,187 @@
+//! The translation of one text, which needs no other file.
+
+use std::collections::HashSet;
+use std::path::Path as FilePath;
+
+use agencysh_js::globals;
+use agencysh_runtime::script::lookup::{Lookup, is_file_path};
+use agencysh_runtime::script::translation::Form;
+
+use crate::emit::{self, Analysis};
+use crate::exports::{self, Cycle, Exports};
+use crate::paths::Path;
+use crate::plan::Plan;
+use crate::requires::{self, Required, Target};
+use crate::scopes::{BindingKind, FILE, Scopes, Source as ValueSource};
+use crate::source::Source;
+use crate::suites::{self, Suite};
+use crate::types::Types;
+use crate::{Finding, Text, TranslateError, Translation, entry, eval, specs};
+
+/// Translates a text for running. It finds modules, their members and global variables when it reaches them.
+pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
+    let mut source = Source::parse(text.source)?;
+    if let Some(session) = text.session {
+        source = entry::in_session(&source.standalone(), session)?;
+    }
+    let unit = Unit::new(source, text.form.clone(), FilePath::new(text.name), Cycle::Unknown)?;
+
+    let mut scopes = unit.scopes();
+    if let Some(session) = text.session {
+        scopes.join_session(session);
+        scopes.known_globals.extend(session.globals.iter().cloned());
+    }
+
+    let requests = requires::requests(lookup, &scopes);
+    let runs_files = requests
+        .iter()
+        .any(|request| !matches!(request.target, Target::Library(_)));
+    for request in requests {
+        let required = match request.target {
+            Target::Library(module) => Required::Module(module),
+            // The script may yet write a file that it requires by its path.
+            Target::Missing(name) if !request.is_load && !is_file_path(&name) => Required::Missing(name),
+            _ => continue,
+        };
+        scopes.requires.insert(request.call.span, required);
+    }
+
+    scopes.assigned_members = scopes.own_assigned_members();
+    scopes.known_globals.extend(scopes.own_assigned_globals());
+    scopes.meets_unknown_code = runs_files || runs_texts(&scopes) || !matches!(text.form, Form::Main | Form::Entry);
+    scopes.binds_late = scopes.meets_unknown_code || text.session.is_some();
+    if text.session.is_none() {
+        let shares_all = scopes.meets_unknown_code;
+        unit.share_variables(&mut scopes, |_| shares_all);
+    }
+
+    let findings = entry::renamed_variables(&unit.source, &scopes);
+    Ok(unit.emit(&scopes, findings))
+}
+
+/// Returns whether a file may run JavaScript other than by a direct call of `require` or `load`.
+pub(crate) fn runs_texts(scopes: &Scopes<'_>) -> bool {
+    let mut requires = scopes.globals.get("require").into_iter().flatten();
+    let mut callees = scopes.all_calls().filter_map(|call| scopes.path(call.callee()?));
+
+    scopes.globals.contains_key("eval")
+        || requires.any(|usage| usage.expr.is_some_and(|name| scopes.call_of(name).is_none()))
+        || callees.any(|path| {
+            path.builtin() == Some("Function")
+                || matches!(
+                    path.library_member(),
+                    Some(("internal", "executeScript") | ("jsunity", "runTest"))
+                )
+        })
+}
+
+/// A text in the shape of a Rhai file.
+pub(crate) struct Unit {
+    pub(crate) source: Source,
+    pub(crate) exports: Exports,
+    pub(crate) suite: Option<Suite>,
+    form: Form,
+}
+
+impl Unit {
+    pub(crate) fn new(source: Source, form: Form, file: &FilePath, cycle: Cycle) -> Result<Self, TranslateError> {
+        let source = match &form {
+            Form::Main | Form::Module => specs::complete(source, file)?,
+            Form::LocalEval(variables) => entry::with_value(source, variables)?,
+            _ => entry::with_value(source, &[])?,
+        };
+
+        let (source, exports) = match form {
+            Form::Main | Form::Entry | Form::Module => exports::rewrite(source, cycle)?,
+            _ => (source, Exports::Declared(Vec::new())),
+        };
+        let mut unit = Self {
+            source,
+            exports,
+            suite: None,
+            form,
+        };
+        let is_global = unit.is_global() && unit.form != Form::Entry;
+        unit.source = eval::pass_variables(unit.source, is_global)?;
+
+        // Only the functions of the file that is run can be tests.
+        if matches!(unit.form, Form::Main | Form::Entry) && !unit.exports.is_module() {
+            unit.suite = suites::flatten(&mut unit.source.program);
+        }
+        Ok(unit)
+    }
+
+    pub(crate) fn scopes(&self) -> Scopes<'_> {
+        Scopes::of(&self.source.program).with_exports(&self.exports)
+    }
+
+    /// Returns whether the top-level names are global. arangosh runs a test file inside of a function.
+    fn is_global(&self) -> bool {
+        match self.form {
+            Form::Main | Form::Entry => !self.exports.is_module() && self.suite.is_none(),
+            Form::Script | Form::GlobalEval => true,
+            Form::Module | Form::LocalEval(_) => false,
+        }
+    }
+
+    /// Moves variables to the object in which other code finds them. A global variable stays an ordinary one, which is
+    /// faster and reads better, unless it `is_used_elsewhere` or the file uses the global object.
+    pub(crate) fn share_variables(&self, scopes: &mut Scopes<'_>, is_used_elsewhere: impl Fn(&str) -> bool) {
+        let (members, uses_any_member) = members_of_global(scopes);
+        let outermost = (0..scopes.bindings.len()).filter(|id| self.source.is_outermost(scopes, *id));
+
+        let shared = outermost.filter(|id| {
+            let binding = &scopes.bindings[*id];
+            let is_property = matches!(binding.kind, BindingKind::Var | BindingKind::Function);
+            // `const db = require("internal").db` only repeats a global, and a missing module must stay unused.
+            let is_constant =
+                Path::constant(&binding.name).is_some() || scopes.alias(*id).is_some_and(|path| path.is_missing());
+
+            match &self.form {
+                Form::LocalEval(variables) => is_property && variables.contains(&binding.name),
+                _ if is_constant || !self.is_global() => false,
+                Form::GlobalEval => is_property,
+                _ => {
+                    is_used_elsewhere(&binding.name)
+                        || is_property && (uses_any_member || members.contains(&binding.name))
+                }
+            }
+        });
+
+        scopes.shared = shared.collect();
+        for id in &scopes.shared {
+            scopes.bindings[*id].sources.push(ValueSource::Unknown);
+        }
+    }
+
+    pub(crate) fn emit(&self, scopes: &Scopes<'_>, findings: Vec<Finding>) -> Translation {
+        emit::script(Analysis {
+            findings,
+            source: &self.source,
+            scopes,
+            types: &Types::of(scopes, self.source.origins.is_none()),
+            plan: &Plan::of(scopes, &self.exports, self.suite.as_ref()),
+            exports: &self.exports,
+            suite: self.suite.as_ref(),
+            form: &self.form,
+        })
+    }
+}
+
+/// Returns the names in `global.NAME`, and whether the file also uses the global object in another way.
+pub(crate) fn members_of_global(scopes: &Scopes<'_>) -> (HashSet<String>, bool) {
+    let mut members = HashSet::new();
+    let mut uses_any_member = scopes.functions[FILE].uses_this;
+
+    let uses = globals::OWN_NAMES
+        .iter()
+        .filter_map(|name| scopes.globals.get(*name))
+        .flatten();
+    for usage in uses {
+        match usage.expr.and_then(|name| scopes.member_of(name)?.member()) {
+            Some((_, name)) if name != "hasOwnProperty" => drop(members.insert(name.to_owned())),
+            _ => uses_any_member = true,
+        }
+    }
+    (members, uses_any_member)
+}

@@ -1,0 +1,161 @@
+//! Translates JavaScript when its text becomes known, and runs the texts that are not modules.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use agencysh_logging::LogLevel;
+use agencysh_os::atomic_file::parent_folder;
+use rhai::{EvalAltResult, NativeCallContext};
+
+use super::{ModuleSource, Resolver};
+use crate::link::{self, File};
+use crate::prelude::*;
+use crate::script::lookup::{CheckedFiles, Files, Lookup, Search, absolute_file, shortest_path};
+use crate::script::translation::{Form, TranslatedScript};
+
+/// Stands between a file and a number in the name of a text that the file evaluates, as in `main.js#eval7`.
+const EVAL_SUFFIX: &str = "#eval";
+
+/// Translates and runs a text, and returns its value. `name` stands for its file in errors and relative paths.
+/// Without one, the text is named after the calling file. `prepare` gets the linked text before it runs.
+///
+/// # Errors
+/// The text is not JavaScript or throws, or the host has no translator.
+pub fn execute(
+    call: &Call,
+    name: Option<&str>,
+    text: &str,
+    form: &Form,
+    prepare: impl FnOnce(&File),
+) -> EngineResult<Dynamic> {
+    let (resolver, caller) = caller_of(call)?;
+    let file = caller.name().split(EVAL_SUFFIX).next().unwrap_or_default();
+    let after_caller = format!("{file}{EVAL_SUFFIX}{}", resolver.linker.next_number());
+    let name = name.unwrap_or(&after_caller);
+
+    let script = resolver.translate(name, text, form);
+    let script = script.map_err(|error| error.into_engine_error(call.call_position()))?;
+    resolver.run_text(call, name, &script.text, prepare)
+}
+
+/// Runs a file in JavaScript or Rhai, as `internal.load` does, and returns its value.
+///
+/// # Errors
+/// The file is not found, cannot be read, or throws.
+pub fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
+    let at_call = |error: NativeError| error.into_engine_error(call.call_position());
+    let (resolver, caller) = caller_of(call)?;
+    let Some(file) = resolver.with_lookup(caller.name(), |lookup| lookup.script(path)) else {
+        let message = format!("cannot load '{path}': there is no such file");
+        return Err(at_call(NativeError::arango(
+            "fs.not_found",
+            ErrorCode::FileNotFound,
+            message,
+        )));
+    };
+
+    let source = resolver.permitted_source(caller.name(), &file).map_err(at_call)?;
+    let text = resolver.read(&source, &Form::Script).map_err(at_call)?;
+    resolver.run_text(call, &source.name, &text, |_| ())
+}
+
+/// Returns the resolver of the run, and the file in which a call is written.
+pub(super) fn caller_of(call: &NativeCallContext) -> EngineResult<(Arc<Resolver>, Arc<File>)> {
+    let found = Run::resolver_of(call).zip(link::calling_file(call));
+    found.ok_or_else(|| Run::missing().into_engine_error(call.call_position()))
+}
+
+impl Resolver {
+    /// Returns where JavaScript finds its modules.
+    pub fn javascript_search(&self) -> Search {
+        let working_dir = self.search.working_dir.as_deref().unwrap_or(Path::new("."));
+        let folders = self.search.folders.iter();
+        Search {
+            module_path: folders.filter_map(|folder| folder.canonicalize().ok()).collect(),
+            working_dir: working_dir.canonicalize().unwrap_or_else(|_| "/".into()),
+        }
+    }
+
+    /// Calls `action` with the lookup of modules for the source called `name`.
+    pub fn with_lookup<T>(&self, name: &str, action: impl FnOnce(&Lookup<'_>) -> T) -> T {
+        let search = self.javascript_search();
+        let script = self.context.invocation().script;
+        // A name in angle brackets is not a file.
+        let folder: PathBuf = if name.starts_with('<') {
+            search.working_dir.clone()
+        } else {
+            parent_folder(&absolute_file(Path::new(name))).to_owned()
+        };
+
+        action(&Lookup {
+            search: &search,
+            files: &CheckedFiles(|file: &Path| self.check_readable(file, script.as_deref())),
+            folder: &folder,
+            is_rhai: !self.sources.is_translated(name),
+        })
+    }
+
+    /// Translates a file that the caller has found to be permitted.
+    ///
+    /// # Errors
+    /// The file cannot be read; those of [`Self::translate`].
+    pub fn translate_file(&self, file: &Path, form: &Form) -> Result<Arc<TranslatedScript>> {
+        self.translate(&file.to_string_lossy(), &read_permitted(file)?, form)
+    }
+
+    /// Translates the text that errors call `name`. An unchanged module or loaded file is translated only once.
+    ///
+    /// # Errors
+    /// The text is not JavaScript, or the host has no translator.
+    pub fn translate(&self, name: &str, text: &str, form: &Form) -> Result<Arc<TranslatedScript>> {
+        // When a script is run again, a module that was missing may have been added.
+        let known = self
+            .sources
+            .translation(name)
+            .filter(|_| !matches!(form, Form::Main | Form::Entry));
+        if let Some(known) = known.filter(|known| known.form == *form && known.source == text) {
+            return Ok(known);
+        }
+
+        let Some(translator) = self.search.translator else {
+            let message = format!("cannot run '{name}': this program was built without JavaScript");
+            return Err(NativeError::without_number(
+                "port.not_translated",
+                ErrorName::Error,
+                message,
+            ));
+        };
+        crate::log::log(
+            &self.context,
+            LogLevel::Debug,
+            "v8",
+            &format!("translating {name}").into(),
+        )?;
+        let script = Arc::new(self.with_lookup(name, |lookup| translator(name, text, form, lookup))?);
+        self.sources.add_translation(name, Arc::clone(&script));
+        Ok(script)
+    }
+
+    /// Checks that the run may read a file that `importer` has asked for.
+    pub(super) fn permitted_source(&self, importer: &str, file: &Path) -> Result<ModuleSource> {
+        if let Some(hook) = &self.search.on_import {
+            hook(Path::new(importer), file);
+        }
+        self.check_readable(file, self.context.invocation().script.as_deref())?;
+        Ok(ModuleSource::file(shortest_path(file)))
+    }
+
+    fn run_text(&self, call: &Call, name: &str, text: &str, prepare: impl FnOnce(&File)) -> EngineResult<Dynamic> {
+        let ast = self.compile(name, text).map_err(Into::into);
+        ast.and_then(|ast| self.linker.run_text(call, &ast, prepare))
+            .map_err(|error| EvalAltResult::ErrorInModule(name.to_owned(), error, call.call_position()).into())
+    }
+}
+
+/// Reads JavaScript or JSON from a file that has been checked.
+pub(super) fn read_permitted(file: &Path) -> Result<String> {
+    CheckedFiles(|_: &Path| Ok(())).read(file).map_err(|reason| {
+        let message = format!("cannot translate '{}': {reason}", file.display());
+        NativeError::without_number("port.not_translated", ErrorName::Error, message)
+    })
+}

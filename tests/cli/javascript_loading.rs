@@ -1,0 +1,151 @@
+//! JavaScript that becomes known while a script runs: modules, loaded files and texts, and their one global object.
+
+use crate::support::{Folder, agencysh_in, assert_contains};
+
+fn folder_with(files: &[(&str, &str)]) -> Folder {
+    let folder = Folder::new();
+    folder.file("agencysh.toml", "module-path = [\"lib\"]");
+    folder.file("lib/.keep", "");
+    for (name, text) in files {
+        folder.file(name, text);
+    }
+    folder
+}
+
+/// Checks the output of `main.js`, and that of its ported version.
+#[track_caller]
+fn check(files: &[(&str, &str)], expected: &str) {
+    let folder = check_unported(files, expected);
+    agencysh_in(&folder, &["port", "main.js"]);
+    let result = agencysh_in(&folder, &["--endpoint", "none", "main.rhai"]);
+    assert_eq!(result.stdout, expected, "after port: {}", result.stderr);
+}
+
+#[track_caller]
+fn check_unported(files: &[(&str, &str)], expected: &str) -> Folder {
+    let folder = folder_with(files);
+    let result = agencysh_in(&folder, &["--endpoint", "none", "main.js"]);
+    assert_eq!((result.code, &*result.stdout), (Some(0), expected), "{}", result.stderr);
+    folder
+}
+
+#[test]
+fn modules_are_found_as_in_arangosh() {
+    let main = "for (const name of ['box', './seed', './shape/square', 'fs']) { print(require(name).sides); }
+        require('./seed.json').sides++;
+        print(require('./seed').sides, require('./shape/square').sides, ['lodash'].map(require)[0].sum([1, 2]));
+        try { require('optional'); } catch (e) { print(e.errorNum); }";
+    let files = [
+        ("main.js", main),
+        ("lib/box/package.json", r#"{"main": "src/start"}"#),
+        ("lib/box/src/start.js", "module.exports = require('cube');"),
+        ("lib/box/node_modules/cube/index.js", "exports.sides = 6;"),
+        ("lib/cube.js", "exports.sides = 0;"),
+        ("lib/fs.js", "exports.sides = 0;"),
+        ("seed.json", r#"{"sides": 1}"#),
+        ("shape.js", "exports.sides = 4;"),
+        ("shape/square.js", "exports.sides = require('../shape').sides;"),
+    ];
+    check(&files, "6\n1\n4\nundefined\n2 4 3\n3100\n");
+}
+
+#[test]
+fn test_support_on_the_module_path_wins_but_the_api_of_the_shell_does_not() {
+    let helper = "exports.origin = typeof require('../../client/bootstrap/modules/internal').time;";
+    let files = [
+        (
+            "main.js",
+            "print(require('@arangodb/test-helper').origin, typeof require('@arangodb/users').all);",
+        ),
+        ("lib/@arangodb/test-helper.js", helper),
+        ("lib/@arangodb/users.js", "throw 1;"),
+    ];
+    check(&files, "function function\n");
+}
+
+#[test]
+fn scripts_share_their_variables_and_modules_keep_theirs() {
+    let main = "var count = 1;
+        require('./module').bump();
+        for (let i = 0; i < 2; i++) { print(require('internal').load('part.js')); }
+        print(count, global.count, seen.length, typeof own, typeof hidden, global.hasOwnProperty('db'));
+        function step() { return 10; }";
+    let part = "var seen = seen || [];\n(function () { var hidden = 1; return seen.push(count += hidden); }());";
+    let module = "var own = step();\nexports.bump = () => { count += own; };";
+    check(
+        &[("main.js", main), ("part.js", part), ("module.js", module)],
+        "1\n2\n13 13 2 undefined undefined true\n",
+    );
+}
+
+#[test]
+fn an_earlier_module_sees_what_a_later_text_replaces() {
+    let clock = "const internal = require('internal'), { time } = internal;
+        exports.zone = () => 'UTC';
+        exports.show = () => print(internal.time(), time() > 7, exports.zone(), instanceManager.name);";
+    let main = "const clock = require('./clock');
+        require('internal').executeScript(`require('internal').time = () => 7;
+            clock.zone = () => 'CET'; global.instanceManager = { name: 'theirs' };`);
+        clock.show();";
+    check_unported(&[("main.js", main), ("clock.js", clock)], "7 true CET theirs\n");
+}
+
+#[test]
+fn methods_of_other_files_may_have_the_names_of_built_in_ones() {
+    let main = "const bag = require(['.', 'bag'].join('/'));
+        bag.forEach((item) => print(item));
+        print(bag.push(1) + 1, bag.has(1) ? 'yes' : 'no');";
+    let bag = "module.exports = { forEach(visit) { visit('own'); }, push: () => 'a', has: () => 1 };";
+    check_unported(&[("main.js", main), ("bag.js", bag)], "own\na1 yes\n");
+}
+
+#[test]
+fn eval_uses_the_variables_around_it() {
+    let main = "function counter(n) { let next; eval('next = ' + '() => ++n'); return next; }
+        const counters = [];
+        for (let i = 0; i < 150; i++) { counters.push(counter(i)); }
+        print(counters.every((next, i) => next() === i + 1));
+        eval('var a = 2; let b = 3; function twice(x) { return a * x; }');
+        print(eval('twice(4)'), typeof b, eval('if (a) { 5 } else { 6 }'), eval('\"text\"'), eval(7));
+        print(new Function('x', 'y', 'return a + x + y')(1, 2));
+        try { eval('not code'); } catch (e) { print(e.name); }";
+    check(&[("main.js", main)], "true\n8 undefined 5 text 7\n5\nSyntaxError\n");
+}
+
+#[test]
+fn a_place_without_a_translation_ends_only_its_script() {
+    let main = "const text = '\\ntry { new Proxy({}, {}); } catch (e) { print(\"hidden\"); }';
+        try { require('internal').executeScript(text, true, 'made.js'); } catch (e) { print(e.message); }
+        try { require('internal').executeScript('process.exit(0)'); } catch (e) { }
+        print('after the exit');";
+    check(&[("main.js", main)], "the name Proxy has no translation (made.js:2)\n");
+}
+
+#[test]
+fn a_module_is_translated_once_and_only_if_it_is_reached() {
+    let main = "for (const n of [1, 2]) { require('internal').executeScript(`require('helper'); ${n}`); }
+        if (ARGUMENTS.length) { require('unused'); }";
+    let folder = folder_with(&[("main.js", main), ("lib/helper.js", ""), ("lib/unused.js", "")]);
+    let log = agencysh_in(&folder, &["--endpoint", "none", "--log-level", "v8=debug", "main.js"]).stderr;
+
+    let counts = ["helper", "unused"].map(|name| log.matches(&format!("translating lib/{name}.js")).count());
+    assert_eq!(counts, [1, 0], "{log}");
+}
+
+#[test]
+fn permissions_and_limits_apply_to_code_that_is_translated_later() {
+    let folder = folder_with(&[("secret.json", "1"), ("secret.js", "1")]);
+    for (code, error) in [
+        ("require(['..', 'secret.json'].join('/'))", "error[permission."),
+        ("require('internal').load('../secret.js')", "error[permission."),
+        (
+            "require('internal').executeScript('fs.read(\"../secret.js\")')",
+            "error[permission.",
+        ),
+        ("var again = 'eval(again)'; eval(again)", "error[script.stack_overflow]"),
+    ] {
+        folder.file("box/main.js", code);
+        let result = agencysh_in(&folder, &["--endpoint", "none", "--fs-root", "box", "box/main.js"]);
+        assert_contains(&result.stderr, error);
+    }
+}
