@@ -9,9 +9,9 @@
 //! assert(jsunity::done().status);
 //! ```
 
-export const jsUnity = js::require("arangosh/js_unity");
+import "arangosh/support/results" as results;
 
-const COUNTS = js::object(#{ failed: 0, passed: 0 });
+export const jsUnity = js::require("arangosh/js_unity");
 
 // Names of hooks in test files, and in suites of jsunity.
 const HOOKS = #{ set_up: "setUp", set_up_all: "setUpAll", tear_down: "tearDown", tear_down_all: "tearDownAll" };
@@ -76,45 +76,155 @@ fn run(suite) {
     run_all(if "$" in name { "" } else { name }, tests, hooks)
 }
 
-/// Prints how many tests have passed and failed so far.
+/// Prints how many tests have passed and failed, and returns their results.
 ///
-/// `jsunity::done() -> Object`
+/// `jsunity::done(suite_name?: string) -> Object`
 ///
-/// Returns `status`, true when no test has failed.
+/// The result has `status` (true if nothing has failed), `total`, `failed`, `duration`, and a `message` after a failure
+/// outside of tests. Each test is a member with `status`, `duration`, `setUpDuration`, `tearDownDuration`, and the
+/// `message` of its failure; `agencysh test` keeps these for its own reports. Durations are in milliseconds.
+/// The next suite begins a new result, except in a file of `runTest`, which has one result.
+fn done(suite_name) { js::assign(done(), #{ suiteName: suite_name }) }
 fn done() {
-    let counts = global::COUNTS;
+    let file = results::current();
+    let result = file.result;
     if !test::is_loading() {
-        print(`${counts.passed} passed, ${counts.failed} failed`);
+        print(`${file.passed} passed, ${result.failed} failed`);
     }
-    js::object(#{ status: counts.failed == 0 })
+    if file.path == () {
+        results::reset();
+    }
+    result
+}
+
+/// Like `done`, but also writes the result to `testresult.json` in the directory for temporary files.
+///
+/// `jsunity::writeDone(suite_name?: string) -> Object`
+///
+/// Errors: those of `fs::write`.
+fn writeDone() { writeDone(()) }
+fn writeDone(suite_name) {
+    let result = done(suite_name);
+    fs::write(`${fs::temp_dir()}/testresult.json`, js::stringify(result));
+    result
+}
+
+/// Selects the tests that later suites run.
+///
+/// `jsunity::setTestFilter(filter?: string | List) -> ()`
+///
+/// A pattern is `TEST` or `SUITE::TEST`, and may contain `*`, `?`, `[a-c]` and `{a,b}`. It must match the whole name.
+fn setTestFilter() { setTestFilter(()) }
+fn setTestFilter(filter) { js::set_member(results::current(), "filters", results::filters(filter)); }
+
+/// Runs a test file for a harness. Returns its status, or with `details` its value, which is that of `done`.
+///
+/// `jsunity::runTest(path: string, details?: boolean, filter?: string | List) -> any`
+///
+/// `filter` is as for `setTestFilter`. If the path contains `test-module-`, the file's export `run` is called. A file
+/// `*.rhai` runs as with `runRhai`. Failures do not change the exit code, and untranslated code fails only its test.
+/// Errors: none. If the file throws, the result has failed and has a `message`.
+fn runTest(path) { runTest(path, false, ()) }
+fn runTest(path, details) { runTest(path, details, ()) }
+fn runTest(path, details, filter) {
+    let result = results::of_file(path, filter, || {
+        if path.ends_with(".rhai") { run_rhai_file(path) } else { run_javascript_file(path) }
+    });
+    if details == true { result } else { result?.status ?? false }
+}
+
+/// Runs a Rhai test file on the servers of `instanceManager`, and returns the result of `done`.
+///
+/// `jsunity::runRhai(path: string) -> Object`
+///
+/// `path` is relative to the running test file. The tests see the servers as `cluster::current()`; see
+/// `test::run_file`. Of the filter's special characters, only `*` and `?` apply. arangosh lacks this function.
+/// Errors: those of `test::run_file` and `cluster::adopt`; an `Error` if a test fails outside of `runTest`.
+fn runRhai(path) {
+    let caller = results::current().path;
+    let folder = fs::dir_name(caller ?? env::script());
+    let result = run_rhai_file(if path.starts_with("/") { path } else { fs::join([folder, path]) });
+
+    // Without a harness, the exit code has to show the failure.
+    if caller == () && !result.status {
+        throw js::error(`tests of ${path} have failed`);
+    }
+    result
+}
+
+private fn run_javascript_file(path) {
+    let body = if "test-module-" in path {
+        `return require(${js::stringify(fs::absolute(path))}).run({ getOptions, runSetup });`
+    } else {
+        fs::read(path)
+    };
+
+    // The file starts on the first line, so that errors have its line numbers.
+    js::invoke(js::execute_script("(function (getOptions, runSetup) {" + body + "\n})", path), false, false)
+}
+
+private fn run_rhai_file(path) {
+    let patterns = js::plain(results::current().filters);
+    let options = #{ filters: patterns.map(|pattern| "*::" + pattern.split("::")[-1]) };
+
+    // A harness in this process assigns a manager of its own for each suite.
+    let manager = js::globals().instanceManager;
+    if !js::is_nil(manager) && !js::identical(manager, js::require("arangosh/instance_manager")) {
+        options.cluster = cluster::adopt(json::parse(js::stringify(js::apply_method(manager, "getStructure", []))));
+    }
+
+    let file = test::run_file(path, options);
+    for test in file.tests {
+        results::add_test(test);
+    }
+    for failure in file.failures {
+        results::add_failure(failure.phase, failure);
+    }
+    if file.tests.is_empty() && file.skip_reason != () {
+        results::add_skipped(path, file.skip_reason);
+    }
+    done()
 }
 
 /// Runs tests, which are arrays of a name and a function, and returns the test counts.
 private fn run_all(name, tests, hooks) {
-    let own = if test::is_loading() { test::await_suite(name, tests, hooks) } else { run_and_print(tests, hooks) };
+    let file = results::current();
+    let before = #{ passed: file.passed, failed: file.result.failed };
+    let selected = tests.filter(|test| is_selected(name, test[0]));
 
-    let counts = global::COUNTS;
-    counts.passed += own.passed;
-    counts.failed += own.failed;
-    js::object(#{ total: own.passed + own.failed, passed: own.passed, failed: own.failed })
+    if test::is_loading() {
+        let counts = test::await_suite(name, selected, hooks);
+        results::add_counts(counts.passed, counts.failed);
+    } else if !selected.is_empty() || js::is_empty(file.filters) {
+        run_and_record(selected, hooks);
+    }
+
+    let passed = file.passed - before.passed;
+    let failed = file.result.failed - before.failed;
+    js::object(#{ total: passed + failed, passed: passed, failed: failed })
 }
 
-private fn run_and_print(tests, hooks) {
-    let counts = js::object(#{ failed: 0, passed: 0 });
-    let result = test::run_suite(tests, hooks, |test| {
-        note_failures(test.name, test.failures);
-        if test.verdict != "skipped" {
-            counts[test.verdict] += 1;
-        }
-        print(`${test.verdict.to_upper()} ${test.name}`);
-    });
+private fn run_and_record(tests, hooks) {
+    let options = #{ contained: results::current().path != () };
+    let result = test::run_suite(tests, hooks, |test| results::add_test(test), options);
 
     // a failure of `set_up_all` has been counted for each test
     for failure in result.failures.filter(|failure| failure.phase == "tear_down_all" || tests.is_empty()) {
-        note_failures(global::HOOKS[failure.phase], [failure]);
-        counts.failed += 1;
+        results::add_failure(global::HOOKS[failure.phase], failure);
     }
-    counts
+}
+
+private fn is_selected(suite, test) {
+    let patterns = results::current().filters;
+    js::is_empty(patterns) || js::some(patterns, |pattern| {
+        matches_glob(pattern, if "::" in pattern { `${suite}::${test}` } else { test })
+    })
+}
+
+private fn matches_glob(pattern, name) {
+    let operators = #{ "*": ".*", "?": ".", "{": "(", ",": "|", "}": ")" };
+    let source = js::replace(pattern, js::regex(`[^\w\[\]-]`, "g"), |sign| operators.get(sign) ?? "\\" + sign);
+    pattern == name || js::regex(`^(${source})$`).test(name)
 }
 
 /// The name of a test in arangosh.
@@ -129,10 +239,4 @@ private fn title_of(test) {
         title += word.sub_string(0, 1).to_upper() + word.sub_string(1);
     }
     title
-}
-
-private fn note_failures(name, failures) {
-    for failure in failures {
-        term::note(`${name}: ${js::text(js::caught(failure.error))}`);
-    }
 }

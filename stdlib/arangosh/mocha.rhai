@@ -10,6 +10,7 @@
 //! ```
 
 import "arangosh/jsunity" as jsunity;
+import "arangosh/support/results" as results;
 
 // The groups around the declaration that is being read, and those whose `before` has run; outermost first.
 const OPEN_GROUPS = js::list();
@@ -17,6 +18,40 @@ const ENTERED_GROUPS = js::list();
 
 // `groups` and `body` of each test by name; a skipped test has neither.
 const TESTS = js::object();
+
+// The helpers of a spec find these names in the global object.
+js::defaults(js::globals(), globals());
+
+/// Returns the global functions of a spec by name.
+///
+/// `mocha::globals() -> Object`
+fn globals() {
+    let functions = js::object(#{
+        describe: |title, body| describe(title, body),
+        xdescribe: |title, body| xdescribe(title, body),
+        it: |title, body| it(title, body),
+        xit: |title| xit(title),
+        before: |first, second| before(second ?? first),
+        after: |first, second| after(second ?? first),
+        beforeEach: |first, second| beforeEach(second ?? first),
+        afterEach: |first, second| afterEach(second ?? first),
+    });
+    js::set_member(functions.describe, "skip", functions.xdescribe);
+    js::set_member(functions.it, "skip", functions.xit);
+    functions
+}
+
+/// Forgets all tests, hooks and groups.
+///
+/// `mocha::reset() -> ()`
+fn reset() {
+    for groups in [global::OPEN_GROUPS, global::ENTERED_GROUPS] {
+        js::set_member(groups, "length", 0);
+    }
+    for name in js::keys(global::TESTS) {
+        js::delete(global::TESTS, name);
+    }
+}
 
 /// Declares a group: calls a function that declares its tests, hooks and groups.
 ///
@@ -84,8 +119,14 @@ fn afterEach(description, hook) { add_hook("afterEach", hook); }
 
 /// Runs the declared tests like `jsunity::run`, and returns the result of `jsunity::done`.
 ///
-/// `mocha::run() -> Object`
-fn run() {
+/// `mocha::run(filter?: string | List) -> Object`
+///
+/// With a filter, only those tests run whose titles contain one of its strings.
+fn run() { run(()) }
+fn run(filter) {
+    let words = results::filters(filter);
+    let is_selected = |name| js::is_empty(words) || js::some(words, |word| word in name.sub_string("test: ".len));
+
     let tests = global::TESTS;
     let suite = js::object(#{
         setUp: |name| start_test(name),
@@ -93,7 +134,7 @@ fn run() {
         tearDownAll: || leave_groups(|group| true),
     });
 
-    for name in names_in_order(innermost_group()) {
+    for name in js::filter(names_in_order(innermost_group()), is_selected) {
         let test = tests[name];
         for group in test.groups {
             js::set_member(group, "last_test", name);
@@ -104,7 +145,7 @@ fn run() {
         } else if test::is_loading() {
             suite[name] = || test::skip("the spec skips it");
         } else {
-            print(`SKIPPED ${name}`);
+            results::add_skipped(name, "the spec skips it");
         }
     }
 
