@@ -54,6 +54,8 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
         "javascript.check-syntax",
         Script(|file| ScriptAction::CheckFile(file.into())),
     ),
+    ("javascript.unit-tests", Script(ScriptAction::RunTests)),
+    ("javascript.unit-test-filter", Script(ScriptAction::FilterTests)),
     ("javascript.execution-deadline", Value(Some("--deadline="))),
     (
         "javascript.allow-external-process-control",
@@ -173,13 +175,15 @@ pub(super) enum ScriptAction {
     RunFile(PathBuf),
     RunCode(String),
     CheckFile(PathBuf),
+    RunTests(String),
+    FilterTests(String),
 }
 
 impl ScriptAction {
     pub(super) fn file(&self) -> Option<&Path> {
         match self {
             Self::RunFile(file) | Self::CheckFile(file) => Some(file),
-            Self::RunCode(_) => None,
+            Self::RunCode(_) | Self::RunTests(_) | Self::FilterTests(_) => None,
         }
     }
 }

@@ -380,7 +380,7 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
     })
 }
 
-/// Runs scripts in order, until one fails.
+/// Runs scripts in order, until one fails. Test files run last and together, because they have one result.
 fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> ExitCode {
     // Pin the scripts, so that one cannot replace a later one with a link. The first step reports invalid permissions.
     for step in steps {
@@ -391,18 +391,28 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
         }
     }
 
+    let (mut test_files, mut filters) = (Vec::new(), Vec::new());
     for step in steps {
         let result = match step {
             ScriptAction::RunFile(file) => run::run_file(options, file, arguments),
             ScriptAction::RunCode(code) => run::run_javascript(options, code, arguments),
             ScriptAction::CheckFile(file) => run::check(options, std::slice::from_ref(file)),
+            ScriptAction::RunTests(file) => {
+                test_files.push(file.as_str());
+                continue;
+            }
+            ScriptAction::FilterTests(filter) => {
+                filters.push(filter.as_str());
+                continue;
+            }
         };
         match usage_error(options, result) {
             ExitCode::OK => {}
             failed => return failed,
         }
     }
-    ExitCode::OK
+
+    usage_error(options, run::run_unit_tests(options, &test_files, &filters, arguments))
 }
 
 /// Runs a command. Without one, starts the REPL on a terminal, and otherwise runs stdin as a script: as JavaScript if

@@ -277,6 +277,27 @@ pub(super) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
     }))
 }
 
+/// Runs the files of `--javascript.unit-tests`, if there are any.
+pub(super) fn run_unit_tests(
+    options: &GlobalOptions,
+    files: &[&str],
+    filters: &[&str],
+    arguments: &[String],
+) -> CommandResult {
+    match (files, filters) {
+        ([], []) => Ok(ExitCode::OK),
+        ([], _) => Err(UsageError::Needs(
+            "--javascript.unit-test-filter",
+            "--javascript.unit-tests",
+        )),
+        _ => {
+            let (files, filters) = (serde_json::json!(files), serde_json::json!(filters));
+            let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
+            run_javascript(options, &code, arguments)
+        }
+    }
+}
+
 fn read_stdin() -> Result<String, HostError> {
     Ok(read_script_from(std::io::stdin().lock(), Path::new(STDIN))?)
 }

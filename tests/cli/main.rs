@@ -97,6 +97,8 @@ mod trust;
 mod tutorials;
 #[cfg(feature = "emulator")]
 mod ui;
+#[cfg(feature = "emulator")]
+mod unit_tests;
 mod watch;
 
 use agencysh_test_support::{files, page, running_cluster, server, snapshot, wait, walkthrough};
