@@ -90,6 +90,7 @@ fn needs_real_time(doc: &NativeDoc) -> bool {
         "base_url",
         "process::",
         "net::",
+        "test::run_file",
         "http::",
         "127.0.0.1",
         "backend: \"embedded\"",
