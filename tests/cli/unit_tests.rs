@@ -97,7 +97,7 @@ fn a_rhai_test_controls_the_servers_of_the_harness() {
             agent.suspend();
             wait::poll(|| agent.state() == "suspended");
             agent.resume();
-            assert::equal(cluster::current().leader(), agent);
+            assert::equal(cluster::current().agency().leader().name, "agent1");
         }"#;
     folder.file("suite/pause_test.rhai", tests);
     let harness = format!(

@@ -3,10 +3,10 @@
 
 use std::collections::HashMap;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use agencysh_client::http::TlsOptions;
+use agencysh_client::http::{HttpClient, HttpOptions, Request, TlsOptions};
 use agencysh_client::{ClientAuth, JwtSecret};
 use agencysh_control::RunControl;
 use agencysh_os::foreign_process::{ForeignProcess, ForeignStatus};
@@ -21,6 +21,9 @@ use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Result, Role, 
 
 /// Time limit for the end of a server after a signal.
 const STOP_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Time limit for asking an agent for its id.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -56,6 +59,9 @@ struct InstanceSnapshot {
     #[serde(default, rename = "JWT")]
     jwt: Option<String>,
     jwt_secret_file: Option<PathBuf>,
+    /// The id that an agent has reported. ArangoDB's test framework does not record the ids of agents.
+    #[serde(skip)]
+    reported_id: OnceLock<String>,
 }
 
 impl InstanceSnapshot {
@@ -83,6 +89,7 @@ impl InstanceSnapshot {
     fn status(&self) -> Server {
         Server {
             state: self.state(),
+            id: self.status.id.as_ref().or(self.reported_id.get()).cloned(),
             ..self.status.clone()
         }
     }
@@ -200,6 +207,31 @@ impl ClusterSnapshot {
 }
 
 impl SnapshotCluster {
+    fn status(&self, instance: &InstanceSnapshot, control: &RunControl) -> Server {
+        let mut server = instance.status();
+        let is_running = server.state == State::Running && instance.process().is_some();
+        if server.role == Role::Agent && server.id.is_none() && is_running {
+            let id = self.request_agent_id(&server, control);
+            server.id = id.map(|id| instance.reported_id.get_or_init(|| id).clone());
+        }
+        server
+    }
+
+    /// Returns `None` if the agent does not respond. It must still be listed then, so that it can get signals.
+    fn request_agent_id(&self, agent: &Server, control: &RunControl) -> Option<String> {
+        let url = format!("{}/_api/agency/config", agent.url);
+        let mut request = Request::new("GET", url.as_str()).timeout(PROBE_TIMEOUT);
+        request.auth = self.access.auth.header().ok()?;
+
+        let options = HttpOptions {
+            tls: self.access.tls.clone(),
+            ..HttpOptions::default()
+        };
+        let response = HttpClient::new(options).ok()?.send(request, control).ok()?;
+        let config: Value = serde_json::from_slice(&response.body).ok()?;
+        config["configuration"]["id"].as_str().map(str::to_owned)
+    }
+
     fn process(&self, instance: &str) -> Result<Pid> {
         let instances = &self.snapshot.arangods;
         let running = instances
@@ -264,8 +296,13 @@ impl Backend for SnapshotCluster {
         Ok(self.access.clone())
     }
 
-    fn servers(&self, _control: &RunControl) -> Result<Vec<Server>> {
-        Ok(self.snapshot.arangods.iter().map(InstanceSnapshot::status).collect())
+    fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
+        Ok(self
+            .snapshot
+            .arangods
+            .iter()
+            .map(|instance| self.status(instance, control))
+            .collect())
     }
 
     fn act(&self, instance: &str, action: &Action, control: &RunControl) -> Result<()> {
