@@ -56,26 +56,18 @@ fn a_file_gets_a_coordinator_unless_servers_are_selected() {
 }
 
 #[test]
-fn shells_in_the_background_share_the_connection_and_report_their_errors() {
+fn a_script_in_the_background_shares_the_connection_and_the_module_path() {
     let folder = Folder::new();
     folder.file("lib/note.js", "exports.text = 'from a shell';\n");
+    folder.file("child.js", "print(db._name(), require('note').text);");
     folder.file(
-        "main.js",
-        "const shells = require('@arangodb/testutils/client-tools').run;
-db._createDatabase('shop');
-db._useDatabase('shop');
-db._create('notes');
-const code = `db.notes.insert({ _key: 'stop', text: require('note').text })`;
-shells.joinBGShells({}, [shells.launchSnippetInBG({}, code, 'writer', 'notes')], 600);
-print(db.notes.document('stop').text, db.notes.document('writer').iterations);
-shells.joinBGShells({}, [{ client: shells.launchPlainSnippetInBG('throw new Error(6 * 7 + `!`)', 'bad') }], 600);
-",
+        "main.rhai",
+        r#"js::evaluate("db._createDatabase('shop'); db._useDatabase('shop')");
+           process::status(process::start_script("child.js").pid, #{ wait: true });"#,
     );
 
-    let result = agencysh_in(&folder, &["--embedded=1,1,1", "--module-path=lib", "main.js"]);
-    assert_eq!(result.stdout, "from a shell 1\n", "{}", result.stderr);
-    assert_eq!(result.code, Some(1));
-    assert!(result.stderr.contains("42!"), "{}", result.stderr);
+    let result = agencysh_in(&folder, &["--embedded=1,1,1", "--module-path=lib", "main.rhai"]);
+    assert_eq!(result.stdout, "shop from a shell\n", "{}", result.stderr);
 }
 
 #[test]

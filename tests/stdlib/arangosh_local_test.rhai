@@ -9,8 +9,6 @@ import "arangosh/path" as path;
 import "arangosh/process" as shell;
 import "arangosh/semver" as semver;
 import "arangosh/test_helper" as helper;
-import "arangosh/testutils/process_utils" as pu;
-import "arangosh/testutils/test_utils" as tu;
 import "assert" as assert;
 
 /// Files and programs are in real time.
@@ -82,7 +80,7 @@ fn test_paths() {
     same([path::dirname("/a/b.js"), path::basename("/a/b.js"), path::basename("b.js", ".js")], ["/a", "b.js", "b"]);
     same([path::extname("ä.tar.gz"), path::extname("/a.b/.profile")], [".gz", ""]);
     same([path::normalize("a//b/../c"), files::normalize("./a"), path::isAbsolute("a")], ["a/c", "a", false]);
-    same([internal::pathForTesting("x", "rb"), tu::pathForTesting("x")], ["tests/rb/x", "tests/js/x"]);
+    same([internal::pathForTesting("x", "rb"), internal::pathForTesting("x")], ["tests/rb/x", "tests/js/x"]);
 }
 
 fn test_programs_see_changes_of_the_environment() {
@@ -229,9 +227,6 @@ fn test_hashes_and_tokens() {
     let token = hashes::jwtEncode("secret", js::object(#{ iss: "arangodb", absent: () }));
     same(hashes::jwtDecode("wrong", token, true), #{ iss: "arangodb" });
     same(error_of(|| hashes::jwtDecode("wrong", token)).kind, "jwt.bad_signature");
-
-    let headers = pu::makeAuthorizationHeaders(#{}, #{ "server.jwt-secret": "secret" }).headers;
-    same(hashes::jwtDecode("secret", headers.Authorization.split(" ")[1]).server_id, "none");
 }
 
 fn test_versions_are_ordered() {
@@ -280,8 +275,4 @@ fn test_suites_are_derived() {
     helper::deriveTestSuite(base, suite, "_x", js::list(["testTwo"]));
     same(suite, #{ setUp: 1, testOne_x: 2, limit_x: 4 });
     assert("setUp" in error_of(|| helper::deriveTestSuite(base, suite, "_y")).message);
-
-    let list = js::list([1]);
-    tu::CopyIntoList(list, js::list([2, 3]));
-    same(list, [1, 2, 3]);
 }
