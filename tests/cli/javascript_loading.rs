@@ -64,6 +64,20 @@ fn test_support_on_the_module_path_wins_but_the_api_of_the_shell_does_not() {
 }
 
 #[test]
+fn our_test_support_fills_gaps_and_spares_port_the_tree() {
+    let main =
+        "const helper = require('@arangodb/test-helper');\nprint(helper.typeName([]), typeof helper.agency.get);";
+    let files = [
+        ("main.js", main),
+        ("lib/@arangodb/test-helper.js", "exports.typeName = () => 'theirs';"),
+    ];
+    let folder = check_unported(&files, "theirs function\n");
+
+    let ported = agencysh_in(&folder, &["port", "--stdout", "main.js"]);
+    assert_contains(&ported.stdout, "import \"arangosh/test_helper\"");
+}
+
+#[test]
 fn scripts_share_their_variables_and_modules_keep_theirs() {
     let main = "var count = 1;
         require('./module').bump();

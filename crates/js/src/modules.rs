@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use agencysh_macros::natives;
 use agencysh_runtime::link::{self, Export, File, LinkedFunction};
 use agencysh_runtime::lock;
+use agencysh_runtime::script::lookup::ShellModule;
 use agencysh_runtime::script::resolver::{self, Required};
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, Engine, ImmutableString, Token};
@@ -274,7 +275,11 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
     };
     let objects = objects_of(ctx, Some(&file))?;
     if let Some(module) = objects.module.get() {
-        return get_property(ctx, module, "exports");
+        let exports = get_property(ctx, module, "exports")?;
+        if file.is_loaded() {
+            add_fallback_members(ctx, path, &exports)?;
+        }
+        return Ok(exports);
     }
 
     let is_new = objects.exports.get().is_none();
@@ -287,6 +292,22 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
         lock(&loaded.library).insert(path.to_owned(), exports.clone());
     }
     Ok(exports.into())
+}
+
+/// Completes a module of ArangoDB's test support with the members that only our version has. Suites that were written
+/// to run inside a server need them, because the server has another module of the same name.
+fn add_fallback_members(ctx: &Call, name: &str, exports: &Dynamic) -> Result<()> {
+    let (Some(path), Some(exports)) = (ShellModule::fallback(name), JsObject::of(exports)) else {
+        return Ok(());
+    };
+
+    let ours = JsObject::of(&require(ctx, &path)?);
+    for (name, value) in ours.iter().flat_map(|ours| ours.content().properties.into_entries()) {
+        if exports.property(&name).is_none() {
+            exports.insert_hidden(name, value);
+        }
+    }
+    Ok(())
 }
 
 fn json_module(ctx: &Call, loaded: &LoadedValues, path: String, text: String) -> Result {

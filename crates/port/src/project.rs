@@ -78,7 +78,15 @@ impl Finder<'_> {
             folder: file.parent().unwrap_or(file),
             is_rhai: false,
         };
-        requires::requests(&lookup, scopes)
+        let mut requests = requires::requests(&lookup, scopes);
+
+        // The tree's test support requires most of ArangoDB's test framework, which nobody wants to have ported.
+        for request in &mut requests {
+            if let Some(module) = request.sufficient_fallback(scopes) {
+                request.target = Target::Library(module);
+            }
+        }
+        requests
     }
 }
 

@@ -187,6 +187,23 @@ impl<'a> Request<'a> {
             .collect()
     }
 
+    /// Returns our version of the test support that is required, if it has every member that the file uses.
+    pub(crate) fn sufficient_fallback(&self, scopes: &Scopes<'a>) -> Option<Module> {
+        let ExprKind::Call { args, .. } = &self.call.kind else {
+            return None;
+        };
+        let ExprKind::Str(name) = &args.first()?.kind else {
+            return None;
+        };
+        let module = Module::library(&ShellModule::fallback(name)?)?;
+
+        let mut members = self
+            .uses(scopes)
+            .into_iter()
+            .flat_map(|usage| used_members(usage, scopes));
+        members.all(|name| module.member(name).is_some()).then_some(module)
+    }
+
     /// Returns whether the result is used outside of functions, and so while the file is being loaded.
     pub(crate) fn is_used_at_once(&self, scopes: &Scopes<'a>) -> bool {
         // A function that is called immediately, such as a wrapper, counts as top-level code.
@@ -231,6 +248,23 @@ impl<'a> Request<'a> {
             _ => false,
         }
     }
+}
+
+/// The `name` in `object.name`, or the keys of the variables in `const { … } = object` that are used.
+fn used_members<'s>(object: &Expr, scopes: &'s Scopes<'_>) -> Vec<&'s str> {
+    let Parent::Declarator(declarator) = scopes.parent(object) else {
+        let member = scopes.member_of(object).and_then(Expr::member);
+        return member.map(|(_, name)| name).into_iter().collect();
+    };
+
+    let variables = declarator
+        .pattern
+        .names()
+        .into_iter()
+        .filter_map(|name| scopes.binding_at(name.span.start));
+    let used = variables.filter(|id| !scopes.bindings[*id].references.is_empty());
+    used.filter_map(|id| Some(scopes.part_keys.get(&id)?.first()?.as_str()))
+        .collect()
 }
 
 /// The path of a file in an `import`: its name below `module_folder`, or relative to the importing `folder`.

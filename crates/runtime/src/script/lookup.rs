@@ -80,10 +80,15 @@ pub enum ShellModule {
 impl ShellModule {
     /// Returns the module that `require(name)` gives, whatever files exist.
     pub fn named(name: &str) -> Option<Self> {
-        Self::with_fallbacks(name).filter(|module| match module {
-            Self::Library(path) => !TEST_SUPPORT.iter().any(|start| path.starts_with(start)),
-            Self::Builtin(_) => true,
-        })
+        Self::with_fallbacks(name).filter(|_| Self::fallback(name).is_none())
+    }
+
+    /// Returns the path of our version of a module of ArangoDB's test support, such as `@arangodb/test-helper`.
+    pub fn fallback(name: &str) -> Option<String> {
+        match Self::with_fallbacks(name)? {
+            Self::Library(path) if TEST_SUPPORT.iter().any(|start| path.starts_with(start)) => Some(path),
+            _ => None,
+        }
     }
 
     fn with_fallbacks(name: &str) -> Option<Self> {
