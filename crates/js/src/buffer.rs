@@ -169,4 +169,17 @@ pub mod natives {
         let bytes = bytes_of(ctx, &source, &encoding.unwrap_or_default())?;
         Ok(JsObject::new(Kind::Buffer(bytes)).into())
     }
+
+    /// Returns whether a value is a buffer.
+    ///
+    /// `js::is_buffer(value: any) -> boolean`
+    ///
+    /// arangosh equivalent: `Buffer.isBuffer(value)`.
+    ///
+    /// ```rhai
+    /// assert(js::is_buffer(js::buffer("a")) && !js::is_buffer("a"));
+    /// ```
+    fn is_buffer(value: Dynamic) -> bool {
+        crate::class::class_name(&value) == "Buffer"
+    }
 }

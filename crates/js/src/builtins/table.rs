@@ -105,6 +105,7 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("Array.isArray", "is_list"),
     ("Array.of", "list_with"),
     ("Buffer.from", "buffer"),
+    ("Buffer.isBuffer", "is_buffer"),
     ("Date.UTC", "date_utc"),
     ("Date.now", "now"),
     ("Date.parse", "parse_date"),
