@@ -1,12 +1,13 @@
 //! `RegExp`: regular expressions with the syntax of JavaScript.
 
+use std::collections::HashMap;
 use std::fmt;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_os::detached::run_detached;
-use agencysh_runtime::NativeError;
+use agencysh_runtime::{NativeError, lock};
 use regress::{Flags, Regex};
 use rhai::Dynamic;
 
@@ -16,6 +17,13 @@ use crate::{Call, Result, error, run_of};
 /// A search that may try more paths than this runs on its own thread, so that the deadline applies. The limit allows 16
 /// KB of text for a pattern with one `*`, and about 120 bytes for a pattern with three.
 const MAX_PATHS_WITHOUT_DEADLINE: f64 = 3e8;
+
+/// Bounds the memory of [`CompiledPatterns`] for a script that computes its patterns.
+const MAX_COMPILED_PATTERNS: usize = 256;
+
+/// The recent patterns of a run by source and flags, so that a literal in a loop is compiled only once.
+#[derive(Default)]
+struct CompiledPatterns(Mutex<HashMap<(String, String), Arc<RegExp>>>);
 
 /// Upper bound of the paths that a backtracking search tries: `factor * (text length + 1) ^ exponent`.
 #[derive(Debug)]
@@ -94,6 +102,22 @@ pub(crate) struct Match {
 impl RegExp {
     /// Compiles a regular expression; a `SyntaxError` if it is invalid.
     pub(crate) fn compile(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
+        let compiled = run_of(ctx)?.extension::<CompiledPatterns>();
+        let key = (source.to_owned(), flags.to_owned());
+        if let Some(regex) = lock(&compiled.0).get(&key) {
+            return Ok(Arc::clone(regex));
+        }
+
+        let regex = Self::compile_new(ctx, source, flags)?;
+        let mut compiled = lock(&compiled.0);
+        if compiled.len() >= MAX_COMPILED_PATTERNS {
+            compiled.clear();
+        }
+        compiled.insert(key, Arc::clone(&regex));
+        Ok(regex)
+    }
+
+    fn compile_new(ctx: &Call, source: &str, flags: &str) -> Result<Arc<Self>> {
         if let Some(unknown) = flags.chars().find(|flag| !"dgimsuvy".contains(*flag)) {
             let message = format!("unknown flag '{unknown}' of a regular expression");
             return Err(error::thrown(ctx, "SyntaxError", &message));
