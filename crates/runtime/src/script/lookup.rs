@@ -1,7 +1,9 @@
 //! arangosh's lookup of modules, which the translator and `js::require` share.
 
+use std::collections::HashSet;
 use std::io;
 use std::path::{Component, Path, PathBuf};
+use std::sync::LazyLock;
 
 use super::{ScriptFileError, read_script_bytes, stdlib, strip_bom_and_shebang};
 use crate::{NativeError, with_causes};
@@ -92,6 +94,9 @@ impl ShellModule {
     }
 
     fn with_fallbacks(name: &str) -> Option<Self> {
+        // The translator asks for each use of a module, and a search in the embedded directory is slow.
+        static LIBRARY: LazyLock<HashSet<String>> = LazyLock::new(|| stdlib::module_names().into_iter().collect());
+
         let name = current_name(name);
         let module = match name.as_str() {
             "console" | "lodash" | "underscore" => return Some(Self::Builtin(name)),
@@ -101,7 +106,7 @@ impl ShellModule {
         };
 
         let path = format!("arangosh/{}", module.replace('-', "_"));
-        stdlib::module_source(&path).map(|_| Self::Library(path))
+        LIBRARY.contains(&path).then_some(Self::Library(path))
     }
 }
 
