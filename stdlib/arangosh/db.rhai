@@ -273,30 +273,51 @@ fn _createStatement(query) {
     statement
 }
 
-/// Has the server plan a query, and throws any error it reports. Unlike arangosh, this cannot print the plan.
+/// Prints the plan of a query, if ArangoDB's module `@arangodb/aql/explainer` is on the module path.
 ///
 /// `db::_explain(query: any, bindVars?: Object, options?: Object) -> ()`
 ///
-/// Errors: `port.unsupported` if the server has returned a plan.
+/// Errors: those of the server; otherwise `port.unsupported` without that module.
 fn _explain(query) { _explain(query, (), ()) }
 fn _explain(query, bindVars) { _explain(query, bindVars, ()) }
 fn _explain(query, bindVars, options) {
-    _createStatement(queries::body_of(query, bindVars, options, ())).explain();
+    let body = queries::body_of(query, bindVars, options, ());
+    if explainer() != () {
+        return explainer().explain(body);
+    }
+
+    _createStatement(body).explain();
     js::unsupported("the text of db._explain is not provided; db._createStatement(query).explain() returns the plan");
 }
 
-/// Runs a query with profiling, and throws any error it causes. Unlike arangosh, this cannot print the profile.
+/// Runs a query and prints its profile, if ArangoDB's module `@arangodb/aql/explainer` is on the module path.
 ///
 /// `db::_profileQuery(query: any, bindVars?: Object, options?: Object) -> ()`
 ///
-/// Errors: `port.unsupported` if the query has succeeded.
+/// Errors: those of the query; otherwise `port.unsupported` without that module.
 fn _profileQuery(query) { _profileQuery(query, (), ()) }
 fn _profileQuery(query, bindVars) { _profileQuery(query, bindVars, ()) }
 fn _profileQuery(query, bindVars, options) {
     let body = queries::body_of(query, bindVars, options, ());
     body.options = js::assign(js::object(), body.options, #{ profile: 2 });
+    if explainer() != () {
+        return explainer().profileQuery(body);
+    }
+
     queries::execute(#{}, body).dispose();
     js::unsupported("the text of db._profileQuery is not provided; use db._query with {profile: 2}, and getExtra()");
+}
+
+/// The module with which arangosh prints plans, or `()` if the user has none.
+private fn explainer() {
+    let name = "@arangodb/aql/explainer";
+    try {
+        return js::require(name);
+    } catch (error) {
+        if js::caught(error).kind != "import.not_found" {
+            throw error;
+        }
+    }
 }
 
 /// Checks the syntax of a query, and returns `bindVars`, `collections` and `ast`.

@@ -78,6 +78,18 @@ fn our_test_support_fills_gaps_and_spares_port_the_tree() {
 }
 
 #[test]
+fn plans_are_printed_by_the_explainer_on_the_module_path() {
+    let files = [
+        ("main.js", "db._explain('RETURN @a', { a: 1 });"),
+        (
+            "lib/@arangodb/aql/explainer.js",
+            "exports.explain = (body) => print(body.query, body.bindVars.a);",
+        ),
+    ];
+    check(&files, "RETURN @a 1\n");
+}
+
+#[test]
 fn scripts_share_their_variables_and_modules_keep_theirs() {
     let main = "var count = 1;
         require('./module').bump();
