@@ -36,6 +36,7 @@ use ArangoshOption::{Fixed, FixedFlag, Flag, List, Refused, Script, Value};
 const CHECK_CONFIGURATION: &str = "check-configuration";
 const STARTUP_DIRECTORY: &str = "javascript.startup-directory";
 const MODULE_DIRECTORY: &str = "javascript.module-directory";
+const TEST_FILTER: &str = "javascript.unit-test-filter";
 
 /// The parts of a startup or module directory that contain modules, in the order of the search.
 const MODULE_SUBFOLDERS: [&str; 4] = ["client/modules", "common/modules", "node", "node/node_modules"];
@@ -55,7 +56,7 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
         Script(|file| ScriptAction::CheckFile(file.into())),
     ),
     ("javascript.unit-tests", Script(ScriptAction::RunTests)),
-    ("javascript.unit-test-filter", Script(ScriptAction::FilterTests)),
+    (TEST_FILTER, List(None)),
     ("javascript.execution-deadline", Value(Some("--deadline="))),
     (
         "javascript.allow-external-process-control",
@@ -176,14 +177,13 @@ pub(super) enum ScriptAction {
     RunCode(String),
     CheckFile(PathBuf),
     RunTests(String),
-    FilterTests(String),
 }
 
 impl ScriptAction {
     pub(super) fn file(&self) -> Option<&Path> {
         match self {
             Self::RunFile(file) | Self::CheckFile(file) => Some(file),
-            Self::RunCode(_) | Self::RunTests(_) | Self::FilterTests(_) => None,
+            Self::RunCode(_) | Self::RunTests(_) => None,
         }
     }
 }
@@ -214,6 +214,11 @@ impl RewrittenArgs {
     /// Returns whether the options are only to be checked.
     pub(super) fn checks_configuration(&self) -> bool {
         self.values(CHECK_CONFIGURATION) == ["true"]
+    }
+
+    /// The patterns that select among the tests of `--javascript.unit-tests`.
+    pub(super) fn test_filters(&self) -> &[String] {
+        self.values(TEST_FILTER)
     }
 
     /// The existing module directories that options of arangosh lead to, in the order of the search.
@@ -398,6 +403,17 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     let from_files = configured_options(&config, &given, &result.args[..end], command)?;
     if !has_command && result.steps.is_empty() {
         result.steps = from_files.steps;
+    }
+
+    let runs_tests = result
+        .steps
+        .iter()
+        .any(|step| matches!(step, ScriptAction::RunTests(_)));
+    if given.contains(&TEST_FILTER) && !runs_tests {
+        return Err(UsageError::Needs(
+            "--javascript.unit-test-filter",
+            "--javascript.unit-tests",
+        ));
     }
 
     result.typed = result.args[..end].to_vec();

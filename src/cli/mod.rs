@@ -291,7 +291,7 @@ fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error:
     let code = if rewritten.steps.is_empty() {
         dispatch(cli, name, selected.transpose()?)
     } else {
-        run_steps(&cli.options, &rewritten.steps, &rewritten.script_args)
+        run_steps(&cli.options, &rewritten)
     };
     if let Some(seed) = seed
         && ![ExitCode::OK, ExitCode::USAGE].contains(&code)
@@ -381,7 +381,9 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 }
 
 /// Runs scripts in order, until one fails. Test files run last and together, because they have one result.
-fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[String]) -> ExitCode {
+fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
+    let (steps, arguments) = (&rewritten.steps, &rewritten.script_args);
+
     // Pin the scripts, so that one cannot replace a later one with a link. The first step reports invalid permissions.
     for step in steps {
         if let Some(file) = step.file()
@@ -391,7 +393,7 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
         }
     }
 
-    let (mut test_files, mut filters) = (Vec::new(), Vec::new());
+    let mut test_files = Vec::new();
     for step in steps {
         let result = match step {
             ScriptAction::RunFile(file) => run::run_file(options, file, arguments),
@@ -401,10 +403,6 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
                 test_files.push(file.as_str());
                 continue;
             }
-            ScriptAction::FilterTests(filter) => {
-                filters.push(filter.as_str());
-                continue;
-            }
         };
         match usage_error(options, result) {
             ExitCode::OK => {}
@@ -412,7 +410,10 @@ fn run_steps(options: &GlobalOptions, steps: &[ScriptAction], arguments: &[Strin
         }
     }
 
-    usage_error(options, run::run_unit_tests(options, &test_files, &filters, arguments))
+    usage_error(
+        options,
+        run::run_unit_tests(options, &test_files, rewritten.test_filters(), arguments),
+    )
 }
 
 /// Runs a command. Without one, starts the REPL on a terminal, and otherwise runs stdin as a script: as JavaScript if

@@ -281,21 +281,27 @@ pub(super) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[S
 pub(super) fn run_unit_tests(
     options: &GlobalOptions,
     files: &[&str],
-    filters: &[&str],
+    filters: &[String],
     arguments: &[String],
 ) -> CommandResult {
-    match (files, filters) {
-        ([], []) => Ok(ExitCode::OK),
-        ([], _) => Err(UsageError::Needs(
-            "--javascript.unit-test-filter",
-            "--javascript.unit-tests",
-        )),
-        _ => {
-            let (files, filters) = (serde_json::json!(files), serde_json::json!(filters));
-            let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
-            run_javascript(options, &code, arguments)
-        }
+    if files.is_empty() {
+        return Ok(ExitCode::OK);
     }
+
+    let (files, filters) = (serde_json::json!(files), serde_json::json!(filters));
+    let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
+    let host = options.script_host()?;
+    let run = |code: &str| host.run_javascript("<eval>", code, arguments);
+    let result = read_and_run(options, &host, || Ok(code), run);
+    drop(host);
+
+    Ok(exit_code(options, &result, |outcome| {
+        if outcome.exit_code.is_none() {
+            return ExitCode::of_integer(outcome);
+        }
+        output::eprintln("error: a test file has called exit; end it with \"return jsunity.done();\" instead");
+        ExitCode::FAILED
+    }))
 }
 
 fn read_stdin() -> Result<String, HostError> {

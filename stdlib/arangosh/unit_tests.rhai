@@ -19,7 +19,11 @@ import "arangosh/jsunity" as jsunity;
 /// `testresult.json` in that directory.
 /// Errors: those of `json::parse` for that variable, and of `fs::write`.
 fn run(files, filters) {
-    let folder = json::parse(env::all().get("INSTANCEINFO") ?? "{}").get("rootDir");
+    let path = result_file();
+
+    // A file may end the process. The harness must then find a failure, and not the results of an earlier run.
+    let message = "the shell ended before all test files had finished";
+    write_summary(path, #{ status: false, failed: 1, message: message });
 
     let summary = js::object(#{ status: true, total: 0, failed: 0, duration: 0 });
     for file in files {
@@ -31,10 +35,24 @@ fn run(files, filters) {
         summary.duration += result.duration ?? 0;
     }
 
-    if folder != () {
-        fs::write(`${folder}/testresult.json`, js::stringify(summary));
-    }
+    write_summary(path, summary);
     summary
+}
+
+private fn result_file() {
+    let description = env::all().get("INSTANCEINFO") ?? "";
+    if description == "" {
+        return;
+    }
+
+    let folder = json::parse(description).get("rootDir") ?? return;
+    `${folder}/testresult.json`
+}
+
+private fn write_summary(path, summary) {
+    if path != () {
+        fs::write(path, js::stringify(summary));
+    }
 }
 
 private fn run_file(file, filters) {

@@ -116,3 +116,33 @@ fn a_rhai_test_controls_the_servers_of_the_harness() {
     let refused = result_of(&folder, servers, &["--no-exec", "--javascript.unit-tests=signal.js"], 1);
     assert_failed(&refused["signal.js"], "--no-exec");
 }
+
+#[test]
+fn a_file_that_exits_fails_the_run_and_leaves_no_old_result() {
+    let folder = Folder::new();
+    folder.file("exit.js", "require('internal').exit(0);");
+    folder.file("testresult.json", r#"{"status": true}"#);
+
+    let result = result_of(&folder, json!({}), &["--javascript.unit-tests=exit.js"], 1);
+    assert_failed(&result, "the shell ended before");
+}
+
+#[test]
+fn a_configured_filter_applies_and_empty_instance_info_is_ignored() {
+    let folder = Folder::new();
+    folder.file("sums.js", SUITE);
+    folder.file("shell.conf", "[javascript]\nunit-test-filter = testRight\n");
+    let arguments = [
+        "--server.endpoint=none",
+        "--config=shell.conf",
+        "--javascript.unit-tests=sums.js",
+    ];
+
+    let output = output_of(
+        program()
+            .current_dir(folder.path())
+            .env("INSTANCEINFO", "")
+            .args(arguments),
+    );
+    assert_contains(&output.stdout, "1 passed, 0 failed");
+}
