@@ -273,6 +273,12 @@ impl RewrittenArgs {
                 };
                 self.settings.insert(name, vec![is_set.to_string()]);
             }
+            Value(Some("--deadline=")) if value.is_empty() => {
+                return Err(UsageError::option(
+                    &format!("--{name}"),
+                    "expected seconds, or 0 for no deadline",
+                ));
+            }
             List(_) | Refused(_) => self.settings.entry(name).or_default().extend(values),
             Value(_) | Fixed(..) => {
                 self.settings.insert(name, Vec::from_iter(values));
@@ -295,6 +301,20 @@ impl RewrittenArgs {
     /// Returns whether an option comes from a configuration file.
     pub(super) fn is_configured(&self, option: &clap::Arg) -> bool {
         contains_option(&self.configured, option)
+    }
+
+    /// Lets the last value of an option count, as in arangosh, if only arangosh's spelling repeats it.
+    pub(super) fn allow_repetition(&self, option: clap::Arg) -> clap::Arg {
+        let names = self.typed.iter().filter_map(|arg| Some(split_option(arg.to_str()?).0));
+        let (aliases, ours): (Vec<_>, Vec<_>) = names
+            .filter(|name| is_named(&option, name))
+            .partition(|name| name.contains('.'));
+        if aliases.is_empty() || ours.len() > 1 || matches!(option.get_action(), clap::ArgAction::Append) {
+            return option;
+        }
+
+        let id = option.get_id().clone();
+        option.overrides_with(id)
     }
 
     /// Returns whether a repeatable option stands on both sides of a word of a command such as `shard move`.

@@ -317,8 +317,6 @@ fn print_clap_error(error: &clap::Error) -> ExitCode {
 /// costs a tenth of the start-up time. For help and errors, the full `command` gets its pages and is used instead.
 fn parse(command: &mut clap::Command, rewritten: &RewrittenArgs) -> clap::error::Result<ArgMatches> {
     let args = &rewritten.args;
-    // In arangosh, the last value of an option counts.
-    let allows_repetition = rewritten.has_arangosh_options;
 
     let mentioned = command
         .get_subcommands()
@@ -326,7 +324,7 @@ fn parse(command: &mut clap::Command, rewritten: &RewrittenArgs) -> clap::error:
         .cloned();
     let root = without_empty_variables(options::add_format_shortcuts(root_command()));
     let matches = root
-        .args_override_self(allows_repetition)
+        .mut_args(|option| rewritten.allow_repetition(option))
         .subcommands(mentioned)
         .try_get_matches_from(args);
 
@@ -334,7 +332,7 @@ fn parse(command: &mut clap::Command, rewritten: &RewrittenArgs) -> clap::error:
         if error.kind() == clap::error::ErrorKind::DisplayVersion {
             return Err(error);
         }
-        *command = help::add_pages(std::mem::take(command).args_override_self(allows_repetition));
+        *command = help::add_pages(std::mem::take(command).mut_args(|option| rewritten.allow_repetition(option)));
         command
             .try_get_matches_from_mut(args)
             .map_err(|error| help::with_suggestion(error, args))

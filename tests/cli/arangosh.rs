@@ -67,7 +67,7 @@ fn executed_strings_set_the_exit_code_and_print_nothing() {
 #[test]
 fn code_is_javascript_where_arangosh_would_have_run_it() {
     let run = |args: &[&str], input: &str| {
-        let output = crate::support::program().args(args).write_stdin(input).output();
+        let output = program().args(args).write_stdin(input).output();
         let output = output.unwrap();
         (
             String::from_utf8(output.stdout).unwrap(),
@@ -335,4 +335,16 @@ fn an_argument_may_precede_the_option_that_names_the_script() {
 
     assert_eq!(run("tcp://h:1"), "tcp://h:1 last\n");
     assert_eq!(run("a.js"), "--javascript.execute a.js last\n");
+}
+
+#[test]
+fn an_empty_or_repeated_deadline_is_refused() {
+    for (line, problem) in [
+        ("--javascript.execution-deadline= eval 1", "expected seconds"),
+        ("--deadline 5 --deadline 9 --quiet eval 1", "multiple times"),
+    ] {
+        let output = output_of(crate::support::program().args(line.split(' ')));
+        assert_eq!(output.code, Some(2), "{line}");
+        assert_contains(&output.stderr, problem);
+    }
 }
