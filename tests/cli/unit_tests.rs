@@ -146,3 +146,12 @@ fn a_configured_filter_applies_and_empty_instance_info_is_ignored() {
     );
     assert_contains(&output.stdout, "1 passed, 0 failed");
 }
+
+#[test]
+fn a_single_server_of_the_harness_has_collections() {
+    let code = r#"let server = #{ instanceRole: "single", url: "http://127.0.0.1:1", endpoint: "tcp://127.0.0.1:1" };
+        let features = cluster::adopt(#{ arangods: [server] }).capabilities();
+        assert(features.real_servers && features.collections);"#;
+    let output = output_of(program().args(["eval", code]));
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
+}

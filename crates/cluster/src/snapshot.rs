@@ -276,11 +276,13 @@ impl Backend for SnapshotCluster {
         let coordinator_api = instances
             .iter()
             .any(|instance| instance.status.role == Role::Coordinator);
-        let real_servers = option("arangod").is_some_and(|program| !program.is_null());
+        // ArangoDB's test framework always starts an arangod.
+        let is_from_framework = self.snapshot.instance_count.is_none();
+        let real_servers = is_from_framework || option("arangod").is_some_and(|program| !program.is_null());
         Capabilities {
             real_servers,
             coordinator_api,
-            collections: real_servers && coordinator_api,
+            collections: real_servers && (coordinator_api || self.is_single()),
             supervision: option("supervision").and_then(Value::as_bool).unwrap_or(true),
             signals: has_processes,
             control: has_processes,
