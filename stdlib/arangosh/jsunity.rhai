@@ -91,9 +91,7 @@ fn done() {
     if !test::is_loading() {
         print(`${file.passed} passed, ${result.failed} failed`);
     }
-    if file.path == () {
-        results::reset();
-    }
+    file.is_done = true;
     result
 }
 
@@ -113,7 +111,8 @@ fn writeDone(suite_name) {
 ///
 /// `jsunity::setTestFilter(filter?: string | List) -> ()`
 ///
-/// A pattern is `TEST` or `SUITE::TEST`, and may contain `*`, `?`, `[a-c]` and `{a,b}`. It must match the whole name.
+/// A pattern is `TEST` or `SUITE::TEST`, and may contain `*`, `?`, `[a-c]`, `[!a-c]` and `{a,b}`. It must match the
+/// whole name.
 fn setTestFilter() { setTestFilter(()) }
 fn setTestFilter(filter) { js::set_member(results::current(), "filters", results::filters(filter)); }
 
@@ -121,7 +120,7 @@ fn setTestFilter(filter) { js::set_member(results::current(), "filters", results
 ///
 /// `jsunity::runTest(path: string, details?: boolean, filter?: string | List) -> any`
 ///
-/// `filter` is as for `setTestFilter`. If the path contains `test-module-`, the file's export `run` is called. A file
+/// `filter` is as for `setTestFilter`. If the name contains `test-module-`, the file's export `run` is called. A file
 /// `*.rhai` runs as with `runRhai`. Failures do not change the exit code, and untranslated code fails only its test.
 /// Errors: none. If the file throws, the result has failed and has a `message`.
 fn runTest(path) { runTest(path, false, ()) }
@@ -138,9 +137,14 @@ fn runTest(path, details, filter) {
 /// `jsunity::runRhai(path: string) -> Object`
 ///
 /// `path` is relative to the running test file. The tests see the servers as `cluster::current()`; see
-/// `test::run_file`. Of the filter's special characters, only `*` and `?` apply. arangosh lacks this function.
+/// `test::run_file`. Of the filter's special characters, only `*` and `?` are accepted. `agencysh test` skips the
+/// calling file, because it runs Rhai files itself. arangosh lacks this function.
 /// Errors: those of `test::run_file` and `cluster::adopt`; an `Error` if a test fails outside of `runTest`.
 fn runRhai(path) {
+    if test::is_loading() {
+        test::skip(`this file runs '${path}' for another harness; give that file to the test runner`);
+    }
+
     let caller = results::current().path;
     let folder = fs::dir_name(caller ?? env::script());
     let result = run_rhai_file(if path.starts_with("/") { path } else { fs::join([folder, path]) });
@@ -153,7 +157,7 @@ fn runRhai(path) {
 }
 
 private fn run_javascript_file(path) {
-    let body = if "test-module-" in path {
+    let body = if "test-module-" in path.split("/")[-1] {
         `return require(${js::stringify(fs::absolute(path))}).run({ getOptions, runSetup });`
     } else {
         fs::read(path)
@@ -165,6 +169,11 @@ private fn run_javascript_file(path) {
 
 private fn run_rhai_file(path) {
     let patterns = js::plain(results::current().filters);
+    for pattern in patterns {
+        if js::regex(`[\[{,]`).test(pattern) {
+            throw js::error(`the filter '${pattern}' cannot select Rhai tests; use only * and ?, or several filters`);
+        }
+    }
     let options = #{ filters: patterns.map(|pattern| "*::" + pattern.split("::")[-1]) };
 
     // A harness in this process assigns a manager of its own for each suite.
@@ -174,6 +183,7 @@ private fn run_rhai_file(path) {
     }
 
     let file = test::run_file(path, options);
+    results::begin_suite();
     for test in file.tests {
         results::add_test(test);
     }
@@ -188,6 +198,7 @@ private fn run_rhai_file(path) {
 
 /// Runs tests, which are arrays of a name and a function, and returns the test counts.
 private fn run_all(name, tests, hooks) {
+    results::begin_suite();
     let file = results::current();
     let before = #{ passed: file.passed, failed: file.result.failed };
     let selected = tests.filter(|test| is_selected(name, test[0]));
@@ -224,6 +235,8 @@ private fn is_selected(suite, test) {
 private fn matches_glob(pattern, name) {
     let operators = #{ "*": ".*", "?": ".", "{": "(", ",": "|", "}": ")" };
     let source = js::replace(pattern, js::regex(`[^\w\[\]-]`, "g"), |sign| operators.get(sign) ?? "\\" + sign);
+    source.replace("[\\!", "[^");
+    source.replace("[\\^", "[^");
     pattern == name || js::regex(`^(${source})$`).test(name)
 }
 

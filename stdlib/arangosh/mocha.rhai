@@ -124,6 +124,7 @@ fn afterEach(description, hook) { add_hook("afterEach", hook); }
 /// With a filter, only those tests run whose titles contain one of its strings.
 fn run() { run(()) }
 fn run(filter) {
+    results::begin_suite();
     let words = results::filters(filter);
     let is_selected = |name| js::is_empty(words) || js::some(words, |word| word in name.sub_string("test: ".len));
 

@@ -139,5 +139,17 @@ fn what_a_timed_out_test_leaves_behind_does_not_fail_later_suites() {
         });
         jsunity.run(function second() { assertFalse(isBroken); return { testLast() {} }; });";
     let folder = project(&[("broken.js", text)]);
-    assert_report(&folder, &["--test-timeout", "30"], 1, &["3 tests: 2 passed, 1 failed"]);
+    assert_report(&folder, &["--test-timeout", "5"], 1, &["3 tests: 2 passed, 1 failed"]);
+}
+
+#[test]
+fn a_wrapper_of_a_rhai_file_is_skipped() {
+    let folder = project(&[("wrapper.js", "return jsunity.runRhai('a_test.rhai');")]);
+    folder.file("a_test.rhai", "fn test_a() {}");
+    assert_report(
+        &folder,
+        &["wrapper.js", "a_test.rhai"],
+        0,
+        &["for another harness", "1 passed"],
+    );
 }

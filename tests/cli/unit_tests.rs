@@ -42,6 +42,7 @@ fn a_harness_gets_each_result_and_keeps_its_exit_code() {
         require('fs').write('testresult.json', JSON.stringify(results));";
 
     let results = result_of(&folder, json!({}), &["--javascript.execute-string", harness], 0);
+    assert!(!results.to_string().contains("jsunity.rhai"), "{results}");
     assert_failed(&results[0], "gap.js:2");
     assert_eq!(json!([results[1]["status"], results[1]["total"]]), json!([true, 1]));
     assert_failed(&results[2]["testWrong"], "sums.js:3");
@@ -154,4 +155,32 @@ fn a_single_server_of_the_harness_has_collections() {
         assert(features.real_servers && features.collections);"#;
     let output = output_of(program().args(["eval", code]));
     assert_eq!(output.code, Some(0), "{}", output.stderr);
+}
+
+#[test]
+fn filters_negate_classes_and_are_refused_where_they_cannot_apply() {
+    let folder = Folder::new();
+    folder.file("test-module-a/sums.js", SUITE);
+    folder.file("a_test.rhai", "fn test_a() {}");
+    let arguments = [
+        "--javascript.unit-tests=test-module-a/sums.js",
+        "--javascript.unit-tests=a_test.rhai",
+        "--javascript.unit-test-filter=test[!WG]*",
+    ];
+
+    let result = result_of(&folder, json!({}), &arguments, 1);
+    assert_eq!(result["test-module-a/sums.js"]["testRight"]["status"], true);
+    assert_failed(&result["a_test.rhai"], "cannot select Rhai tests");
+    assert_eq!(result["failed"], 1);
+}
+
+#[test]
+fn done_keeps_its_result_until_the_next_suite() {
+    let code = "const jsunity = require('jsunity');
+        jsunity.run(() => ({ testWrong() { fail(); } }));
+        const before = [jsunity.done().failed, jsunity.done().failed];
+        jsunity.run(() => ({ testRight() {} }));
+        require('fs').write('testresult.json', JSON.stringify([before, jsunity.done().failed]));";
+    let result = result_of(&Folder::new(), json!({}), &["--javascript.execute-string", code], 1);
+    assert_eq!(result, json!([[1, 1], 0]));
 }

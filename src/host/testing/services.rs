@@ -42,13 +42,7 @@ impl HostTestServices {
 impl TestServices for HostTestServices {
     fn explain(&self, error: &EvalAltResult, script: &str) -> Option<ScriptError> {
         let interpreter = self.interpreter.upgrade()?;
-        let mut error = Linter::new(&interpreter).explain(error, script);
-
-        // How jsunity has called the test is of no interest.
-        error
-            .trace
-            .retain(|frame| frame.location.as_ref().is_none_or(|call| call.source != script));
-        Some(error)
+        Some(Linter::new(&interpreter).explain(error, script))
     }
 
     fn run_file(&self, run: &NativeContext, file: &Path, cluster: Cluster, filters: &[String]) -> NativeResult<Value> {

@@ -18,7 +18,7 @@ const RESERVED_NAMES = [
 /// `results::current() -> Object`
 ///
 /// It has the `path`, if a harness runs the file; the list `filters`; the number of tests that have `passed`; and the
-/// `result` so far.
+/// `result` so far. `is_done` says whether that result has been reported.
 fn current() {
     let state = global::STATE;
     if state.file == () {
@@ -27,10 +27,15 @@ fn current() {
     state.file
 }
 
-/// Forgets the results of the running file.
+/// Forgets results that `jsunity::done` has reported, unless a harness runs the file.
 ///
-/// `results::reset() -> ()`
-fn reset() { js::assign(current(), new_file(current().path, current().filters)); }
+/// `results::begin_suite() -> ()`
+fn begin_suite() {
+    let file = current();
+    if file.is_done && file.path == () {
+        js::assign(file, new_file((), file.filters));
+    }
+}
 
 /// Converts a filter of the framework, which is a string or a list, to a list. "undefined" stands for no filter.
 ///
@@ -116,7 +121,7 @@ fn add_counts(passed, failed) {
 
 private fn new_file(path, filter) {
     let result = #{ status: true, failed: 0, total: 0, duration: 0, totalSetUp: 0, totalTearDown: 0 };
-    js::object(#{ path: path, filters: filters(filter), passed: 0, result: result })
+    js::object(#{ path: path, filters: filters(filter), passed: 0, is_done: false, result: result })
 }
 
 /// Two suites of a file may have tests of the same name. The prefix that our mocha adds is left out.

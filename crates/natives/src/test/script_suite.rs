@@ -12,6 +12,13 @@ use super::{SKIPPED_KIND, TestRegistry, TestSuite};
 use crate::NativeContext;
 use crate::errors::natives::normalize;
 
+/// The modules that call tests for a harness. Their frames do not help to explain a failure.
+const RUNNER_SOURCES: [&str; 3] = [
+    "<stdlib>/arangosh/jsunity.rhai",
+    "<stdlib>/arangosh/mocha_runner.rhai",
+    "<stdlib>/arangosh/support/results.rhai",
+];
+
 /// A value that a test or hook has thrown.
 #[derive(Clone)]
 pub(super) struct Thrown {
@@ -108,7 +115,17 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
                 .get()
                 .and_then(|services| services.explain(error, self.ctx.call_source().unwrap_or_default())),
         };
-        explained.map_or_else(|| error.to_string(), |error| error.without_secrets().report())
+        let Some(mut explained) = explained else {
+            return error.to_string();
+        };
+
+        explained.trace.retain(|frame| {
+            frame
+                .location
+                .as_ref()
+                .is_none_or(|call| RUNNER_SOURCES.iter().all(|source| call.source != *source))
+        });
+        explained.without_secrets().report()
     }
 
     fn call_hook(&mut self, hook: &'static str, test: Option<&str>) -> (Option<Thrown>, FLOAT) {
