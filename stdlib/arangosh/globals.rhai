@@ -12,8 +12,8 @@ import "arangosh/support/values" as values;
 ///
 /// `globals::ARANGODB_CLIENT_VERSION(details?: boolean) -> string | Object`
 ///
-/// arangosh is built together with the server, so this describes the `arangod` beside the shell. If there is none, or
-/// the run may not start it, this describes the current server, or else a Community Edition without V8.
+/// This describes the current server, or else the `arangod` beside the shell, or else a Community Edition without V8.
+/// If the shell's file is named `arangosh`, that `arangod` comes first, because the two are built together.
 /// Errors: an Error if `arangod --version` fails.
 fn ARANGODB_CLIENT_VERSION() { ARANGODB_CLIENT_VERSION(()) }
 fn ARANGODB_CLIENT_VERSION(details) {

@@ -90,4 +90,14 @@ fn facts_about_the_build_come_from_the_arangod_beside_the_shell() {
     fs::write(&server, format!("#!/bin/sh\necho '{version}'\n")).unwrap();
     fs::set_permissions(&server, fs::Permissions::from_mode(0o755)).unwrap();
     assert_eq!(facts(), "true true true false\n");
+
+    // Under its own name, the shell prefers its target.
+    let own = folder.path().join("agencysh");
+    fs::hard_link(&shell, &own).unwrap();
+    for (program, expected) in [(&shell, "true\n"), (&own, "false\n")] {
+        let code = "print(require('@arangodb/test-helper').versionHas('asan'))";
+        let arguments = ["--embedded=1", "--javascript.execute-string", code];
+        let output = Command::new(program).args(arguments).output().unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
+    }
 }

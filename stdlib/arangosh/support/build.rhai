@@ -19,13 +19,12 @@ const CACHE = js::object();
 ///
 /// `build::details() -> map`
 ///
-/// They come from the `arangod` beside this program, or else from the current server, or else describe this program.
+/// They come from the current server, or else from the `arangod` beside this program, or else describe this program.
+/// If this program's file is named `arangosh`, that `arangod` comes first.
 /// Errors: an Error if `arangod --version` fails.
 fn details() {
-    let cache = global::CACHE;
-    if !("program" in cache) {
-        cache.program = of_program();
-    }
+    let is_arangosh = env::program().ends_with("/arangosh");
+    let facts = if is_arangosh { of_program() ?? of_server() } else { of_server() ?? of_program() };
 
     let own = #{
         arm: `${env::arch() in ["arm", "aarch64"]}`,
@@ -34,11 +33,19 @@ fn details() {
         "server-version": global::API_VERSION,
         "v8-version": "none",
     };
-    own + js::plain(cache.program ?? of_server() ?? #{})
+    own + js::plain(facts ?? #{})
 }
 
 /// Returns `()` if there is no such program, or if the run may not start it.
 private fn of_program() {
+    let cache = global::CACHE;
+    if !("program" in cache) {
+        cache.program = ask_program();
+    }
+    cache.program
+}
+
+private fn ask_program() {
     let program = fs::join(env::program(), "..", "arangod");
     let result = ();
     try {
