@@ -15,7 +15,8 @@ use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
 use agencysh_natives::target::TargetAccess;
-use agencysh_natives::{FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission};
+use agencysh_natives::{FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission, with_causes};
+use agencysh_runtime::log::{LogLevel, log};
 use serde_json::{Map as JsonMap, Value};
 
 use crate::host::target_settings::SharedTargetSettings;
@@ -76,19 +77,32 @@ impl ClusterLauncher for SharedTargetSettings {
         // Scripts cannot change the environment of the process, so these servers may get the target's credentials.
         let text = std::env::var(INSTANCE_INFO_VARIABLE)
             .ok()
-            .filter(|_| run.can_read_variable(INSTANCE_INFO_VARIABLE))?;
-        let snapshot = ClusterSnapshot::parse(&serde_json::from_str(&text).ok()?)
-            .ok()
-            .filter(ClusterSnapshot::has_processes)?;
-
-        let target = TargetAccess::of(run).ok()?;
-        let url = snapshot.urls().into_iter().find(|url| target.contains(&[url]))?;
-        let cluster = adopt_snapshot(run, snapshot, &[url]).ok()?;
+            .filter(|text| !text.is_empty() && run.can_read_variable(INSTANCE_INFO_VARIABLE))?;
+        let cluster = adopt_inherited(run, &text).unwrap_or_else(|error| {
+            let message = format!("{INSTANCE_INFO_VARIABLE} is ignored: {}", with_causes(&error));
+            drop(log(run, LogLevel::Warning, "general", &message.into()));
+            None
+        })?;
         Some(
             cluster
                 .restrict_hosts(self.hosts.clone())
                 .with_operation_timeout(self.operation_timeout),
         )
+    }
+}
+
+/// Adopts the servers of a harness. Returns `None` unless they are processes and include the target.
+fn adopt_inherited(run: &NativeContext, text: &str) -> NativeResult<Option<Cluster>> {
+    let description: JsonMap<String, Value> = serde_json::from_str(text).map_err(ClusterError::Description)?;
+    if !description.contains_key("arangods") {
+        return Ok(None);
+    }
+
+    let snapshot = ClusterSnapshot::parse(&description)?;
+    let target = TargetAccess::of(run)?;
+    match snapshot.urls().into_iter().find(|url| target.contains(&[url])) {
+        Some(url) if snapshot.has_processes() => adopt_snapshot(run, snapshot, &[url]).map(Some),
+        _ => Ok(None),
     }
 }
 

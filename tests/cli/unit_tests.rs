@@ -184,3 +184,15 @@ fn done_keeps_its_result_until_the_next_suite() {
     let result = result_of(&Folder::new(), json!({}), &["--javascript.execute-string", code], 1);
     assert_eq!(result, json!([[1, 1], 0]));
 }
+
+#[test]
+fn invalid_instance_info_is_logged() {
+    let arguments = [
+        "--server.endpoint=tcp://127.0.0.1:1",
+        "--deadline=5",
+        "eval",
+        "cluster::current()",
+    ];
+    let output = output_of(program().env("INSTANCEINFO", "{").args(arguments));
+    assert_contains(&output.stderr, "INSTANCEINFO is ignored");
+}
