@@ -48,6 +48,12 @@ fn documents() {
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
+fn replace_arangosh() {
+    run(include_str!("../../docs/replace_arangosh.md"), &[], &[]);
+}
+
+#[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn restrictions() {
     run(include_str!("../../docs/restrictions.md"), &[], &[]);
 }
