@@ -175,3 +175,10 @@ fn permissions_and_limits_apply_to_code_that_is_translated_later() {
         assert_contains(&result.stderr, error);
     }
 }
+
+#[test]
+fn a_text_cannot_pass_for_a_module_of_the_standard_library() {
+    let main = "require('internal').executeScript('print(1)', true, '<stdlib>/arangosh/semver.rhai');
+        print(require('semver').gt('2.0.0', '1.0.0'));";
+    check_unported(&[("main.js", main)], "1\ntrue\n");
+}

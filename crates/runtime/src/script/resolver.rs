@@ -344,7 +344,9 @@ impl Resolver {
 
         // a module does not see the variables of the importing script
         let parse = |text: &str| self.parse_to_run(&Scope::new(), text);
-        let ast = if name.starts_with(stdlib::SOURCE_PREFIX) {
+        // Scripts choose the names of texts and files, so the name alone does not prove that this is our module.
+        let embedded = name.strip_prefix(stdlib::SOURCE_PREFIX).and_then(stdlib::module_source);
+        let ast = if embedded == Some(text) {
             parsed_once(name, || parse(text))?
         } else {
             parse(text)?

@@ -17,7 +17,8 @@ use crate::script::translation::{Form, TranslatedScript};
 const EVAL_SUFFIX: &str = "#eval";
 
 /// Translates and runs a text, and returns its value. `name` stands for its file in errors and relative paths.
-/// Without one, the text is named after the calling file. `prepare` gets the linked text before it runs.
+/// Without one, or if it is that of Rhai code, the text is named after the calling file.
+/// `prepare` gets the linked text before it runs.
 ///
 /// # Errors
 /// The text is not JavaScript or throws, or the host has no translator.
@@ -31,7 +32,10 @@ pub fn execute(
     let (resolver, caller) = caller_of(call)?;
     let file = caller.name().split(EVAL_SUFFIX).next().unwrap_or_default();
     let after_caller = format!("{file}{EVAL_SUFFIX}{}", resolver.linker.next_number());
-    let name = name.unwrap_or(&after_caller);
+    let sources = &resolver.sources;
+    let is_of_rhai =
+        |name: &str| name.ends_with(".rhai") || sources.text(name).is_some() && !sources.is_translated(name);
+    let name = name.filter(|name| !is_of_rhai(name)).unwrap_or(&after_caller);
 
     let script = resolver.translate(name, text, form);
     let script = script.map_err(|error| error.into_engine_error(call.call_position()))?;
