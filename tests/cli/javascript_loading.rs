@@ -182,3 +182,33 @@ fn a_text_cannot_pass_for_a_module_of_the_standard_library() {
         print(require('semver').gt('2.0.0', '1.0.0'));";
     check_unported(&[("main.js", main)], "1\ntrue\n");
 }
+
+#[test]
+fn no_catch_hides_a_gap_in_a_script_that_shares_its_names() {
+    for code in [
+        "shell.noSuchThing",
+        "lodash.debounce()",
+        "['a', {}][0].toWellFormed()",
+        "['url'].map(require)",
+    ] {
+        let main = format!(
+            "const shell = require('internal'), lodash = require('lodash');
+             require('./module');
+             try {{ print({code}); }} catch (e) {{ }}"
+        );
+        let folder = folder_with(&[("main.js", &main), ("module.js", "print(lodash.sum([1, 2]));")]);
+        let result = agencysh_in(&folder, &["--endpoint", "none", "main.js"]);
+        assert_eq!(result.stdout, "3\n", "{code}");
+        assert_contains(&result.stderr, "error[port.unsupported]");
+    }
+}
+
+#[test]
+fn a_text_that_is_run_indirectly_sees_the_same_globals() {
+    let main = "var count = 0;
+        const run = (shell, text) => shell.executeScript(text);
+        print(run(require('internal'), 'count = f(); function f() { return 5; }'), count);
+        try { run(require('internal'), 'unknown++'); } catch (e) { print(e.name); }
+        try { run(require('internal'), 'function g() { g(); } g()'); } catch (e) { print('too deep'); }";
+    check_unported(&[("main.js", main)], "5 5\nReferenceError\ntoo deep\n");
+}

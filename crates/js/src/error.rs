@@ -122,11 +122,12 @@ fn is_type_error(message: &str) -> bool {
     beginnings.iter().any(|beginning| message.starts_with(beginning)) || message.contains("for type '()'")
 }
 
-/// Returns whether Rhai has raised an error that JavaScript does not have, such as a data race. Limits do not count.
+/// Returns whether Rhai has raised an error that JavaScript does not have, such as a data race. Of the limits, only
+/// the depth of calls counts, since a run can go on after it.
 pub(crate) fn is_foreign(error: &EvalAltResult) -> bool {
     match error.unwrap_inner() {
         EvalAltResult::ErrorRuntime(..) => false,
-        EvalAltResult::ErrorParsing(..) => true,
+        EvalAltResult::ErrorParsing(..) | EvalAltResult::ErrorStackOverflow(_) => true,
         inner => inner.is_catchable() && !is_type_error(&inner.to_string()),
     }
 }

@@ -120,7 +120,7 @@ fn as_catchable(ctx: &Call, problem: Box<EvalAltResult>) -> Result {
                 stop.location.map(|place| sources.original_location(place)),
             )
         }
-        None if error::is_foreign(&problem) => (problem.to_string(), None),
+        None if error::is_foreign(&problem) => (problem.unwrap_inner().to_string(), None),
         None => return Err(problem),
     };
 

@@ -48,7 +48,7 @@ pub(crate) struct FileObjects {
     pub(crate) outer_variables: OnceLock<JsObject>,
 }
 
-/// The modules of a run that never change: ours by their paths, and JSON files with the text that they had.
+/// Our modules by their paths, and JSON files by path and text: like any module, a changed file is loaded again.
 #[derive(Default)]
 struct LoadedValues {
     library: Mutex<HashMap<String, JsObject>>,

@@ -76,7 +76,10 @@ pub(crate) fn with_value(source: Source, outer: &[String]) -> Result<Source, Tra
 }
 
 fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
-    let Some(last) = body.iter().rfind(|stmt| !stmt.is_empty()) else {
+    let Some(last) = body
+        .iter()
+        .rfind(|stmt| !stmt.is_empty() && !matches!(stmt.kind, StmtKind::Function(_)))
+    else {
         return;
     };
     match &last.kind {

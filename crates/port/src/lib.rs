@@ -10,7 +10,7 @@
 //!    tells what other modules offer, those of arangosh included.
 //! 4. `emit` builds the tree of `rhai`, which prints it.
 //!
-//! For running, no other file is read. `port` has to write the other files as well, so `project` follows the `requires`
+//! For running, no other code is read. `port` has to write the other files as well, so `project` follows the `requires`
 //! to them, and links them with imports, which read better.
 
 mod emit;

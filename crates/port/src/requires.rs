@@ -3,7 +3,7 @@
 use std::path::{Path as FilePath, PathBuf};
 
 use agencysh_runtime::script::lookup::{
-    Found, Lookup, ShellModule, has_extension, is_file_path, normalized, without_js,
+    Found, Lookup, ShellModule, comes_with_arangosh, has_extension, is_file_path, normalized, without_js,
 };
 use agencysh_runtime::script::stdlib;
 
@@ -15,9 +15,6 @@ use crate::syntax::{Declarator, Expr, ExprKind, Part, Pattern};
 
 /// Maximum number of variables through which a path is followed.
 const MAX_VARIABLES: usize = 16;
-
-/// Modules that every arangosh has. A `catch` must not hide that we lack one.
-const NATIVE_MODULES: [&str; 5] = ["assert", "events", "module", "util", "vm"];
 
 /// How a call of `require` or `internal.load` is translated, if its argument does not simply stay as it is.
 #[derive(Debug, Clone)]
@@ -112,7 +109,7 @@ fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Opti
     // A script may try a module that is optional.
     let is_tried = scopes.tried.iter().any(|block| block.contains(call.span.start));
     let target = match target {
-        Target::Missing(name) if is_tried && !NATIVE_MODULES.contains(&name.as_str()) => Target::AtRunTime(Vec::new()),
+        Target::Missing(name) if is_tried && !comes_with_arangosh(&name) => Target::AtRunTime(Vec::new()),
         target => target,
     };
     Some(Request { call, is_load, target })

@@ -18,6 +18,9 @@ use crate::suites::{self, Suite};
 use crate::types::Types;
 use crate::{Finding, Text, TranslateError, Translation, entry, eval, specs};
 
+/// The members of arangosh's objects that run JavaScript.
+const RUNNING_MEMBERS: [&str; 4] = ["eval", "executeScript", "load", "runTest"];
+
 /// Translates a text for running. It finds modules, their members and global variables when it reaches them.
 pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
     let mut source = Source::parse(text.source)?;
@@ -46,9 +49,12 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
         scopes.requires.insert(request.call.span, required);
     }
 
+    // Such a function may be called through any variable or object.
+    let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));
     scopes.assigned_members = scopes.own_assigned_members();
     scopes.known_globals.extend(scopes.own_assigned_globals());
-    scopes.meets_unknown_code = runs_files || runs_texts(&scopes) || !matches!(text.form, Form::Main | Form::Entry);
+    scopes.meets_unknown_code =
+        runs_files || runs_texts(&scopes) || names_runner || !matches!(text.form, Form::Main | Form::Entry);
     scopes.binds_late = scopes.meets_unknown_code || text.session.is_some();
     if text.session.is_none() {
         let shares_all = scopes.meets_unknown_code;
@@ -148,7 +154,11 @@ impl Unit {
             }
         });
 
-        scopes.shared = shared.collect();
+        // A name for one of arangosh's modules stays an alias, so that its members are still checked.
+        (scopes.shared_aliases, scopes.shared) = shared.partition(|id| match scopes.alias(*id) {
+            Some(Path::Module(module)) => module.interface.is_library,
+            alias => matches!(alias, Some(Path::Builtin(_))),
+        });
         for id in &scopes.shared {
             scopes.bindings[*id].sources.push(ValueSource::Unknown);
         }

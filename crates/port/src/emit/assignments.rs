@@ -155,11 +155,12 @@ impl<'a> Emitter<'a> {
         }
 
         let (object, key) = match self.scopes.global_name(target) {
-            // A session has declared all of its globals, so this reports a typo.
-            Some(name) if self.scopes.session.is_some() && !self.scopes.known_globals.contains(name) => {
-                return Some(self.operand(target));
+            Some(name) if Path::constant(name).is_none() => {
+                // Reading a name that does not exist throws.
+                let read = self.operand(target);
+                self.push_effect(read);
+                (js("globals", []), rhai::Expr::string(name))
             }
-            Some(name) if Path::constant(name).is_none() => (js("globals", []), rhai::Expr::string(name)),
             _ => self.object_and_key(target)?,
         };
 

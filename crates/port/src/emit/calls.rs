@@ -175,6 +175,7 @@ impl<'a> Emitter<'a> {
 
         if needs_list(args)
             || is_out_of_order
+            || is_missing_method(name) && !self.scopes.methods.contains(name)
             || !is_standard && self.types.expr(object).is(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING)
         {
             return js(

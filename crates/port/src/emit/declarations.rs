@@ -8,7 +8,7 @@ use super::patterns::Mode;
 use crate::names::export_name;
 use crate::rhai::{self, Item, Items, js};
 use crate::scopes::{BindingId, BindingKind, FILE, Source};
-use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Stmt, StmtKind};
+use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Span, Stmt, StmtKind};
 
 /// The declarations of a block that have to move up, because Rhai does not hoist them.
 pub(super) struct Hoisting {
@@ -315,7 +315,7 @@ impl<'a> Emitter<'a> {
 
     /// Declares the object that holds the variables shared with other files.
     fn declare_shared(&mut self) {
-        if self.scopes.shared.is_empty() {
+        if self.scopes.shared_names().next().is_none() {
             return;
         }
 
@@ -330,6 +330,15 @@ impl<'a> Emitter<'a> {
             name: self.plan.shared_name.clone(),
             value,
         });
+
+        for id in &self.scopes.shared_aliases {
+            let Some(path) = self.scopes.alias(*id) else { continue };
+            let value = self.path_value(&path, Span::default());
+            self.push_assign(
+                rhai::Expr::name(&self.plan.shared_name).member(&self.scopes.bindings[*id].name),
+                value,
+            );
+        }
     }
 
     /// Declares the objects that hold the variables shared by functions.

@@ -201,6 +201,11 @@ impl<'a> Emitter<'a> {
             "__dirname" => js("script_dir", []),
             "__filename" => js("script_file", []),
             "arguments" if !self.at.frames.is_empty() => rhai::Expr::name(name),
+            "arguments" if matches!(self.form, Form::LocalEval(_)) => self.unsupported(
+                expr.span,
+                "arguments in the text of eval",
+                "put it into a variable first",
+            ),
             _ if PHASE_NAMES.contains(&name) && !is_known => {
                 rhai::Expr::call("test::in_phase", [rhai::Expr::string(name)])
             }

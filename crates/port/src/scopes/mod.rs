@@ -147,6 +147,10 @@ pub(crate) struct Scopes<'a> {
     pub(crate) known_globals: HashSet<String>,
     /// The variables that are members of the global object, or of the caller of `eval`.
     pub(crate) shared: BTreeSet<BindingId>,
+    /// The aliases whose values are also given to the global object.
+    pub(crate) shared_aliases: BTreeSet<BindingId>,
+    /// The names of all members that the file mentions.
+    pub(crate) member_names: HashSet<&'a str>,
     /// Whether the file runs, or is run by, JavaScript that the translator has not seen.
     pub(crate) meets_unknown_code: bool,
     /// Whether any global variable or member of a module may have been replaced.
@@ -217,7 +221,9 @@ impl<'a> Scopes<'a> {
     }
 
     pub(crate) fn shared_names(&self) -> impl Iterator<Item = String> {
-        self.shared.iter().map(|id| self.bindings[*id].name.clone())
+        self.shared
+            .union(&self.shared_aliases)
+            .map(|id| self.bindings[*id].name.clone())
     }
 
     /// The part of the source in which a name is declared.

@@ -229,6 +229,12 @@ impl Lookup<'_> {
     }
 }
 
+/// Returns whether every arangosh has this module of Node.js. A `catch` must not hide that we lack it.
+pub fn comes_with_arangosh(name: &str) -> bool {
+    let names = "assert crypto events module os punycode querystring stream string_decoder timers tty url util vm";
+    names.split(' ').any(|known| known == name)
+}
+
 /// Replaces the former prefix of arangosh's modules.
 fn current_name(name: &str) -> String {
     name.strip_prefix("org/arangodb")

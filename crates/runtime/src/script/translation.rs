@@ -10,7 +10,7 @@ use super::error::{Location, ScriptError};
 use super::lookup::Lookup;
 use crate::NativeError;
 
-/// Translates a text, whose name in errors comes first. It reads no other file, but asks which modules exist. The host
+/// Translates a text, whose name in errors comes first. It reads no other code, but asks which modules exist. The host
 /// provides this function, as the translator depends on this crate.
 pub type Translator = fn(&str, &str, &Form, &Lookup<'_>) -> Result<TranslatedScript, NativeError>;
 

@@ -1,6 +1,7 @@
 const globals = js::globals(["addName"]);
 
 globals.addName = || {
+    js::global_variable("count");
     let target = js::globals();
     target.count = js::add(target.count, 1);
     js::apply_method(

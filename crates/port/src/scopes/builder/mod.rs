@@ -156,7 +156,10 @@ impl<'a> Walker<'a> {
             Pattern::Object { entries, rest, .. } => {
                 for entry in entries {
                     let keys = match &entry.key {
-                        Key::Name(key) => extended(keys, key.clone()),
+                        Key::Name(key) => {
+                            self.scopes.member_names.insert(key);
+                            extended(keys, key.clone())
+                        }
                         Key::Computed(key) => {
                             self.expr(key, Parent::Other);
                             None
@@ -458,6 +461,7 @@ impl<'a> Walker<'a> {
 
     fn expr(&mut self, expr: &'a Expr, parent: Parent<'a>) {
         self.scopes.parents.insert(address(expr), parent);
+        self.scopes.member_names.extend(expr.member().map(|(_, name)| name));
         if expr.member().is_some() && self.scopes.is_written(expr) {
             self.scopes.written_members.push(expr);
         }

@@ -159,7 +159,7 @@ impl Resolver {
 /// Reads JavaScript or JSON from a file that has been checked.
 pub(super) fn read_permitted(file: &Path) -> Result<String> {
     CheckedFiles(|_: &Path| Ok(())).read(file).map_err(|reason| {
-        let message = format!("cannot translate '{}': {reason}", file.display());
+        let message = format!("cannot read '{}': {reason}", file.display());
         NativeError::without_number("port.not_translated", ErrorName::Error, message)
     })
 }

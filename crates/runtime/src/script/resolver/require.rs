@@ -8,7 +8,8 @@ use rhai::NativeCallContext;
 use super::javascript::{caller_of, read_permitted};
 use super::{ModuleSource, Resolver};
 use crate::link::File;
-use crate::script::lookup::{Found, ShellModule, has_extension, is_file_path};
+use crate::script::abort;
+use crate::script::lookup::{Found, ShellModule, comes_with_arangosh, has_extension, is_file_path};
 use crate::script::translation::Form;
 use crate::{EngineResult, NativeError, lock};
 
@@ -41,7 +42,16 @@ pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Required> {
     let position = call.call_position();
     let at_call = |error: NativeError| error.into_engine_error(position);
     let (resolver, caller) = caller_of(call)?;
-    let source = match resolver.locate_required(caller.name(), path).map_err(at_call)? {
+    let location = resolver.locate_required(caller.name(), path);
+    if location.as_ref().is_err_and(is_missing) && comes_with_arangosh(path) {
+        return Err(abort(
+            call,
+            "port.unsupported",
+            &format!("the module {path} has no translation"),
+        ));
+    }
+
+    let source = match location.map_err(at_call)? {
         Location::Source(source) => source,
         Location::Builtin(name) => return Ok(Required::Builtin(name)),
         Location::Json(source) => {
