@@ -74,6 +74,7 @@ fn test_mistakes_that_need_no_request() {
     assert::equal(error_num(|| orders.update(["a", "b"], [#{}])), 1227);
     assert::equal(error_num(|| shell::_document("a")), 1205);
     assert::equal(error_num(|| shell::_createTransaction(#{})), 10);
+    assert::equal(error_num(|| shell::_createTransaction(true)), 10);
     assert::equal(error_num(|| shell::_executeTransaction(#{ collections: #{} })), 10);
 }
 

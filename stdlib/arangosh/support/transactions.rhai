@@ -32,7 +32,7 @@ fn body_of(spec) {
 ///
 /// Errors: 10 without `collections`, or with an `action`.
 fn open(spec) {
-    let id = if js::is_object(spec) { spec._id } else { js::defined(spec) };
+    let id = if js::is_object(spec) { spec._id } else if js::typeof(spec) in ["number", "string"] { spec };
     api::handle("transaction", #{ _id: js::text(id ?? begin(body_of(spec))), _done: false })
 }
 
