@@ -35,8 +35,8 @@ impl Types<'_> {
 
     /// Returns whether a method with the name of a built-in one is certain to be that one.
     pub(crate) fn has_built_in(&self, object: &Expr, method: &str) -> bool {
-        !self.scopes.methods.contains(method)
-            && !(self.scopes.meets_unknown_code && self.may_be_foreign(self.expr(object)))
+        let is_foreign = self.scopes.meets_unknown_code && self.may_be_foreign(self.expr(object));
+        !is_foreign && !self.scopes.methods.contains(method)
     }
 
     /// Returns whether a value may be an object of another file, which can have methods of any name.
