@@ -221,7 +221,7 @@ mod tests {
         sorted.dedup();
         assert_eq!(names, sorted);
         assert!(matches!(
-            find_unmapped_name("sys_execute"),
+            find_unmapped_name("arango_quiet"),
             Some(UnmappedName::NotProvided(_))
         ));
     }
