@@ -87,6 +87,8 @@ impl ShellModule {
 
     /// Returns the path of our version of a module of ArangoDB's test support, such as `@arangodb/test-helper`.
     pub fn fallback(name: &str) -> Option<String> {
+        // Some tests give the whole path of the file.
+        let name = name.find("/@arangodb/").map_or(name, |slash| &name[slash + 1..]);
         match Self::with_fallbacks(name)? {
             Self::Library(path) if TEST_SUPPORT.iter().any(|start| path.starts_with(start)) => Some(path),
             _ => None,
