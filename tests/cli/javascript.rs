@@ -197,3 +197,20 @@ fn a_folder_has_suites_or_their_translations_but_no_helpers() {
         "{result:?}"
     );
 }
+
+#[test]
+fn recursive_inner_functions_are_freed() {
+    let folder = Folder::new();
+    folder.file(
+        "main.js",
+        "function round(text) {
+           function ping(n) { return n ? pong(n - 1) : text.length; }
+           const pong = (n) => [n].map(ping)[0];
+           return function again(n) { return n ? again(n - 1) : ping(2); };
+         }
+         const megabyte = 'x'.repeat(1000000);
+         for (let i = 0; i < 600; i++) { round(megabyte + i)(1); }",
+    );
+    let result = agencysh_in(&folder, &["--endpoint", "none", "--max-memory", "200000000", "main.js"]);
+    assert_eq!(result.code, Some(0), "{}", result.stderr);
+}

@@ -189,6 +189,14 @@ pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
     }
 }
 
+/// Fixes the next argument of a closure. Returns other values unchanged.
+fn curried(mut function: Dynamic, argument: Dynamic) -> Dynamic {
+    if let Some(mut closure) = function.write_lock::<FnPtr>() {
+        closure.add_curry(argument.flatten());
+    }
+    function
+}
+
 /// Replaces the arguments after the first `fixed` ones with one array of them.
 fn collect_rest(arguments: &mut Vec<Dynamic>, fixed: usize) {
     arguments.resize(arguments.len().max(fixed), Dynamic::UNIT);
@@ -385,6 +393,33 @@ pub mod natives {
             ClosureIdentity::attach(&mut closure, origin);
         }
         Ok(function)
+    }
+
+    /// Returns a closure that is a member of `group`, with that object fixed as its first argument.
+    ///
+    /// `js::recursive(group: Object, name: string) -> function`
+    ///
+    /// This lets closures call themselves and each other. One that captures its own variable would never be freed.
+    /// arangosh equivalent: the name of an inner function, within that function.
+    ///
+    /// ```rhai
+    /// let group = js::object();
+    /// group.sum = |group, n| if n == 0 { 0 } else { n + js::recursive(group, "sum").call(n - 1) };
+    /// assert::equal(js::recursive(group, "sum").call(3), 6);
+    /// ```
+    fn recursive(ctx: &Call, group: Dynamic, name: Dynamic) -> Result {
+        let member = crate::collection::member(ctx, &group, &name)?;
+        Ok(
+            match JsObject::of(&member).and_then(|object| object.function()).as_deref() {
+                Some(Function::Variadic { function, fixed, .. }) => Function::Variadic {
+                    class: OnceLock::new(),
+                    function: curried(function.clone(), group),
+                    fixed: *fixed,
+                }
+                .into_value(),
+                _ => curried(member, group),
+            },
+        )
     }
 
     /// Returns a function that gets its last arguments as one list.

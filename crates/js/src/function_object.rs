@@ -35,9 +35,14 @@ impl ClosureIdentity {
     }
 
     pub(crate) fn of(pointer: &FnPtr) -> Option<Arc<Self>> {
-        // A shared value is a captured variable, which may be locked.
-        let last = pointer.curry().last().filter(|last| !last.is_shared())?;
-        last.read_lock::<Arc<Self>>().map(|identity| Arc::clone(&identity))
+        // A shared value is a captured variable, which may be locked. A recursive function has its group last.
+        let mut last = pointer
+            .curry()
+            .iter()
+            .rev()
+            .take(2)
+            .take_while(|value| !value.is_shared());
+        last.find_map(|value| value.read_lock::<Arc<Self>>().map(|identity| Arc::clone(&identity)))
     }
 }
 

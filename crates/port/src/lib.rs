@@ -27,6 +27,7 @@ mod parser;
 mod paths;
 mod plan;
 mod project;
+mod recursion;
 mod requires;
 mod rhai;
 mod scopes;

@@ -10,6 +10,7 @@ use crate::exports::Exports;
 use crate::interface::{self, Interface, Member};
 use crate::names::{export_name, rhai_name};
 use crate::operator::{BinaryOp, UnaryOp};
+use crate::recursion;
 use crate::scopes::{BindingId, BindingKind, FILE, Parent, Scopes, Source};
 use crate::suites::{Suite, is_called_by_runner};
 use crate::syntax::{Expr, ExprKind, Function, Pattern, StmtKind};
@@ -37,6 +38,8 @@ pub(crate) struct Plan {
     pub(crate) shared_name: String,
     /// The variable in which closures find the `this` of the function around them.
     pub(crate) this_name: String,
+    /// For each recursive closure, the variable of its group. See [`recursion`].
+    pub(crate) groups: HashMap<BindingId, String>,
     /// The name in Rhai of each binding.
     names: Vec<String>,
     taken: HashSet<String>,
@@ -70,7 +73,17 @@ impl Plan {
             plan.lift_functions(scopes);
         }
         plan.choose_names(scopes, suite);
+        plan.group_recursive_closures(scopes);
         plan
+    }
+
+    fn group_recursive_closures(&mut self, scopes: &Scopes<'_>) {
+        let closures = (0..scopes.bindings.len()).filter(|id| !self.functions.contains_key(id) && !self.is_global(*id));
+        for (id, first) in recursion::groups(scopes, closures) {
+            let known = self.groups.get(&first).cloned();
+            let group = known.unwrap_or_else(|| self.unused_name(&format!("{}_group", self.name(id))));
+            self.groups.insert(id, group);
+        }
     }
 
     /// Adds the inner functions that use only what a `fn` can reach.

@@ -131,6 +131,7 @@ js::print_line(
 
 // a closure that has captured a variable is stored in it, and passed on by its methods
 fn channel() {
+    let once_group = js::object();
     let listeners = js::list();
     let byName = js::object();
     let on = |name, listener| {
@@ -140,12 +141,15 @@ fn channel() {
     let off = |listener| {
         listeners = js::apply_method(js::handle(listeners), "filter", [|other| !js::identical(other, listener)]);
     };
-    let once = ();
-    once = || { js::invoke(off, once); listeners.length + js::keys(byName).length };
-    on.call("once", once);
+    js::set_member(
+        once_group,
+        "once",
+        |once_group| { js::invoke(off, js::recursive(once_group, "once")); listeners.length + js::keys(byName).length }
+    );
+    on.call("once", js::recursive(once_group, "once"));
     js::set_member(byName, "size", || js::keys(byName).length);
     js::list([
-        js::apply_method(js::handle(listeners), "indexOf", [once]),
+        js::apply_method(js::handle(listeners), "indexOf", [js::recursive(once_group, "once")]),
         js::handle(byName).once(),
         js::apply_method(js::handle(byName), "size", []),
     ])

@@ -59,6 +59,24 @@ impl<'a> Emitter<'a> {
         hoisting
     }
 
+    /// Declares the groups for the recursive functions of a block.
+    pub(super) fn declare_groups(&mut self, body: &[Stmt]) {
+        let Some((first, last)) = body.first().zip(body.last()) else {
+            return;
+        };
+        for id in self
+            .scopes
+            .declared_in(self.at.function, first.span.start..last.span.end)
+        {
+            if let Some(group) = self.plan.groups.get(&id)
+                && self.scopes.bindings[id].block.start < first.span.start
+                && self.out.declared_groups.insert(group.clone())
+            {
+                self.push_let(group, js("object", []));
+            }
+        }
+    }
+
     /// Returns the function that a statement declares, if JavaScript hoists it or it becomes a `fn`.
     fn function_declared_by(&self, stmt: &Stmt) -> Option<BindingId> {
         match &stmt.kind {
@@ -138,7 +156,7 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a variable still has to be declared, so that its declaration becomes a `let`.
     pub(super) fn is_fresh(&self, id: BindingId) -> bool {
-        !self.out.declared.contains(&id) && !self.plan.is_global(id)
+        !self.out.declared.contains(&id) && !self.plan.is_global(id) && !self.plan.groups.contains_key(&id)
     }
 
     pub(super) fn variable_of(&self, pattern: &Pattern) -> Option<BindingId> {
@@ -179,6 +197,9 @@ impl<'a> Emitter<'a> {
             } else {
                 rhai::Expr::call("Fn", [rhai::Expr::Str(name)])
             };
+        }
+        if let Some(group) = self.plan.groups.get(&id) {
+            return js("recursive", [rhai::Expr::name(group), rhai::Expr::Str(name)]);
         }
         if self.plan.state.contains(&id) {
             let prefix = if self.is_in_function() { "global::" } else { "" };
@@ -245,6 +266,10 @@ impl<'a> Emitter<'a> {
     fn function_variable(&mut self, id: BindingId, function: &'a Function) {
         if self.plan.functions.contains_key(&id) {
             return self.named_function(id, function);
+        }
+
+        if let Some(group) = self.plan.groups.get(&id) {
+            return self.add_to_group(group, id, function);
         }
 
         let mut value = self.function_value(function);

@@ -29,19 +29,36 @@ impl<'a> Emitter<'a> {
             let binding = &self.scopes.bindings[*id];
             binding.function == self.scopes.id_of(function) && !binding.references.is_empty()
         });
-        let Some(own) = own else { return self.closure(function) };
+        let Some(own) = own else {
+            return self.closure(function, None);
+        };
+        if let Some(group) = self.plan.groups.get(&own) {
+            return self.block_value(|this| {
+                this.push_let(group, js("object", []));
+                this.add_to_group(group, own, function);
+                this.variable(own)
+            });
+        }
 
         self.block_value(|this| {
             this.push_let(this.plan.name(own), rhai::Expr::Unit);
-            let closure = this.closure(function);
+            let closure = this.closure(function, None);
             this.push_assign(this.variable(own), closure);
             this.variable(own)
         })
     }
 
-    fn closure(&mut self, function: &'a Function) -> rhai::Expr {
-        let (params, body) = self.params_and_body(function);
+    pub(super) fn add_to_group(&mut self, group: &str, id: BindingId, function: &'a Function) {
+        let closure = self.closure(function, Some(group));
+        let name = rhai::Expr::Str(self.variable_name(id));
+        self.push_effect(js("set_member", [rhai::Expr::name(group), name, closure]));
+    }
+
+    /// The closure of a function. That of a recursive one has its `group` as the first parameter.
+    fn closure(&mut self, function: &'a Function, group: Option<&str>) -> rhai::Expr {
+        let (mut params, body) = self.params_and_body(function);
         let fixed = params.len().saturating_sub(1);
+        params.splice(0..0, group.map(str::to_owned));
 
         let is_short = !self.source.breaks(function.span.start, function.span.end);
         let body = match (&function.body, body.as_slice()) {

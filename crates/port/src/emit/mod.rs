@@ -153,6 +153,8 @@ struct Output {
     aliases: BTreeMap<String, String>,
     /// Variables and functions that have been declared.
     declared: HashSet<BindingId>,
+    /// The groups of recursive functions that have been declared.
+    declared_groups: HashSet<String>,
     /// Inner functions that have been lifted to the top level, to be inserted before the current top-level statement.
     lifted: rhai::Block,
     /// The origins of the functions and classes that have been translated.

@@ -18,6 +18,7 @@ enum Rank {
 impl<'a> Emitter<'a> {
     /// Adds the statements of a block.
     pub(super) fn statements(&mut self, body: &'a [Stmt], tail: Tail) {
+        self.declare_groups(body);
         let hoisting = self.hoisting(body);
         self.out.declared.extend(hoisting.variables.iter().map(|(_, id)| id));
 

@@ -155,6 +155,8 @@ pub(crate) struct Scopes<'a> {
     pub(crate) meets_unknown_code: bool,
     /// Whether any global variable or member of a module may have been replaced.
     pub(crate) binds_late: bool,
+    /// The blocks in braces, other than the bodies of functions.
+    pub(crate) blocks: HashSet<Span>,
     /// The blocks of `try` that have a `catch`.
     pub(crate) tried: Vec<Span>,
     /// The operands of `throw`.

@@ -187,6 +187,7 @@ impl<'a> Walker<'a> {
     }
 
     fn block_of(&mut self, body: &'a [Stmt], span: Span) {
+        self.scopes.blocks.insert(span);
         self.open(span);
         self.hoist_block(body);
         for stmt in body {

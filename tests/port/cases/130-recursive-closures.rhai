@@ -1,0 +1,80 @@
+// Inner functions that use themselves or each other, and a variable of the function around them.
+
+fn parity(label) {
+    let even_group = js::object();
+    js::set_member(
+        even_group,
+        "even",
+        |even_group, n| {
+            if js::identical(n, 0) { `${label} even` } else { js::recursive(even_group, "odd").call(js::sub(n, 1)) }
+        }
+    );
+    js::set_member(
+        even_group,
+        "odd",
+        |even_group, n| {
+            if js::identical(n, 0) { `${label} odd` } else { js::recursive(even_group, "even").call(js::sub(n, 1)) }
+        }
+    );
+    js::recursive(even_group, "even")
+}
+
+fn leaves(tree) {
+    let walk_group = js::object();
+    let found = js::list();
+    js::set_member(
+        walk_group,
+        "walk",
+        |walk_group, node| if js::is_list(node) {
+            node.forEach(js::recursive(walk_group, "walk"))
+        } else {
+            js::handle(found).push(node)
+        }
+    );
+    js::recursive(walk_group, "walk").call(tree);
+    found.join()
+}
+
+fn itself(step) {
+    {
+        let again_group = js::object();
+        js::set_member(
+            again_group,
+            "again",
+            |again_group, n| {
+                if js::greater(n, 0) {
+                    js::recursive(again_group, "again").call(js::sub(n, step))
+                } else {
+                    js::recursive(again_group, "again")
+                }
+            }
+        );
+        js::recursive(again_group, "again")
+    }
+}
+
+fn total(start) {
+    let add_group = js::object();
+    js::set_member(
+        add_group,
+        "add",
+        js::variadic(
+            1,
+            |add_group, first, rest| {
+                if first == () {
+                    start
+                } else {
+                    js::add(first, js::apply(js::recursive(add_group, "add"), (), js::chain(rest)))
+                }
+            }
+        )
+    );
+    js::invoke(js::recursive(add_group, "add"), 1, 2, 3)
+}
+
+let list = js::list([parity("a"), parity("b")]);
+let first = list[0];
+let second = list[1];
+js::print_line(js::invoke(first, 3), js::invoke(second, 4), leaves(js::list([1, [2, [3]]])), total(10));
+let again = itself(2);
+print(js::text(js::identical(js::invoke(again, 5), again)), js::text(js::identical(again, itself(2))));
