@@ -508,6 +508,10 @@ impl Host {
             self.report_warnings(name, text)?;
         }
 
+        if script.is_some() || self.interpreter.sources.is_translated(name) || name == "<stdin>" {
+            self.refuse_certain_error(name, text)?;
+        }
+
         // in case the run panics
         *lock(&self.last_script) = ast
             .has_functions()
@@ -529,6 +533,25 @@ impl Host {
             return self.to_outcome(name, result);
         }
         self.to_outcome(name, result.map(without_objects))
+    }
+
+    /// Fails if the run would stop halfway for a reason that is known now.
+    fn refuse_certain_error(&self, name: &str, text: &str) -> Result<(), HostError> {
+        let sources = &self.interpreter.sources;
+        if sources
+            .translation(name)
+            .is_some_and(|script| script.findings.is_empty())
+        {
+            return Ok(());
+        }
+
+        let (name, text) = (name.to_owned(), text.to_owned());
+        let error =
+            self.run_on_script_stack(move |interpreter| Linter::new(interpreter).certain_error(&name, &text))?;
+        error.map_or(Ok(()), |mut error| {
+            error.message.push_str("; the script was not started");
+            Err(self.script_error(sources.with_original_locations(error)))
+        })
     }
 
     /// Passes the warnings for a script and its imports to the sink, unless they have been reported before.

@@ -107,7 +107,10 @@ fn errors_show_the_lines_of_the_javascript() {
 #[test]
 fn a_place_without_translation_ends_a_run_that_reaches_it_and_fails_check() {
     let folder = Folder::new();
-    folder.file("main.js", format!("print('before');\n\n{UNTRANSLATABLE}"));
+    folder.file(
+        "main.js",
+        format!("print('before');\nif (Date.now() > 0)\n{UNTRANSLATABLE}"),
+    );
 
     let result = agencysh_in(&folder, &["main.js"]);
     assert_eq!((result.code, &*result.stdout), (Some(1), "before\n"));
@@ -213,4 +216,25 @@ fn recursive_inner_functions_are_freed() {
     );
     let result = agencysh_in(&folder, &["--endpoint", "none", "--max-memory", "200000000", "main.js"]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);
+}
+
+#[test]
+fn a_run_that_is_certain_to_stop_does_not_start() {
+    let folder = Folder::new();
+    for (file, second_line, stdout) in [
+        ("a.js", "var n = new Proxy({}, {}).n;", ""),
+        ("a.js", "require('fs').noSuchFunction();", ""),
+        ("a.rhai", "fs::no_such_function();", ""),
+        ("a.js", "undeclared();", "1\n"),
+        (
+            "a.js",
+            "if (ARGUMENTS.length) { process.exit(0); } new Proxy({}, {});",
+            "1\n",
+        ),
+    ] {
+        folder.file(file, &format!("print(1);\n{second_line}\n"));
+        let result = agencysh_in(&folder, &["--endpoint", "none", file]);
+        assert_eq!((result.code, &*result.stdout), (Some(1), stdout), "{second_line}");
+        assert_contains(&result.stderr, &format!("--> {file}:2:"));
+    }
 }

@@ -24,7 +24,7 @@ impl Linter<'_> {
         diagnostics.extend(self.import_errors(&names));
         if let Some(ast) = &recovered.ast {
             let script = Script::new(&source, ast);
-            diagnostics.extend(rules::unknown_names(&script, &names));
+            diagnostics.extend(script.nodes().flat_map(|node| rules::unknown_name(node, &names)));
             // Warn only if the whole script parsed: a skipped statement could cause false warnings.
             if recovered.is_complete {
                 diagnostics.extend(rules::warnings(&script, self));
@@ -78,7 +78,7 @@ impl Linter<'_> {
     }
 
     /// Reports modules that are missing, have a syntax error, or import each other.
-    fn import_errors(&self, names: &Names<'_>) -> Vec<Diagnostic> {
+    pub(crate) fn import_errors(&self, names: &Names<'_>) -> Vec<Diagnostic> {
         let (resolver, source) = (&self.interpreter.resolver, names.source);
         let mut seen = HashSet::new();
         let imported = source.index.imports().map(|(path, offset)| {

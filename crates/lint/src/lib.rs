@@ -9,6 +9,7 @@
 //! | `explain`, `hints` | errors of the engine with location, trace and advice |
 //! | `diagnostic` | findings, with their fixes as data |
 
+mod certain;
 mod check;
 mod diagnostic;
 mod explain;

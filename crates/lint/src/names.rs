@@ -31,9 +31,12 @@ const KEYWORD_FUNCTIONS: &[&str] = &[
 /// The parameter counts of Rhai's and the host's functions, keyed by the name under which scripts call them.
 pub(crate) type HostFunctions = BTreeMap<String, BTreeSet<usize>>;
 
-fn host_functions(engine: &Engine) -> HostFunctions {
+fn host_functions(engine: &Engine, is_wanted: impl Fn(&str) -> bool) -> HostFunctions {
+    let wanted = |info: FuncInfo<'_>| {
+        (is_wanted(&info.metadata.name) || is_wanted(&info.namespace)).then(|| names_and_arity(info))?
+    };
     let mut functions = HostFunctions::new();
-    for (names, parameters) in engine.collect_fn_metadata(None, names_and_arity, true) {
+    for (names, parameters) in engine.collect_fn_metadata(None, wanted, true) {
         for name in names.into_iter().flatten() {
             functions.entry(name).or_default().insert(parameters);
         }
@@ -88,9 +91,18 @@ impl Linter<'_> {
             .is_empty()
     }
 
+    /// Returns a linter that knows only the host's functions and namespaces of these names.
+    pub(crate) fn knowing_only(&self, names: BTreeSet<&str>) -> Self {
+        let linter = Self::new(self.interpreter);
+        linter
+            .host_functions
+            .get_or_init(|| host_functions(&self.interpreter.engine, |name| names.contains(name)));
+        linter
+    }
+
     pub(crate) fn host_functions(&self) -> &HostFunctions {
         self.host_functions
-            .get_or_init(|| host_functions(&self.interpreter.engine))
+            .get_or_init(|| host_functions(&self.interpreter.engine, |_| true))
     }
 }
 

@@ -62,14 +62,12 @@ pub(crate) fn warnings(script: &Script<'_>, linter: &Linter<'_>) -> Vec<Diagnost
     diagnostics
 }
 
-/// Compares the names in a script with those that its host and its modules offer.
-pub(crate) fn unknown_names(script: &Script<'_>, names: &Names<'_>) -> Vec<Diagnostic> {
+/// Compares the names in a node with those that the host and the modules of its script offer.
+pub(crate) fn unknown_name(node: Node<'_>, names: &Names<'_>) -> impl Iterator<Item = Diagnostic> + use<> {
     let mut diagnostics = Vec::new();
-    for node in script.nodes() {
-        diagnostics.extend(unknown_function::check(node, names));
-        diagnostics.extend(unknown_option::check(node));
-        diagnostics.extend(unknown_property::check(node));
-        diagnostics.extend(unknown_variable::check(node, names));
-    }
-    diagnostics
+    diagnostics.extend(unknown_function::check(node, names));
+    diagnostics.extend(unknown_option::check(node));
+    diagnostics.extend(unknown_property::check(node));
+    diagnostics.extend(unknown_variable::check(node, names));
+    diagnostics.into_iter()
 }

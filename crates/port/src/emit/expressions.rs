@@ -30,16 +30,10 @@ const RHAI_PROPERTIES: &str = "bits bytes ceiling chars floor fraction int is_an
 /// Maximum number of characters of the source in a report.
 const MAX_EXCERPT_CHARS: usize = 60;
 
-/// What to do about a name that has neither a declaration nor a translation.
-fn advice_for_undeclared(name: &str) -> &'static str {
-    match name {
-        "Promise" => "call the functions one after the other",
-        "Atomics" | "FinalizationRegistry" | "Intl" | "Proxy" | "Reflect" | "WeakRef" | "WebAssembly" => {
-            "it is built into JavaScript; rewrite the code without it"
-        }
-        _ => "nothing declares it; declare or require it",
-    }
-}
+/// The global names of JavaScript that have no translation.
+const MISSING_GLOBALS: &str = "AggregateError ArrayBuffer Atomics BigInt BigInt64Array BigUint64Array DataView \
+    FinalizationRegistry Float32Array Float64Array Int16Array Int32Array Int8Array Intl Promise Proxy Reflect \
+    SharedArrayBuffer Symbol Uint16Array Uint32Array Uint8Array Uint8ClampedArray WeakMap WeakRef WeakSet WebAssembly";
 
 impl<'a> Emitter<'a> {
     /// Translates an expression as a value. Array and object literals become `js` objects: shared, not copied.
@@ -210,11 +204,19 @@ impl<'a> Emitter<'a> {
                 rhai::Expr::call("test::in_phase", [rhai::Expr::string(name)])
             }
             _ if is_asked_for => js("globals", []).member(name),
+            _ if is_listed(MISSING_GLOBALS, name) && !is_known => {
+                let advice = "it is built into JavaScript; rewrite the code without it";
+                self.unsupported(expr.span, &format!("the name {name}"), advice)
+            }
             _ => {
                 let is_tried = self.at.is_in_try && !may_be_predefined(name);
                 if !is_known && !is_tried && !self.scopes.meets_unknown_code {
                     self.out.undeclared_names.push(name.to_owned());
-                    self.report(expr.span, &format!("the name {name}"), advice_for_undeclared(name));
+                    self.report(
+                        expr.span,
+                        &format!("the name {name}"),
+                        "nothing declares it; declare or require it",
+                    );
                 }
                 js("global_variable", [rhai::Expr::string(name)])
             }

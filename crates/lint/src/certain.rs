@@ -1,0 +1,168 @@
+//! Finds an error that a run is certain to reach, so that the run need not start and stop halfway.
+
+use agencysh_runtime::script::ScriptError;
+
+use crate::diagnostic::{Diagnostic, Source};
+use crate::names::Names;
+use crate::semantic::{Kind, Node, Script};
+use crate::{Linter, rules};
+
+impl Linter<'_> {
+    /// Returns the first error of `check`, or place without a translation, that stands unconditionally at the top level
+    /// of a script, with no `return` or exit before it.
+    pub fn certain_error(&self, name: &str, text: &str) -> Option<ScriptError> {
+        let ast = self.parse(text).ok()?;
+        let source = Source::new(name, text);
+        let script = Script::new(&source, &ast);
+        let (reached, end) = reached_nodes(&script);
+
+        // Listing all functions of the host would take longer than many scripts run, and only a hint needs them.
+        let narrow = self.knowing_only(
+            reached
+                .iter()
+                .flat_map(|node| [called_name(*node), module_name(*node)])
+                .flatten()
+                .collect(),
+        );
+        let names = Names::new(&narrow, &source);
+        let is_rhai = !self.interpreter.sources.is_translated(name);
+        let error_at = |node: Node<'_>, names: &Names<'_>| {
+            untranslated(node).or_else(|| is_rhai.then(|| rules::unknown_name(node, names).next())?)
+        };
+
+        let diagnostic = match reached.iter().find(|node| error_at(**node, &names).is_some()) {
+            Some(node) => error_at(*node, &Names::new(self, &source)),
+            None => self.late_import_error(&script, &names, end),
+        };
+        diagnostic.map(|diagnostic| diagnostic.error)
+    }
+
+    /// Returns the error of a top-level import between the first call and the offset `end`.
+    fn late_import_error(&self, script: &Script<'_>, names: &Names<'_>, end: usize) -> Option<Diagnostic> {
+        let index = &script.source.index;
+        let calls = script
+            .nodes()
+            .filter(|node| called_name(*node).is_some() && node.function().is_none());
+        let first_call = calls.map(Node::offset).min()?;
+        let late: Vec<usize> = index
+            .imports()
+            .map(|(_, offset)| offset)
+            .filter(|offset| (first_call..end).contains(offset) && !index.is_nested(*offset))
+            .collect();
+
+        // A script may write the module before it imports it.
+        if late.is_empty() || ["fs", "process"].iter().any(|module| index.has_tokens(&[module, "::"])) {
+            return None;
+        }
+        let mut errors = self.import_errors(names).into_iter();
+        errors.find(|error| late.iter().any(|offset| error.range.contains(offset)))
+    }
+}
+
+/// Returns the nodes that every run evaluates unless it fails, and the offset at which a run may first end.
+fn reached_nodes<'a>(script: &'a Script<'a>) -> (Vec<Node<'a>>, usize) {
+    let functions_may_exit = script.nodes().any(|node| is_exit(node) && node.function().is_some());
+
+    let mut reached = Vec::new();
+    for node in script.nodes().filter(|node| node.function().is_none()) {
+        let may_end = is_exit(node) || *node.kind() == Kind::Return || functions_may_exit && may_call_script(node);
+        // Code in a string may declare any name.
+        if may_end || called_name(node) == Some("eval") {
+            return (reached, node.offset());
+        }
+        if std::iter::once(node).chain(node.ancestors()).all(runs_with_parent) {
+            reached.push(node);
+        }
+    }
+    (reached, usize::MAX)
+}
+
+fn runs_with_parent(node: Node<'_>) -> bool {
+    let Some(parent) = node.parent() else { return true };
+    match parent.kind() {
+        Kind::If | Kind::Switch | Kind::For => node.is_first_child(),
+        Kind::Operator(name) if ["&&", "||", "??"].contains(&name.as_str()) => node.is_first_child(),
+        Kind::Case | Kind::Loop | Kind::Try | Kind::Other => false,
+        _ => true,
+    }
+}
+
+fn called_name(node: Node<'_>) -> Option<&str> {
+    match node.kind() {
+        Kind::Call { name, .. } | Kind::Method(name) => Some(name),
+        _ => None,
+    }
+}
+
+fn module_name(node: Node<'_>) -> Option<&str> {
+    match node.kind() {
+        Kind::Call {
+            module: Some(module), ..
+        }
+        | Kind::ModuleVariable { module, .. } => Some(module),
+        _ => None,
+    }
+}
+
+/// Returns whether a node names a function that ends the run. Translated code also has such names in strings.
+fn is_exit(node: Node<'_>) -> bool {
+    let name = match node.kind() {
+        Kind::Member(name) | Kind::String(name) => Some(name.as_str()),
+        _ => called_name(node),
+    };
+    matches!(name, Some("exit" | "exit_" | "quit" | "skip" | "skip_without"))
+}
+
+fn may_call_script(node: Node<'_>) -> bool {
+    match node.kind() {
+        Kind::Function { name } => name.is_none(),
+        Kind::Call { name, .. } | Kind::Method(name) | Kind::String(name) => {
+            node.script.functions_named(name).next().is_some()
+        }
+        _ => false,
+    }
+}
+
+fn untranslated(call: Node<'_>) -> Option<Diagnostic> {
+    let Kind::Call {
+        module: Some(module),
+        name,
+    } = call.kind()
+    else {
+        return None;
+    };
+    let Kind::String(message) = call.children().next()?.kind() else {
+        return None;
+    };
+    (module == "js" && name == "unsupported").then(|| call.diagnostic("port.unsupported", message.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Linter;
+    use crate::testing::interpreter;
+
+    #[test]
+    fn only_an_error_that_every_run_reaches_is_certain() {
+        let interpreter = interpreter();
+        for (text, kind) in [
+            (r#"print([js::unsupported("x")]);"#, Some("port.unsupported")),
+            ("if fs::raed(1) {}", Some("script.unknown_function")),
+            (
+                "fn end() { exit(1) } let n = errors::NOTHING;",
+                Some("script.unknown_variable"),
+            ),
+            (r#"import "./none" as none;"#, Some("import.not_found")),
+            (
+                "if false { nothing() } for n in [] { nothing() } true || nothing(); 1 ?? nothing();",
+                None,
+            ),
+            ("try { nothing() } catch {} let f = || nothing();", None),
+            ("if true { return; } nothing();", None),
+            ("fn end() { exit(1) } end(); nothing();", None),
+        ] {
+            let error = Linter::new(&interpreter).certain_error("a.rhai", &format!("print(1); {text}"));
+            assert_eq!(error.map(|error| error.kind).as_deref(), kind, "{text}");
+        }
+    }
+}
