@@ -65,6 +65,7 @@ mod tests {
             r#"fn f(job) { if type_of(job) == "map" { job.state } } f(jobs::get(1))"#,
             "jobs::all().map(|job| job.read())[0].state",
             "jobs::all().len",
+            "let all = jobs::all(); all.for_each(|| this = this.read()); all[0].state",
         ]);
     }
 }

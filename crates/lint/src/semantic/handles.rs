@@ -113,9 +113,9 @@ impl Inference {
     }
 
     fn of_variable(&mut self, variable: Variable<'_>) -> Option<Shape> {
-        // Code that asks for the type is prepared for other values, too.
+        // Code that asks for the type is prepared for other values, too. `for_each` may replace the elements.
         let mut users = variable.uses().filter_map(Node::parent);
-        if users.any(|user| user.built_in_call() == Some((None, "type_of"))) {
+        if users.any(|user| user.built_in_call() == Some((None, "type_of")) || user.method() == Some("for_each")) {
             return None;
         }
 
