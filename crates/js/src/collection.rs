@@ -4,7 +4,7 @@ use agencysh_runtime::{ErrorName, NativeError};
 use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map, Position};
 
 use crate::buffer::from_byte;
-use crate::characters::char_count;
+use crate::characters::{Characters, char_count};
 use crate::coercion::{primitive_to_string, to_string, truthy, type_of};
 use crate::convert::{from_len, to_js, to_object};
 use crate::entries::live_pairs;
@@ -12,7 +12,6 @@ use crate::function::{call, get_property};
 use crate::iteratee::Iteratee;
 use crate::null::is_null;
 use crate::object::{JsObject, Kind, Properties, array_index, define, new_array, new_object};
-use crate::string_methods::char_at;
 use crate::{Call, MAX_ARRAY_LENGTH, Result, error, function_object, properties};
 
 /// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
@@ -312,8 +311,10 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
     if let Some(text) = value.read_lock::<ImmutableString>() {
         let name = to_string(ctx, key)?;
         return Ok(match array_index(&name) {
-            Some(index) => char_at(&text, index as usize).map_or(Dynamic::UNIT, Into::into),
-            None if name == "length" => from_len(char_count(&text)),
+            Some(index) => Characters::of(ctx, &text)
+                .at(index as usize)
+                .map_or(Dynamic::UNIT, Into::into),
+            None if name == "length" => from_len(Characters::of(ctx, &text).count()),
             None => Dynamic::UNIT,
         });
     }

@@ -12,6 +12,7 @@
 //! * `function_object`, `primitive_members`: the source and properties of functions, and members of other non-objects
 //! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
+//! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
 //! * `inspection`: an object as the REPL sees it
 //! * all other modules: functions of the namespace
 //!
@@ -64,6 +65,7 @@ mod properties;
 mod prototypes;
 mod regex;
 mod regex_methods;
+mod regex_worker;
 mod string_methods;
 pub mod strings;
 

@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use agencysh_runtime::DataHandle;
 use rhai::{Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, ImmutableString, Map, Module, Shared};
 
+use crate::characters::Characters;
 use crate::class::class_of;
 use crate::coercion::{as_number, primitive_to_string, to_string};
 use crate::convert::{from_len, to_js};
@@ -143,7 +144,9 @@ pub(crate) fn register(engine: &mut Engine) {
 
     engine
         .register_type_with_name::<DataHandle>("Object")
-        .register_get("length", |text: &mut ImmutableString| text.chars().count() as INT)
+        .register_get("length", |ctx: Call, text: &mut ImmutableString| {
+            Characters::of(&ctx, text).count() as INT
+        })
         .register_global_module(Shared::clone(&MODULE));
 }
 

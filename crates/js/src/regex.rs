@@ -4,17 +4,17 @@ use std::collections::HashMap;
 use std::fmt;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
-use agencysh_os::detached::run_detached;
-use agencysh_runtime::{NativeError, lock};
+use agencysh_runtime::lock;
 use regress::{Flags, Regex};
 use rhai::Dynamic;
 
+use crate::characters::Characters;
 use crate::object::{JsObject, Kind};
+use crate::regex_worker;
 use crate::{Call, Result, error, run_of};
 
-/// A search that may try more paths than this runs on its own thread, so that the deadline applies. The limit allows 16
+/// A search that may try more paths than this runs on another thread, so that the deadline applies. The limit allows 16
 /// KB of text for a pattern with one `*`, and about 120 bytes for a pattern with three.
 const MAX_PATHS_WITHOUT_DEADLINE: f64 = 3e8;
 
@@ -86,6 +86,9 @@ impl SearchCost {
 
 pub(crate) struct RegExp {
     regex: Regex,
+    /// For the flag `y`: the pattern with an empty group as its last alternative. That matches wherever the pattern does
+    /// not, so a search never goes on through the rest of the text.
+    sticky: Option<Regex>,
     source: String,
     flags: String,
     cost: SearchCost,
@@ -123,12 +126,18 @@ impl RegExp {
             return Err(error::thrown(ctx, "SyntaxError", &message));
         }
 
-        let regex = Regex::with_flags(source, Flags::from(flags)).map_err(|problem| {
-            let message = format!("invalid regular expression /{source}/: {problem}");
-            error::thrown(ctx, "SyntaxError", &message)
-        })?;
+        let compile = |source: &str| {
+            Regex::with_flags(source, Flags::from(flags)).map_err(|problem| {
+                let message = format!("invalid regular expression /{source}/: {problem}");
+                error::thrown(ctx, "SyntaxError", &message)
+            })
+        };
+        let regex = compile(source)?;
+        let sticky = flags.contains('y').then(|| compile(&format!("{source}|()")));
+
         Ok(Arc::new(Self {
             regex,
+            sticky: sticky.transpose()?,
             source: source.to_owned(),
             flags: flags.to_owned(),
             cost: SearchCost::of(source, flags),
@@ -157,39 +166,59 @@ impl RegExp {
     }
 
     /// Finds the first match at or after the byte `start`.
-    pub(crate) fn find(self: &Arc<Self>, ctx: &Call, text: &str, start: usize) -> Result<Option<Match>> {
-        if !self.cost.needs_deadline(text.len()) {
-            return Ok(self.search(text, start));
-        }
-
-        // a search cannot be interrupted, so its thread is left behind if the deadline passes
-        let run = run_of(ctx)?;
-        let (regex, text) = (Arc::clone(self), text.to_owned());
-        let time_left = || {
-            run.control.check()?;
-            Ok(run.control.remaining().unwrap_or(Duration::MAX))
-        };
-        let found = run_detached("regex", move || regex.search(&text, start), time_left, search_failed);
-        found.map_err(|problem: NativeError| problem.into_engine_error(ctx.call_position()))
+    pub(crate) fn find(self: &Arc<Self>, ctx: &Call, text: &Characters, start: usize) -> Result<Option<Match>> {
+        self.with_deadline(ctx, text, move |this, text| search(&this.regex, text, start))
     }
 
-    fn search(&self, text: &str, start: usize) -> Option<Match> {
-        if start > text.len() {
-            return None;
+    /// For a pattern with the flag `y`: finds the match that begins at the byte `start`.
+    pub(crate) fn find_at(self: &Arc<Self>, ctx: &Call, text: &Characters, start: usize) -> Result<Option<Match>> {
+        self.with_deadline(ctx, text, move |this, text| {
+            let mut found = search(this.sticky.as_ref()?, text, start)?;
+            let added_group = found.groups.pop()?;
+            added_group.is_none().then_some(found)
+        })
+    }
+
+    /// Finds all matches, or the first `max` ones.
+    pub(crate) fn find_all(self: &Arc<Self>, ctx: &Call, text: &Characters, max: usize) -> Result<Vec<Match>> {
+        self.with_deadline(ctx, text, move |this, text| {
+            this.regex.find_iter(text).take(max).map(Match::from).collect()
+        })
+    }
+
+    /// Runs a search, on the worker thread if it may take long.
+    fn with_deadline<T: Send + 'static>(
+        self: &Arc<Self>,
+        ctx: &Call,
+        text: &Characters,
+        search: impl FnOnce(&Self, &str) -> T + Send + 'static,
+    ) -> Result<T> {
+        if !self.cost.needs_deadline(text.len()) {
+            return Ok(search(self, text));
         }
 
-        let found = self.regex.find_from(text, start).next()?;
-        let named_groups = found.named_groups().map(|(name, range)| (name.to_owned(), range));
-        Some(Match {
-            whole: found.range(),
-            groups: found.groups().skip(1).collect(),
-            named_groups: named_groups.collect(),
-        })
+        let (run, regex, text) = (run_of(ctx)?, Arc::clone(self), text.shared());
+        let found = regex_worker::run(&run, move || search(&regex, &text));
+        found.map_err(|problem| problem.into_engine_error(ctx.call_position()))
     }
 }
 
-fn search_failed(problem: std::io::Error) -> NativeError {
-    NativeError::internal("js.regex_failed", format!("the search failed: {problem}"))
+fn search(regex: &Regex, text: &str, start: usize) -> Option<Match> {
+    if start > text.len() {
+        return None;
+    }
+    regex.find_from(text, start).next().map(Match::from)
+}
+
+impl From<regress::Match> for Match {
+    fn from(found: regress::Match) -> Self {
+        let named_groups = found.named_groups().map(|(name, range)| (name.to_owned(), range));
+        Self {
+            whole: found.range(),
+            groups: found.groups().skip(1).collect(),
+            named_groups: named_groups.collect(),
+        }
+    }
 }
 
 impl fmt::Display for RegExp {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rhai::{Dynamic, ImmutableString};
 
-use crate::characters::{byte_offset, char_count};
+use crate::characters::Characters;
 use crate::coercion::{as_number, to_integer, to_string};
 use crate::convert::{from_index, from_len, is_function};
 use crate::function::call as call_function;
@@ -30,6 +30,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     }
 
     let text = to_string(ctx, arg(args, 0))?;
+    let text = Characters::of(ctx, &text);
     let found = execute(ctx, object, &text)?;
     Ok(Some(match name {
         "test" => found.is_some().into(),
@@ -40,7 +41,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
 /// Finds the next match.
 ///
 /// With the flag `g` or `y`, the search starts at `lastIndex`, which becomes the end of the match.
-fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
+fn execute(ctx: &Call, object: &JsObject, text: &Characters) -> Result<Option<Match>> {
     let Some(regex) = RegExp::of(&object.clone().into()) else {
         return Ok(None);
     };
@@ -56,17 +57,20 @@ fn execute(ctx: &Call, object: &JsObject, text: &str) -> Result<Option<Match>> {
         .and_then(as_number)
         .unwrap_or_default();
     let last = last as usize;
-    let start = if last > char_count(text) {
+    let start = if last > text.count() {
         // Start past the end, where not even an empty pattern matches.
         text.len() + 1
     } else {
-        byte_offset(text, last)
+        text.offset(last)
     };
 
-    let found = regex.find(ctx, text, start)?;
-    let found = found.filter(|found| !is_sticky || found.whole.start == start);
+    let found = if is_sticky {
+        regex.find_at(ctx, text, start)?
+    } else {
+        regex.find(ctx, text, start)?
+    };
 
-    let end = found.as_ref().map_or(0, |found| char_count(&text[..found.whole.end]));
+    let end = found.as_ref().map_or(0, |found| text.position(found.whole.end));
     object.insert_hidden("lastIndex", from_len(end));
     Ok(found)
 }
@@ -84,9 +88,13 @@ fn match_texts(text: &str, found: &Match) -> Vec<Dynamic> {
 }
 
 /// The array that `exec` returns, with `index`, `input` and `groups`.
-fn match_array(text: &str, found: &Match) -> Dynamic {
-    let (index, groups) = (char_count(&text[..found.whole.start]), named_groups(text, found));
-    let properties = [("index", from_len(index)), ("input", text.into()), ("groups", groups)];
+fn match_array(text: &Characters, found: &Match) -> Dynamic {
+    let (index, groups) = (text.position(found.whole.start), named_groups(text, found));
+    let properties = [
+        ("index", from_len(index)),
+        ("input", text.shared().into()),
+        ("groups", groups),
+    ];
     let properties = properties
         .into_iter()
         .map(|(name, value)| (name.into(), value))
@@ -103,25 +111,8 @@ fn named_groups(text: &str, found: &Match) -> Dynamic {
     new_object(groups.collect())
 }
 
-/// Finds all matches, or the first `max` ones.
-fn find_all(ctx: &Call, text: &str, regex: &Arc<RegExp>, max: usize) -> Result<Vec<Match>> {
-    let (mut start, mut matches) = (0, Vec::new());
-    while matches.len() < max
-        && let Some(found) = regex.find(ctx, text, start)?
-    {
-        start = found.whole.end;
-        // continues one character after an empty match
-        if found.whole.is_empty() {
-            start += text[start..].chars().next().map_or(1, char::len_utf8);
-        }
-        matches.push(found);
-    }
-
-    Ok(matches)
-}
-
 /// `text.match(pattern)`
-pub(crate) fn match_pattern(ctx: &Call, text: &str, pattern: &Dynamic) -> Result {
+pub(crate) fn match_pattern(ctx: &Call, text: &Characters, pattern: &Dynamic) -> Result {
     let regex = to_regex(ctx, pattern)?;
     if !regex.has_flag('g') {
         let found = regex.find(ctx, text, 0)?;
@@ -129,7 +120,7 @@ pub(crate) fn match_pattern(ctx: &Call, text: &str, pattern: &Dynamic) -> Result
     }
 
     reset_last_index(pattern);
-    let matches = find_all(ctx, text, &regex, usize::MAX)?;
+    let matches = regex.find_all(ctx, text, usize::MAX)?;
     let texts: Vec<Dynamic> = matches.into_iter().map(|found| text[found.whole].into()).collect();
     Ok(if texts.is_empty() { null() } else { new_array(texts) })
 }
@@ -141,23 +132,23 @@ fn reset_last_index(pattern: &Dynamic) {
 }
 
 /// `text.matchAll(pattern)`, as an array.
-pub(crate) fn match_all(ctx: &Call, text: &str, pattern: &Dynamic) -> Result {
-    let matches = find_all(ctx, text, &to_regex(ctx, pattern)?, usize::MAX)?;
+pub(crate) fn match_all(ctx: &Call, text: &Characters, pattern: &Dynamic) -> Result {
+    let matches = to_regex(ctx, pattern)?.find_all(ctx, text, usize::MAX)?;
     Ok(new_array(
         matches.iter().map(|found| match_array(text, found)).collect(),
     ))
 }
 
 /// `text.search(pattern)`
-pub(crate) fn search(ctx: &Call, text: &str, pattern: &Dynamic) -> Result {
+pub(crate) fn search(ctx: &Call, text: &Characters, pattern: &Dynamic) -> Result {
     let found = to_regex(ctx, pattern)?.find(ctx, text, 0)?;
-    Ok(from_index(found.map(|found| char_count(&text[..found.whole.start]))))
+    Ok(from_index(found.map(|found| text.position(found.whole.start))))
 }
 
 /// `text.split(separator, limit)`
-pub(crate) fn split(ctx: &Call, text: &str, separator: &Dynamic, limit: &Dynamic) -> Result {
+pub(crate) fn split(ctx: &Call, text: &Characters, separator: &Dynamic, limit: &Dynamic) -> Result {
     let mut parts: Vec<Dynamic> = if separator.is_unit() {
-        vec![text.into()]
+        vec![text.shared().into()]
     } else if let Some(regex) = RegExp::of(separator) {
         split_by_regex(ctx, text, &regex)?
     } else {
@@ -173,14 +164,18 @@ pub(crate) fn split(ctx: &Call, text: &str, separator: &Dynamic, limit: &Dynamic
     Ok(new_array(parts))
 }
 
-fn split_by_regex(ctx: &Call, text: &str, regex: &Arc<RegExp>) -> Result<Vec<Dynamic>> {
+fn split_by_regex(ctx: &Call, text: &Characters, regex: &Arc<RegExp>) -> Result<Vec<Dynamic>> {
     if text.is_empty() {
         let is_separator = regex.find(ctx, text, 0)?.is_some();
-        return Ok(if is_separator { Vec::new() } else { vec![text.into()] });
+        return Ok(if is_separator {
+            Vec::new()
+        } else {
+            vec![text.shared().into()]
+        });
     }
 
     let (mut parts, mut end) = (Vec::new(), 0);
-    for found in find_all(ctx, text, regex, usize::MAX)? {
+    for found in regex.find_all(ctx, text, usize::MAX)? {
         // an empty match at the end of the text or of the last match separates nothing
         if found.whole.is_empty() && (found.whole.end == end || found.whole.end == text.len()) {
             continue;
@@ -195,7 +190,7 @@ fn split_by_regex(ctx: &Call, text: &str, regex: &Arc<RegExp>) -> Result<Vec<Dyn
 }
 
 /// `text.replace(pattern, replacement)`, or `replaceAll` with `all`.
-pub(crate) fn replace(ctx: &Call, text: &str, pattern: &Dynamic, replacement: &Dynamic, all: bool) -> Result {
+pub(crate) fn replace(ctx: &Call, text: &Characters, pattern: &Dynamic, replacement: &Dynamic, all: bool) -> Result {
     let matches = matches_to_replace(ctx, text, pattern, all)?;
     let template = if is_function(replacement) {
         None
@@ -219,7 +214,7 @@ pub(crate) fn replace(ctx: &Call, text: &str, pattern: &Dynamic, replacement: &D
 }
 
 /// Finds the first match of a regular expression or string, or all matches if `all` or the flag `g` is set.
-fn matches_to_replace(ctx: &Call, text: &str, pattern: &Dynamic, all: bool) -> Result<Vec<Match>> {
+fn matches_to_replace(ctx: &Call, text: &Characters, pattern: &Dynamic, all: bool) -> Result<Vec<Match>> {
     let regex = RegExp::of(pattern);
     let is_global = regex.as_ref().is_some_and(|regex| regex.has_flag('g'));
     let max = if all || is_global { usize::MAX } else { 1 };
@@ -228,7 +223,7 @@ fn matches_to_replace(ctx: &Call, text: &str, pattern: &Dynamic, all: bool) -> R
         if is_global {
             reset_last_index(pattern);
         }
-        return find_all(ctx, text, &regex, max);
+        return regex.find_all(ctx, text, max);
     }
 
     let wanted = to_string(ctx, pattern)?;
@@ -244,10 +239,10 @@ fn matches_to_replace(ctx: &Call, text: &str, pattern: &Dynamic, all: bool) -> R
 }
 
 /// Calls a replacement function with the match, its groups, its index and the text.
-fn call_replacement(ctx: &Call, function: &Dynamic, text: &str, found: &Match) -> Result<ImmutableString> {
+fn call_replacement(ctx: &Call, function: &Dynamic, text: &Characters, found: &Match) -> Result<ImmutableString> {
     let mut args = match_texts(text, found);
-    args.push(from_len(char_count(&text[..found.whole.start])));
-    args.push(text.into());
+    args.push(from_len(text.position(found.whole.start)));
+    args.push(text.shared().into());
     if !found.named_groups.is_empty() {
         args.push(named_groups(text, found));
     }

@@ -3,22 +3,12 @@
 use rhai::{Dynamic, INT, ImmutableString};
 use unicode_normalization::UnicodeNormalization;
 
-use crate::characters::{byte_offset, char_count};
+use crate::characters::{Characters, char_count};
 use crate::coercion::{clamped_index, relative_index, to_integer, to_string};
 use crate::convert::from_index;
 use crate::locale::CollationOptions;
 use crate::number::is_white_space;
 use crate::{Call, MethodResult, Result, arg, error, regex_methods};
-
-/// The characters from `start` up to `end`; none if `end` comes first.
-fn slice(text: &str, start: usize, end: usize) -> &str {
-    text.get(byte_offset(text, start)..byte_offset(text, end))
-        .unwrap_or_default()
-}
-
-pub(crate) fn char_at(text: &str, index: usize) -> Option<&str> {
-    Some(slice(text, index, index.saturating_add(1))).filter(|letter| !letter.is_empty())
-}
 
 /// Maximum length of strings that `repeat`, `padStart` and `padEnd` create, in bytes.
 const MAX_STRING_BYTES: usize = 1 << 30;
@@ -60,10 +50,11 @@ fn normalize(ctx: &Call, text: &str, form: &Dynamic) -> Result<String> {
 /// Calls a method of strings; `None` if there is none of this name.
 pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynamic]) -> MethodResult {
     let (first, second) = (arg(args, 0), arg(args, 1));
-    let length = char_count(text);
+    let characters = &Characters::of(ctx, text);
+    let length = characters.count();
     let clamped = |index: &Dynamic, default: usize| clamped_index(ctx, index, length, default);
     let relative = |index: &Dynamic, default: usize| relative_index(ctx, index, length, default);
-    let offset = |index: &Dynamic, default: usize| clamped(index, default).map(|index| byte_offset(text, index));
+    let offset = |index: &Dynamic, default: usize| clamped(index, default).map(|index| characters.offset(index));
 
     let result = match name {
         "charAt" | "at" => {
@@ -71,7 +62,7 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             // only `at` counts from the end
             let is_inside = index >= 0 || name == "at" && index.unsigned_abs() <= length as u64;
             let letter = if is_inside {
-                char_at(text, relative(first, 0)?)
+                characters.at(relative(first, 0)?)
             } else {
                 None
             };
@@ -82,7 +73,7 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
         }
         "charCodeAt" | "codePointAt" => {
             let index = usize::try_from(to_integer(ctx, first)?).unwrap_or(length);
-            let letter = char_at(text, index).and_then(|letter| letter.chars().next());
+            let letter = characters.at(index).and_then(|letter| letter.chars().next());
             let missing = if name == "charCodeAt" {
                 f64::NAN.into()
             } else {
@@ -90,17 +81,17 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             };
             letter.map_or(missing, |letter| INT::from(u32::from(letter)).into())
         }
-        "search" => regex_methods::search(ctx, text, first)?,
+        "search" => regex_methods::search(ctx, characters, first)?,
         "indexOf" | "index_of" => {
             let start = offset(second, 0)?;
             let found = text[start..].find(to_string(ctx, first)?.as_str());
-            from_index(found.map(|found| char_count(&text[..start + found])))
+            from_index(found.map(|found| characters.position(start + found)))
         }
         "lastIndexOf" => {
             let (end, wanted) = (offset(second, length)?, to_string(ctx, first)?);
             let mut starts = (0..=end).rev().filter(|start| text.is_char_boundary(*start));
             let found = starts.find(|&start| text[start..].starts_with(wanted.as_str()));
-            from_index(found.map(|found| char_count(&text[..found])))
+            from_index(found.map(|found| characters.position(found)))
         }
         "includes" | "contains" => text[offset(second, 0)?..]
             .contains(to_string(ctx, first)?.as_str())
@@ -113,13 +104,13 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             .into(),
         "substring" => {
             let (start, end) = (clamped(first, 0)?, clamped(second, length)?);
-            slice(text, start.min(end), start.max(end)).into()
+            characters.slice(start.min(end), start.max(end)).into()
         }
         "substr" => {
             let start = relative(first, 0)?;
-            slice(text, start, start + clamped(second, length)?).into()
+            characters.slice(start, start + clamped(second, length)?).into()
         }
-        "slice" => slice(text, relative(first, 0)?, relative(second, length)?).into(),
+        "slice" => characters.slice(relative(first, 0)?, relative(second, length)?).into(),
         "padStart" => format!("{}{text}", padding(ctx, text, args)?).into(),
         "padEnd" => format!("{text}{}", padding(ctx, text, args)?).into(),
         "repeat" => {
@@ -150,10 +141,10 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
         "trim" => text.trim_matches(is_white_space).into(),
         "trimStart" | "trimLeft" => text.trim_start_matches(is_white_space).into(),
         "trimEnd" | "trimRight" => text.trim_end_matches(is_white_space).into(),
-        "split" => regex_methods::split(ctx, text, first, second)?,
-        "match" => regex_methods::match_pattern(ctx, text, first)?,
-        "matchAll" => regex_methods::match_all(ctx, text, first)?,
-        "replace" | "replaceAll" => regex_methods::replace(ctx, text, first, second, name == "replaceAll")?,
+        "split" => regex_methods::split(ctx, characters, first, second)?,
+        "match" => regex_methods::match_pattern(ctx, characters, first)?,
+        "matchAll" => regex_methods::match_all(ctx, characters, first)?,
+        "replace" | "replaceAll" => regex_methods::replace(ctx, characters, first, second, name == "replaceAll")?,
         _ => return Ok(None),
     };
     Ok(Some(result))
