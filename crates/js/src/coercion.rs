@@ -131,6 +131,12 @@ pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
 
 /// `String(value)`
 pub(crate) fn to_string(ctx: &Call, value: &Dynamic) -> Result<ImmutableString> {
+    if let Ok(text) = value.as_immutable_string_ref() {
+        return Ok(text.clone());
+    }
+    if let Ok(number) = value.as_int() {
+        return Ok(number.to_string().into());
+    }
     to_string_within(ctx, value, &mut Vec::new())
 }
 

@@ -38,6 +38,11 @@ pub(crate) fn from_index(index: Option<usize>) -> Dynamic {
 
 /// Converts arrays, maps, blobs and trees to objects, at any depth; whole floats to integers; characters to strings.
 pub(crate) fn to_js(value: Dynamic) -> Dynamic {
+    // Every argument and result of a call comes here, and most need no conversion.
+    if value.is_int() || value.is_string() || value.is_unit() || value.is_bool() || value.is::<DataHandle>() {
+        return value.flatten();
+    }
+
     // a tree is JSON, which has no `undefined`
     if of_tree(&value).is_some() {
         from_data(value)
@@ -84,10 +89,13 @@ fn convert(value: Dynamic, part: fn(Dynamic) -> Dynamic) -> Dynamic {
 
 /// The object that `value` refers to, or a new one with the contents of an array or map.
 pub(crate) fn to_object(value: &Dynamic) -> Option<JsObject> {
+    if let Some(object) = JsObject::of(value) {
+        return Some(object);
+    }
     if value.is_array() || value.is_map() || value.is_blob() || of_tree(value).is_some() {
         return JsObject::of(&to_js(value.clone()));
     }
-    JsObject::of(value)
+    None
 }
 
 /// Returns the elements of an array, or an empty vector for any other value.

@@ -260,7 +260,8 @@ fn value_of(ctx: &Call, this: &Dynamic, property: Dynamic) -> Result {
 /// Reads an own or inherited property.
 pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result {
     match object.property(name) {
-        Some(property) => value_of(ctx, &object.clone().into(), property),
+        Some(property) if property.is::<Accessor>() => value_of(ctx, &object.clone().into(), property),
+        Some(value) => Ok(value),
         // translated scripts read `length` by this name
         None if name == "len" && object.property("length").is_some() => get_property(ctx, object, "length"),
         None => match properties::built_in(ctx, object, name)? {

@@ -131,6 +131,9 @@ impl JsObject {
 
     /// The object that `value` refers to.
     pub(crate) fn of(value: &Dynamic) -> Option<Self> {
+        if !value.is_variant() && !value.is_shared() {
+            return None;
+        }
         DataHandle::of(value)?.downcast().map(Self)
     }
 

@@ -2,14 +2,16 @@
 
 use std::borrow::Borrow;
 use std::collections::HashMap;
-use std::collections::hash_map::Entry;
 use std::hash::Hash;
+
+/// Most objects are this small. Comparing their keys takes less time and memory than hashing them.
+const MAX_UNINDEXED_SLOTS: usize = 8;
 
 #[derive(Clone)]
 pub(crate) struct OrderedMap<K, V> {
     /// A removed entry leaves a gap, because closing it would move all entries after it.
     slots: Vec<Option<(K, V)>>,
-    /// The slot of each key.
+    /// The slot of each key; empty up to [`MAX_UNINDEXED_SLOTS`].
     indexes: HashMap<K, usize>,
 }
 
@@ -23,25 +25,49 @@ impl<K, V> Default for OrderedMap<K, V> {
 }
 
 impl<K: Hash + Eq + Clone, V> OrderedMap<K, V> {
+    fn is_indexed(&self) -> bool {
+        self.slots.len() > MAX_UNINDEXED_SLOTS
+    }
+
+    fn slot_of<Q: Hash + Eq + ?Sized>(&self, key: &Q) -> Option<usize>
+    where
+        K: Borrow<Q>,
+    {
+        if self.is_indexed() {
+            return self.indexes.get(key).copied();
+        }
+        let mut slots = self.slots.iter();
+        slots.position(|slot| matches!(slot, Some((known, _)) if known.borrow() == key))
+    }
+
     pub(crate) fn len(&self) -> usize {
-        self.indexes.len()
+        if self.is_indexed() {
+            self.indexes.len()
+        } else {
+            self.iter().count()
+        }
     }
 
     pub(crate) fn get<Q: Hash + Eq + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
     {
-        self.slots[*self.indexes.get(key)?].as_ref().map(|(_, value)| value)
+        self.slots[self.slot_of(key)?].as_ref().map(|(_, value)| value)
     }
 
     /// Adds an entry at the end, or replaces the value of an existing one.
     pub(crate) fn insert(&mut self, key: K, value: V) {
-        match self.indexes.entry(key.clone()) {
-            Entry::Occupied(index) => self.slots[*index.get()] = Some((key, value)),
-            Entry::Vacant(index) => {
-                index.insert(self.slots.len());
-                self.slots.push(Some((key, value)));
-            }
+        if let Some(index) = self.slot_of::<K>(&key) {
+            self.slots[index] = Some((key, value));
+            return;
+        }
+
+        let first_unindexed = if self.is_indexed() { self.slots.len() } else { 0 };
+        self.slots.push(Some((key, value)));
+        if self.is_indexed() {
+            let slots = self.slots[first_unindexed..].iter().zip(first_unindexed..);
+            self.indexes
+                .extend(slots.filter_map(|(slot, index)| Some((slot.as_ref()?.0.clone(), index))));
         }
     }
 
@@ -49,7 +75,10 @@ impl<K: Hash + Eq + Clone, V> OrderedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let (_, removed) = self.slots[self.indexes.remove(key)?].take()?;
+        let index = self.slot_of(key)?;
+        self.indexes.remove(key);
+        let (_, removed) = self.slots[index].take()?;
+
         // close the gaps when they are the majority
         if self.len() < self.slots.len() / 2 {
             *self = std::mem::take(self).into_entries().collect();
