@@ -13,6 +13,7 @@
 //! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
+//! * `append`: `+=` that extends a string in place
 //! * `inspection`: an object as the REPL sees it
 //! * all other modules: functions of the namespace
 //!
@@ -22,6 +23,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
+mod append;
 mod array_methods;
 pub mod assertions;
 pub mod bitwise;

@@ -6,6 +6,7 @@ use agencysh_macros::natives;
 use agencysh_runtime::to_plain;
 use rhai::{Dynamic, INT, ImmutableString};
 
+use crate::append::{Sum, check_not_rhai_data};
 use crate::coercion::{self, to_number, to_primitive, to_string};
 use crate::convert::{from_data, from_number, to_js};
 use crate::equality::{compare, is_loosely_equal, is_strictly_equal};
@@ -32,7 +33,7 @@ fn has_order(ctx: &Call, a: &Dynamic, b: &Dynamic, is_wanted: fn(Ordering) -> bo
 }
 
 /// Converts an operand of `+`. A date becomes a string here, and a number for all other operators.
-fn to_summand(ctx: &Call, value: &Dynamic) -> Result {
+pub(crate) fn to_summand(ctx: &Call, value: &Dynamic) -> Result {
     match JsObject::of(value).and_then(|date| date::time_of(&date)) {
         Some(time) => Ok(date::to_string(time).into()),
         None => to_primitive(ctx, value),
@@ -155,6 +156,42 @@ pub mod natives {
     /// ```
     fn add(ctx: &Call, a: Dynamic, b: Dynamic) -> Result {
         super::add(ctx, &a, &b)
+    }
+
+    /// Adds two values like `js::add`, for `+=` to store in a variable without copying a string.
+    ///
+    /// `js::appended(old: any, value: any) -> any`
+    ///
+    /// `text += js::appended(text, value)` means `text = js::add(text, value)`, but a loop of it takes linear time. The
+    /// only other use of the result is as `old`, here or in `js::append_member`.
+    /// Errors: the run ends if `old` is an array or map of Rhai.
+    /// arangosh equivalent: `text += value`.
+    ///
+    /// ```rhai
+    /// let text = "s";
+    /// text += js::appended(text, 1);
+    /// assert::equal(text, "s1");
+    /// ```
+    fn appended(ctx: &Call, old: Dynamic, value: Dynamic) -> Result {
+        check_not_rhai_data(ctx, &old)?;
+        Sum::of(ctx, old, &value).map(Dynamic::from)
+    }
+
+    /// Sets a property or element to the sum of two values, without copying a string.
+    ///
+    /// `js::append_member(object: any, key: any, old: any, value: any) -> ()`
+    ///
+    /// It means `object[key] = js::add(old, value)`, but a loop of it takes linear time if `old` is `object[key]`.
+    /// Errors: `TypeError` if `object` is frozen or is not an object. The run ends if it is an array or map of Rhai.
+    /// arangosh equivalent: `object[key] += value`.
+    ///
+    /// ```rhai
+    /// let report = js::object(#{ text: "s" });
+    /// js::append_member(report, "text", report.text, 1);
+    /// assert::equal(report.text, "s1");
+    /// ```
+    fn append_member(ctx: &Call, object: Dynamic, key: Dynamic, old: Dynamic, value: Dynamic) -> Result<()> {
+        Sum::of(ctx, old, &value)?.assign_to_member(ctx, &object, &key)
     }
 
     /// Adds 1 to a number.

@@ -133,6 +133,7 @@ fn module() -> Shared<Module> {
         }
     }
 
+    crate::append::add_operator(&mut module);
     primitive_members::add_indexers(&mut module);
     module.set_iter_result(TypeId::of::<DataHandle>(), |value| collection::elements(&value));
     module.into()

@@ -86,13 +86,13 @@ for c in js::iterate("a-b c") {
             continue;
         }
         " " => {
-            out += "_";
+            out += js::appended(out, "_");
         }
         _ => {
-            out += c;
+            out += js::appended(out, c);
         }
     }
-    out += ".";
+    out += js::appended(out, ".");
 }
 print(out);
 

@@ -37,7 +37,7 @@ let parts = js::split(url, "/");
 js::print_line(parts.length, parts[2], parts.slice(3).join("/"), parts.pop());
 let text = "";
 for i in 0..3 {
-    text += js::char_code(97 + i);
+    text += js::appended(text, js::char_code(97 + i));
 }
 print(text, js::split(text, "").reverse().join(""));
 print(js::replace(js::replace("tcp://a:1", "tcp", "http"), js::regex(#":\d+$"#), ""));

@@ -10,12 +10,12 @@ let account = js::object(#{
     sum: || {
         let sum = 0;
         for amount in this.entries.values() {
-            sum = js::add(sum, amount);
+            sum += js::appended(sum, amount);
         }
         sum
     },
     "get last": || {
-        this.entries[this.entries.length - 1]
+        js::property(this.entries, this.entries.length - 1)
     },
     "set limit": |value| {
         this.most = js::mul(value, 2);

@@ -68,7 +68,7 @@ fn check(task, line) {
             print(`too much: ${js::text(given)}`);
             continue;
         }
-        let toSet = task.args[i];
+        let toSet = js::property(task.args, i);
         switch js::value(toSet.type) {
             "int" => {
                 toSet.value = js::parse_int(given);

@@ -34,7 +34,7 @@ exports.run = |extra, args| {
             for servers in js::values_of(collection.shards) {
                 leads[servers[0]] = js::add(js::or(leads[servers[0]], 0), 1);
                 for i in 1..servers.length {
-                    follows[servers[i]] = js::add(js::or(follows[servers[i]], 0), 1);
+                    follows[js::property(servers, i)] = js::add(js::or(follows[js::property(servers, i)], 0), 1);
                 }
             }
         }

@@ -79,7 +79,7 @@ js::each(info.reasons, |count, reason| print(`${js::text(count)} failed: ${reaso
 
 let total = 0;
 for state in js::keys_in(info.jobs) {
-    total = js::add(total, js::property(info.jobs[state], "length"));
+    total += js::appended(total, js::property(info.jobs[state], "length"));
 }
 let oldest = js::flatten(js::values_of(info.jobs))
     .sort(|a, b| if js::less(a.timeCreated, b.timeCreated) { -1 } else { 1 })[0];

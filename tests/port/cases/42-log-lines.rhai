@@ -78,7 +78,7 @@ for r in requests {
         js::set_member(perPath, key, #{ count: 0, longest: 0, sum: 0 })
     };
     p.count = js::increment(p.count);
-    p.sum = js::add(p.sum, r.seconds);
+    js::append_member(p, "sum", p.sum, r.seconds);
     p.longest = js::max(p.longest, r.seconds);
 }
 for key in js::keys(perPath).sort(|a, b| js::sub(perPath[b].sum, perPath[a].sum)) {

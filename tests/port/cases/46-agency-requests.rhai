@@ -96,7 +96,7 @@ fn test_many_at_once() {
     }
     let results = writeAndCheck(trxs).results;
     js::assert_equal(20, results.length);
-    js::assert_true(js::handle(results).every(|index, i| i == 0 || js::greater(index, results[i - 1])));
+    js::assert_true(js::handle(results).every(|index, i| i == 0 || js::greater(index, js::property(results, i - 1))));
     js::assert_equal("value7", readAndCheck(js::list([["/case"]]))[0]["case"].key7);
 }
 

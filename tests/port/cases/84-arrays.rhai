@@ -63,7 +63,7 @@ fn at(list, i) {
 let sum = 0;
 let i = 0;
 while i < large.length {
-    sum = js::add(sum, at(large, i));
+    sum += js::appended(sum, at(large, i));
     i += 1;
 }
 js::print_line(sum);

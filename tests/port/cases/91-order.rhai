@@ -37,7 +37,7 @@ state.n = js::add(state.n, next());
 print(state.n);
 
 fn grow() {
-    global::state.text += "b";
+    js::append_member(global::state, "text", global::state.text, "b");
     "!"
 }
 

@@ -36,7 +36,7 @@ for letter in data.word {
 // a closure captures the variable
 fn advance() {
     global::state_.state += 1;
-    global::state_.mode += "b";
+    js::append_member(global::state_, "mode", global::state_.mode, "b");
 }
 
 advance();

@@ -17,6 +17,10 @@ use crate::types::{Kinds, arithmetic};
 impl<'a> Emitter<'a> {
     /// `target = value;`
     pub(super) fn assign(&mut self, target: &'a Pattern, value: &'a Expr) {
+        if self.assign_sum(target, value).is_some() {
+            return;
+        }
+
         match target {
             Pattern::Target(target) => self.assign_to(target, value),
             // Skip `db = require('internal').db`, a common first line in scripts that do not declare their variables.
@@ -149,7 +153,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// Translates a target that is both read and assigned to. Its object and key are evaluated once, before `value`.
-    fn place(&mut self, target: &'a Expr, value: Option<&Expr>) -> Option<rhai::Expr> {
+    pub(super) fn place(&mut self, target: &'a Expr, value: Option<&Expr>) -> Option<rhai::Expr> {
         if let Some(id) = self.scopes.binding_of(target) {
             return Some(self.variable(id));
         }
@@ -203,6 +207,13 @@ impl<'a> Emitter<'a> {
             return place;
         };
 
+        let old = self.old_value(target, &place, value);
+        if operator == BinaryOp::Add && self.needs_append(target, value) {
+            let value = self.operand(value);
+            self.push_append(place.clone(), old, value);
+            return place;
+        }
+
         // Rhai's `+=` reads the target after the value
         let is_changed = self
             .scopes
@@ -223,12 +234,6 @@ impl<'a> Emitter<'a> {
             return place;
         }
 
-        let is_variable = matches!(place, rhai::Expr::Name(_));
-        let old = if is_changed && is_variable {
-            js("handle", [place.clone()])
-        } else {
-            place.clone()
-        };
         let value = js(function, [old, self.operand(value)]);
         self.store(target, place, value)
     }

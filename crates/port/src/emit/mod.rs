@@ -8,6 +8,7 @@
 //! * `rhai_data`: Rhai's arrays and maps in a session
 //! * `comments`: comments, blank lines and line breaks
 
+mod appends;
 mod assignments;
 mod callbacks;
 mod calls;
