@@ -28,10 +28,12 @@ use crate::workspace::{self, Python};
 type Benchmark = fn(&Bench) -> Result<Vec<Row>>;
 
 /// In the order of the table.
-const BENCHMARKS: [(&str, Benchmark); 10] = [
+const BENCHMARKS: [(&str, Benchmark); 12] = [
     ("startup", programs::startup),
     ("scripts", programs::scripts),
     ("tree", programs::tree),
+    ("javascript", programs::javascript),
+    ("text", programs::text),
     ("doctor", programs::doctor),
     ("dump", programs::dump),
     ("requests", programs::requests),
@@ -83,6 +85,10 @@ struct Size {
     simulated_collections: [usize; 2],
     /// Number of requests that a script sends in each round.
     requests: usize,
+    /// Number of documents that a script creates in memory.
+    documents: usize,
+    /// Number of lines in the smaller of two texts.
+    text_lines: usize,
     /// The duration of a round of load.
     load_seconds: f64,
 }
@@ -93,6 +99,8 @@ impl Size {
         collections: 10_000,
         simulated_collections: [800, 8000],
         requests: 10_000,
+        documents: 100_000,
+        text_lines: 5000,
         load_seconds: 2.0,
     };
     const QUICK: Self = Self {
@@ -100,6 +108,8 @@ impl Size {
         collections: 500,
         simulated_collections: [2, 20],
         requests: 500,
+        documents: 500,
+        text_lines: 20,
         load_seconds: 0.3,
     };
 }

@@ -48,6 +48,64 @@ pub(super) fn tree(bench: &Bench) -> Result<Vec<Row>> {
     Ok(vec![row])
 }
 
+/// Runs the same JavaScript in agencysh and in node.
+pub(super) fn javascript(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, size, .. } = bench;
+    let file = large_tree::file(bench)?;
+    let megabytes = file.metadata()?.len() / 1_000_000;
+    let inputs = [
+        ("TREE_FILE", file.display().to_string()),
+        ("DOCUMENTS", size.documents.to_string()),
+    ];
+
+    let mut rows = Vec::new();
+    for (name, work) in [
+        (
+            "plan_current",
+            format!("compare `Plan` and `Current` in {megabytes} MB of JSON"),
+        ),
+        ("visit", "visit all nodes of that JSON".to_owned()),
+        (
+            "documents",
+            format!("create, group and sort {} documents", size.documents),
+        ),
+    ] {
+        let script = format!("benches/javascript/{name}.js");
+        let own = cmd!(sh, "{program} run --endpoint none {script}").envs(inputs.clone());
+        let node = bench
+            .node
+            .installed()
+            .map(|node| cmd!(sh, "{node} --require ./benches/javascript/node_print.js {script}").envs(inputs.clone()));
+
+        if let Some(node) = &node {
+            let (actual, expected) = (own.read()?, node.read()?);
+            ensure!(
+                actual == expected,
+                "{script} prints '{actual}', but '{expected}' in node"
+            );
+        }
+        let task = format!("JavaScript: {work}");
+        rows.push(compare_commands(&task, size.rounds, &own, bench.node.name, node)?);
+    }
+    Ok(rows)
+}
+
+/// The script takes the times itself, because start-up would make the ratios look better than they are.
+pub(super) fn text(bench: &Bench) -> Result<Vec<Row>> {
+    let Bench { sh, program, .. } = bench;
+    let output = cmd!(sh, "{program} run --endpoint none benches/javascript/text.js")
+        .env("TEXT_LINES", bench.size.text_lines.to_string())
+        .read()?;
+
+    let mut rows = Vec::new();
+    for line in output.lines() {
+        let (ratio, operation) = line.split_once('\t').context("unexpected output of text.js")?;
+        let task = format!("Four times the text: {operation}");
+        rows.push(Row::measure(&task, Unit::Factor, 1, || Ok(ratio.parse()?))?);
+    }
+    Ok(rows)
+}
+
 pub(super) fn doctor(bench: &Bench) -> Result<Vec<Row>> {
     let Bench { sh, program, .. } = bench;
     let file = large_tree::file(bench)?;

@@ -11,6 +11,8 @@ pub(super) enum Unit {
     Seconds,
     PerSecond,
     Megabytes,
+    /// The ratio of two durations.
+    Factor,
 }
 
 /// The medians of agencysh and of its peer for one task.
@@ -101,13 +103,14 @@ impl Unit {
             Self::Seconds => format!("{value:.2} s"),
             Self::PerSecond => format!("{value:.0}/s"),
             Self::Megabytes => format!("{value:.0} MB"),
+            Self::Factor => format!("{value:.1} × as long"),
         }
     }
 
     /// Describes the ratio in words, because a larger value is better for some units and worse for others.
     fn format_ratio(self, own: f64, peer: f64) -> String {
         let speedup = match self {
-            Self::Seconds | Self::Megabytes => peer / own,
+            Self::Seconds | Self::Megabytes | Self::Factor => peer / own,
             Self::PerSecond => own / peer,
         };
 

@@ -1,0 +1,2 @@
+// Gives node the `print` of arangosh.
+global.print = console.log;
