@@ -270,7 +270,7 @@ fn test_ranges() {
 }
 
 fn test_suites_are_derived() {
-    let base = js::object(#{ setUp: 1, testOne: 2, testTwo: 3, limit: 4 }, ["setUp"]);
+    let base = js::object(#{ setUp: 1, testOne: 2, testTwo: 3, limit: 4 });
     let suite = js::object();
     helper::deriveTestSuite(base, suite, "_x", js::list(["testTwo"]));
     same(suite, #{ setUp: 1, testOne_x: 2, limit_x: 4 });

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use agencysh_macros::natives;
+use agencysh_runtime::script::key_order::written_key;
 use rhai::{Array, Dynamic, ImmutableString, Map};
 
 use crate::coercion::{to_number, to_string};
@@ -42,54 +43,42 @@ pub(crate) fn new_regex(ctx: &Call, source: &Dynamic, flags: &Dynamic) -> Result
     RegExp::compile(ctx, &source, &flags)
 }
 
-/// Converts a map to an object whose properties start with `first_keys`, followed by the remaining keys.
-fn ordered_object(ctx: &Call, members: Dynamic, first_keys: Dynamic) -> Result {
-    let (Some(mut members), Some(first_keys)) = (members.try_cast::<Map>(), first_keys.try_cast::<Array>()) else {
-        return Err(error::type_error(
-            ctx,
-            "js::object takes a map and an array of its keys",
-        ));
-    };
+/// Like [`to_js`], for a value that may be a literal whose keys the parser has numbered.
+fn from_literal(value: Dynamic) -> Dynamic {
+    let value = value.flatten();
+    if value.is_array() {
+        return new_array(value.cast::<Array>().into_iter().map(from_literal).collect());
+    }
+    if !value.is_map() {
+        return to_js(value);
+    }
 
     let mut properties = Properties::default();
-    for key in first_keys {
-        let key = to_string(ctx, &key)?;
-        let Some(value) = members.remove(key.as_str()) else {
-            let message = format!("the key \"{key}\" is not in the map, or is listed twice; remove it from the list");
-            return Err(error::type_error(ctx, &message));
-        };
-        define(&mut properties, key, to_js(value));
+    for (key, member) in value.cast::<Map>() {
+        define(&mut properties, written_key(&key).into(), from_literal(member));
     }
-    for (key, value) in members {
-        define(&mut properties, key.into(), to_js(value));
-    }
-    Ok(new_object(properties))
+    new_object(properties)
 }
 
 #[natives("js")]
 pub mod natives {
     /// Creates an object that is shared by all variables that hold it.
     ///
-    /// `js::object(properties?: map, first_keys?: array) -> Object`
+    /// `js::object(properties?: map) -> Object`
     ///
-    /// Arrays and maps inside become lists and objects. The members with the `first_keys` come first, in that order;
-    /// the others are sorted, as in every map. Functions with keys such as `"get name"` and `"set name"` are accessors.
+    /// Arrays and maps inside become lists and objects. Literals that are written directly in the call keep the order
+    /// of their keys, except in a text for Rhai's `eval`. The keys of any other map are sorted.
+    /// Functions with keys such as `"get name"` and `"set name"` are accessors.
     /// Properties are read and written as in maps; `object.name(…)` calls a function with the object as `this`.
-    /// Errors: `TypeError` if the map lacks one of the `first_keys`.
     /// arangosh equivalent: `{ … }`.
     ///
     /// ```rhai
-    /// let account = js::object(#{ entries: [], add: |n| { this.entries.push(n); } }, ["entries"]);
+    /// let account = js::object(#{ entries: [], add: |n| { this.entries.push(n); } });
     /// account.add(5);
     /// assert::equal(account.entries[0], 5);
-    /// assert::equal(js::keys(account), ["entries", "add"]);
     /// ```
-    fn object(ctx: &Call, properties: Optional, first_keys: Optional) -> Result {
-        match (properties, first_keys) {
-            (Some(properties), Some(first_keys)) => ordered_object(ctx, properties, first_keys),
-            (Some(properties), None) => Ok(to_js(properties)),
-            (None, _) => Ok(new_object(Properties::default())),
-        }
+    fn object(properties: Optional) -> Dynamic {
+        properties.map_or_else(|| new_object(Properties::default()), from_literal)
     }
 
     /// Creates a list that is shared by all variables that hold it.
@@ -107,7 +96,7 @@ pub mod natives {
     /// ```
     fn list(ctx: &Call, elements: Optional) -> Result {
         match elements {
-            Some(array) if array.is_array() => Ok(to_js(array)),
+            Some(array) if array.is_array() => Ok(from_literal(array)),
             Some(elements) => collection::iterate(ctx, &elements).map(new_array),
             None => Ok(new_array(Vec::new())),
         }

@@ -290,7 +290,7 @@ pub mod natives {
     /// arangosh equivalent: `Object.keys(value)`.
     ///
     /// ```rhai
-    /// assert::equal(js::keys(js::object(#{ b: 1, a: 2 }, ["b"])), ["b", "a"]);
+    /// assert::equal(js::keys(js::object(#{ a: 1, b: 2 })), ["a", "b"]);
     /// ```
     fn keys(ctx: &Call, value: Dynamic) -> Result {
         Ok(list_of_names(own_keys(&with_properties(ctx, value)?)))

@@ -111,4 +111,4 @@ fn create(name) {
 
 create("orders");
 create("orders", js::object(#{ replicas: 3 }));
-create("orders", js::object(#{ wait: false, shards: 9 }, ["wait"]));
+create("orders", js::object(#{ wait: false, shards: 9 }));

@@ -2,7 +2,7 @@
 
 const name = "shop";
 let servers = js::list(["PRMR-1", "PRMR-2"]);
-let log = js::object(#{ id: 7, leader: js::NULL, config: #{ writeConcern: 2 } }, ["id", "leader"]);
+let log = js::object(#{ id: 7, leader: js::NULL, config: #{ writeConcern: 2 } });
 
 print(`database ${name} has ${servers.length} servers`);
 print(

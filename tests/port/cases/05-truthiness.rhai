@@ -16,7 +16,7 @@ let plan = js::object(#{
     leader: "",
     term: 0,
     participants: [],
-}, ["collections", "leader", "term"]);
+});
 
 if js::truthy(js::property(plan.collections, "orders")) {
     print("orders are planned");

@@ -14,7 +14,7 @@ fn conflict(key) {
     let e = js::arango_error(js::object(#{
         errorNum: errors::ARANGO_CONFLICT,
         errorMessage: `write-write conflict: ${key}`,
-    }, ["errorNum"]));
+    }));
     e
 }
 
@@ -70,6 +70,6 @@ js::print_line(describe(|| {
     throw js::error("no number");
 }));
 js::print_line(describe(|| {
-    throw js::arango_error(js::object(#{ errorNum: errors::FORBIDDEN, errorMessage: "no" }, ["errorNum"]));
+    throw js::arango_error(js::object(#{ errorNum: errors::FORBIDDEN, errorMessage: "no" }));
 }));
 print(js::text(conflict("x")));

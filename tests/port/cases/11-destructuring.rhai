@@ -1,9 +1,4 @@
-let server = js::object(#{
-    id: "PRMR-1",
-    endpoint: "tcp://127.0.0.1:8530",
-    status: "GOOD",
-    shards: [3, 4, 5],
-}, ["id", "endpoint", "status"]);
+let server = js::object(#{ id: "PRMR-1", endpoint: "tcp://127.0.0.1:8530", status: "GOOD", shards: [3, 4, 5] });
 
 let id = server.id;
 let status = server.status;
@@ -44,7 +39,7 @@ print(show(server));
 
 fn place(options, entry) {
     let id = options.id;
-    let parts = options.position ?? js::object(#{ row: 0, column: 0 }, ["row"]);
+    let parts = options.position ?? js::object(#{ row: 0, column: 0 });
     let row = parts.row;
     let column = parts.column;
     let list = js::iterate(entry);
@@ -53,7 +48,7 @@ fn place(options, entry) {
     js::list([id, row, column, a, b]).join()
 }
 
-print(place(js::object(#{ id: 1, position: js::object(#{ row: 2, column: 3 }, ["row"]) }), js::list(["a"])));
+print(place(js::object(#{ id: 1, position: #{ row: 2, column: 3 } }), js::list(["a"])));
 print(place(js::object(#{ id: 1 }), js::list(["x", "y"])));
 
 // in loops and callbacks

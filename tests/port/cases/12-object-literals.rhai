@@ -47,7 +47,7 @@ let strange = js::object(#{
     "default": "word",
     "match": js::NULL,
     "new": 5,
-}, ["a-b", "with space"]);
+});
 js::print_line(
     js::add(strange["a-b"], strange["with space"]), strange[3], strange["3"],
     strange.class, strange["default"], strange["new"], strange["match"]
@@ -57,7 +57,7 @@ let tools = js::object(#{
     join: |a, b| { `${js::text(a)}/${js::text(b)}` },
     twice: |x| js::mul(x, 2),
     nested: #{ list: [#{ deep: "found" }] },
-}, ["join", "twice"]);
+});
 js::print_line(tools.join("a", "b"), tools.twice(4), tools.nested.list[0].deep, js::apply_method(tools, "twice", [5]));
 const name = "join";
 js::print_line(js::apply_method(tools, name, ["c", "d"]));

@@ -1,13 +1,9 @@
 // Lists are filtered, mapped and summed up.
 
 const collections = js::list([
-    js::object(#{ name: "orders", system: false, shards: #{ s1: ["A", "B"], s2: ["B", "C"] } }, ["name", "system"]),
-    js::object(#{ name: "_graphs", system: true, shards: #{ s3: ["A", "C"] } }, ["name", "system"]),
-    js::object(#{
-        name: "users",
-        system: false,
-        shards: #{ s4: ["C", "A"], s5: ["A", "B"], s6: ["A", "C"] },
-    }, ["name", "system"]),
+    #{ name: "orders", system: false, shards: #{ s1: ["A", "B"], s2: ["B", "C"] } },
+    #{ name: "_graphs", system: true, shards: #{ s3: ["A", "C"] } },
+    #{ name: "users", system: false, shards: #{ s4: ["C", "A"], s5: ["A", "B"], s6: ["A", "C"] } },
 ]);
 
 let names = collections.filter(|c| !js::truthy(c.system)).map(|c| c.name);

@@ -59,11 +59,7 @@ fn collect(tree, result, depth) {
 }
 
 let result = js::object(#{ deepest: 0, names: [] });
-collect(
-    js::object(#{ Plan: #{ Collections: #{ shop: 1 }, Version: 2 }, Current: #{ Version: 1 } }, ["Plan"]),
-    result,
-    0
-);
+collect(js::object(#{ Plan: #{ Collections: #{ shop: 1 }, Version: 2 }, Current: #{ Version: 1 } }), result, 0);
 print(result.names.join("\n"));
 js::print_line(result.deepest);
 

@@ -36,7 +36,7 @@ const Server = js::class("Server", js::object(#{
     },
 
     stop: || { this.change(State.STOPPED); () },
-}, ["constructor", "get endpoint", "isRole"]));
+}));
 
 let Manager = js::class("Manager", js::object(#{
     constructor: |counts| {
@@ -82,7 +82,7 @@ let Manager = js::class("Manager", js::object(#{
         }
         counts
     },
-}, ["constructor", "startAll"]));
+}));
 
 const cluster = js::construct(Manager, #{ agent: 1, dbserver: 2 });
 js::print_line(global::cluster.summary());

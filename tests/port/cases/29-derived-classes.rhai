@@ -23,7 +23,7 @@ let Check = js::class("Check", js::object(#{
     toString: || {
         `${js::text(this.name)}: ${(if js::truthy(this.good) { "good" } else { this.problems.join(", ") })}`
     },
-}, ["constructor", "static count"]));
+}));
 
 let VersionCheck = js::class("VersionCheck", Check, #{
     constructor: |least| {

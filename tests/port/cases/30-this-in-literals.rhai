@@ -20,7 +20,7 @@ let account = js::object(#{
     "set limit": |value| {
         this.most = js::mul(value, 2);
     },
-}, ["name", "entries", "add", "sum"]);
+});
 account.add(5).add(7);
 js::print_line(account.sum(), account.last, account.entries.length);
 account.limit = 10;
@@ -35,7 +35,7 @@ fn makeSuite() {
         testOne: || { js::invoke(note, "one"); },
         tearDown: || { js::invoke(note, "tearDown"); },
         calls: || calls.join(" "),
-    }, ["setUp", "testOne", "tearDown"])
+    })
 }
 
 const suite = makeSuite();
@@ -60,7 +60,7 @@ js::set_member(handlers, "onError", |text| {
 js::print_line(global::handlers.onError("a"));
 js::print_line(global::handlers.onError("b"));
 
-let copy = js::assign(#{}, js::object(#{ name: "copy", show: account.sum, entries: [1, 2] }, ["name", "show"]));
+let copy = js::assign(#{}, js::object(#{ name: "copy", show: account.sum, entries: [1, 2] }));
 js::print_line(copy.show(), account.sum());
 let table = js::object(#{
     rows: [[1, 2], [3, 4]],
@@ -69,5 +69,5 @@ let table = js::object(#{
         js::apply_method(this.rows, "map", [|row| row.map(|cell| js::apply_method(f, "call", [self, cell]))])
     },
     factor: 3,
-}, ["rows", "map"]);
+});
 js::print_line(table.map(|cell| { js::mul(cell, this.factor) }));

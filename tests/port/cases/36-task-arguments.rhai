@@ -26,8 +26,8 @@ define(js::object(#{
                 + (if js::truthy(js::property(options, "force")) { " by force" } else { "" })
         );
     },
-}, ["name"]));
-define(js::object(#{ name: "help", args: [], run: || print(js::keys(tasks).sort().join(", ")) }, ["name"]));
+}));
+define(js::object(#{ name: "help", args: [], run: || print(js::keys(tasks).sort().join(", ")) }));
 
 fn usage(task) {
     task.args.map(

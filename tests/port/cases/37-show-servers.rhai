@@ -7,7 +7,7 @@ exports.args = [
         optional: true,
         type: "jsonfile",
         description: "what an agency has, as a file",
-    }, ["name", "optional", "type"]),
+    }),
 ];
 exports.description = "Lists the servers of a cluster.";
 exports.selfTests = ["arango", "db"];

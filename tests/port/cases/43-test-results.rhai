@@ -7,7 +7,7 @@ fn isOwnMember(object, name) {
 }
 
 let results = js::object(#{
-    agency: js::object(#{
+    agency: #{
         duration: 65000,
         status: false,
         "agency-read.js": #{
@@ -20,12 +20,12 @@ let results = js::object(#{
             testConflict: #{ duration: 1500, message: "expected 412\n  at line 7", status: false },
             testSet: #{ duration: 12, status: true },
         },
-    }, ["duration", "status"]),
-    shell: js::object(#{
+    },
+    shell: #{
         duration: 3725000,
         status: true,
         "shell-print.js": #{ status: true, testPrint: #{ duration: 1, status: true } },
-    }, ["duration", "status"]),
+    },
 });
 
 fn timeText(seconds) {

@@ -48,11 +48,11 @@ fn baseSuite(open) {
         testStartsAnew: || {
             js::assert_equal(["name"], js::handle(store).keys());
         },
-    }, ["setUpAll"])
+    })
 }
 
 fn notFound(key) {
-    js::arango_error(js::object(#{ errorNum: errors::ARANGO_DOCUMENT_NOT_FOUND, errorMessage: key }, ["errorNum"]))
+    js::arango_error(js::object(#{ errorNum: errors::ARANGO_DOCUMENT_NOT_FOUND, errorMessage: key }))
 }
 
 fn inMemory() {

@@ -24,7 +24,7 @@ fn accessAgency(api, list, timeout) {
             body: js::stringify(list),
             headers: #{ "Content-Type": "application/json" },
             timeout: timeout, // seconds
-        }, ["url", "method", "followRedirect"]));
+        }));
         if res.statusCode == 307 {
             global::state.leader = res.headers.location;
             let l = 0;
@@ -69,10 +69,7 @@ fn tear_down() {
 
 fn test_arrays() {
     writeAndCheck(js::list([[#{ "/case/a": [1, 2] }]]));
-    writeAndCheck(js::list([
-        [#{ "/case/a": js::object(#{ op: "push", "new": "three" }, ["op"]) }],
-        [#{ "/case/a": #{ op: "shift" } }],
-    ]));
+    writeAndCheck(js::list([[#{ "/case/a": #{ op: "push", "new": "three" } }], [#{ "/case/a": #{ op: "shift" } }]]));
     js::assert_equal([#{ "case": #{ a: [2, "three"] } }], readAndCheck(js::list([["/case/a"]])));
 }
 

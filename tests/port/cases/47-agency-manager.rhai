@@ -88,7 +88,7 @@ let AgencyManager = js::class("AgencyManager", js::object(#{
             }
         }
     },
-}, ["constructor", "askAgent", "post", "getAt", "set", "remove"]));
+}));
 
 const manager = js::construct(AgencyManager, js::parse(env.INSTANCEINFO));
 js::finally(|| {

@@ -25,7 +25,7 @@ fn test_on() {
     js::assert_true(js::is_list(match_));
     js::assert_true(
         js::at_least(js::sub(js::parse_date(match_[0]), now), 3600 * 1000 - 1000),
-        js::object(#{ now: now, "match": match_ }, ["now"])
+        js::object(#{ now: now, "match": match_ })
     );
 
     result = arango::GET(global::url);

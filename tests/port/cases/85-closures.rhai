@@ -102,7 +102,7 @@ const tree = js::object(#{
     name: "t",
     describe: || { global::tree.name },
     "get label": || { `${js::text(global::tree.name)}!` },
-}, ["items", "name"]);
+});
 js::print_line(
     global::tree.describe(),
     global::tree.label,
@@ -116,10 +116,10 @@ let Grid = js::class("Grid", js::object(#{
         let self = this;
         this.rows.map(|row| js::handle(self).rows.map(|column| js::add(js::mul(row, self.scale), column)))
     },
-}, ["constructor"]));
+}));
 js::print_line(js::construct(Grid).cells());
 js::print_line(
-    js::list([js::object(#{ parts: [1], factor: 2 }, ["parts"])])
+    js::list([#{ parts: [1], factor: 2 }])
         .map(
             |options| {
                 let parts = options.parts;

@@ -12,12 +12,7 @@ fn check(name, action) {
     }
 }
 
-const shard = js::object(#{
-    leader: "a",
-    followers: ["b", "c"],
-    progress: js::NULL,
-    plan: #{ term: 3 },
-}, ["leader", "followers", "progress"]);
+const shard = js::object(#{ leader: "a", followers: ["b", "c"], progress: js::NULL, plan: #{ term: 3 } });
 
 for value in [0, 1, "1", true, false, js::NULL, ()] {
     let value = value;

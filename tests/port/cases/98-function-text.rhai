@@ -6,7 +6,7 @@ let transaction = js::object(#{
     // only the server has this
     return require("@arangodb/only-in-the-server").count(params.name);
   }`,
-}, ["collections"]);
+});
 print(js::text(transaction.action));
 
 fn twice(n) {
@@ -21,5 +21,5 @@ print(
 print("(a, b) => a + b");
 
 // any other action is an ordinary function
-let step = js::object(#{ name: "greet", action: || "hello" }, ["name"]);
+let step = js::object(#{ name: "greet", action: || "hello" });
 js::print_line(step.action());

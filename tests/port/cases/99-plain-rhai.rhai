@@ -12,7 +12,7 @@ fn assignments(flag) {
         print(`round ${i}`);
         i += 1;
     }
-    for entry in js::keys_in(js::object(#{ b: 1, a: 2 }, ["b"])) {
+    for entry in js::keys_in(js::object(#{ b: 1, a: 2 })) {
         key = entry;
         print(`key ${key}`);
     }
@@ -92,4 +92,4 @@ try {
     print(e.code == 404, e.code != 404);
 }
 
-print(js::stringify([#{ a: js::object(#{ z: 1, x: 2, y: 3 }, ["z"]), b: [js::object(#{ d: 1, c: 2 }, ["d"])] }]));
+print(js::stringify([#{ a: js::object(#{ z: 1, x: 2, y: 3 }), b: [js::object(#{ d: 1, c: 2 })] }]));

@@ -3,9 +3,10 @@
 use std::collections::{HashMap, HashSet};
 
 use agencysh_runtime::link::CLOSURE_PREFIX;
+use agencysh_runtime::script::key_order::written_key;
 use rhai::{
-    AST, ASTFlags, ASTNode, Expr, FlowControl, FnCallExpr, FnPtr, Ident, Module, Position, ScriptFuncDef, Shared, Stmt,
-    StmtBlock,
+    AST, ASTFlags, ASTNode, Expr, FlowControl, FnCallExpr, FnPtr, Ident, ImmutableString, Module, Position,
+    ScriptFuncDef, Shared, Stmt, StmtBlock,
 };
 
 use super::{Kind, Name, NodeEntry, NodeId, Script, Type, VariableEntry, VariableId};
@@ -270,8 +271,12 @@ impl Lowering<'_, '_> {
             Expr::InterpolatedString(parts, _) => (Kind::Template, self.expressions(parts)),
             Expr::Array(elements, _) => (Kind::Array, self.expressions(elements)),
             Expr::Map(map, _) => {
-                self.script.keys.extend(map.0.iter().map(|(key, _)| key.name.clone()));
-                let keys = map.0.iter().map(|(key, _)| (key.name.clone(), key.pos)).collect();
+                let keys = map
+                    .0
+                    .iter()
+                    .map(|(key, _)| (ImmutableString::from(written_key(&key.name)), key.pos));
+                self.script.keys.extend(keys.clone().map(|(name, _)| name));
+                let keys = keys.collect();
                 (Kind::Map(keys), self.expressions(map.0.iter().map(|(_, value)| value)))
             }
             Expr::And(operands, _) => (Kind::Operator("&&".into()), self.expressions(operands.iter())),

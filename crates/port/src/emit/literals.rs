@@ -22,9 +22,6 @@ impl<'a> Emitter<'a> {
             ExprKind::Object(properties) if !is_map(properties) => {
                 return self.entries(expr.span, properties);
             }
-            ExprKind::Object(properties) if !is_plain && !are_sorted(properties) => {
-                return ordered_map(self.members(expr.span, properties));
-            }
             ExprKind::Object(properties) => ("object", rhai::Expr::Map(self.members(expr.span, properties))),
             _ => return self.operand(expr),
         };
@@ -32,7 +29,7 @@ impl<'a> Emitter<'a> {
         match literal {
             _ if is_plain => literal,
             _ if expr.is_inert() => js(class, []),
-            _ => js(class, [literal]),
+            _ => converted(class, literal),
         }
     }
 
@@ -162,13 +159,36 @@ fn is_map(properties: &[Property]) -> bool {
 
 /// Builds an argument for `js` that keeps the order of the members: a map if they are sorted, or else an object.
 pub(super) fn ordered_map(members: Items) -> rhai::Expr {
-    let keys: Vec<&str> = members.items.iter().filter_map(|item| item.key.as_deref()).collect();
-    let Some(last_unsorted) = keys.windows(2).rposition(|pair| pair[0] > pair[1]) else {
-        return rhai::Expr::Map(members);
-    };
+    if members.items.iter().map(|item| &item.key).is_sorted() {
+        rhai::Expr::Map(members)
+    } else {
+        converted("object", rhai::Expr::Map(members))
+    }
+}
 
-    let first_keys = keys[..=last_unsorted].iter().copied().map(rhai::Expr::string).collect();
-    js("object", [rhai::Expr::Map(members), rhai::Expr::Array(first_keys)])
+/// Builds `js::object(literal)` or `js::list(literal)`.
+fn converted(class: &'static str, mut literal: rhai::Expr) -> rhai::Expr {
+    remove_inner_conversions(&mut literal);
+    js(class, [literal])
+}
+
+/// The outermost call converts the literals inside as well, and keeps the order of their keys.
+fn remove_inner_conversions(literal: &mut rhai::Expr) {
+    match literal {
+        rhai::Expr::Array(parts) | rhai::Expr::Map(parts) => {
+            for part in &mut parts.items {
+                remove_inner_conversions(&mut part.value);
+            }
+        }
+        rhai::Expr::Call { function, args } if function == "js::object" => {
+            if let [only] = args.items.as_mut_slice()
+                && matches!(only.value, rhai::Expr::Map(_))
+            {
+                *literal = std::mem::replace(&mut only.value, rhai::Expr::Unit);
+            }
+        }
+        _ => {}
+    }
 }
 
 fn are_sorted(properties: &[Property]) -> bool {

@@ -545,12 +545,10 @@ impl Printer {
         } else {
             ""
         };
-        let keys_width = map_before_keys(items).map_or(0, |(_, width)| width);
 
         for (at, item) in items.items.iter().enumerate() {
             self.write(if at == 0 { padding } else { ", " })?;
-            let keys = if at == 0 { keys_width } else { 0 };
-            let reserved = self.reserved + close.len() + padding.len() + keys;
+            let reserved = self.reserved + close.len() + padding.len();
             self.nested(0, reserved, |this| this.item(item))?;
         }
 
@@ -666,10 +664,6 @@ fn is_short(value: &Expr) -> bool {
 
 /// Returns the innermost array or map at the end of `items`, if breaking it leaves the other items on one line.
 fn last_bracket(items: &Items) -> Option<&Items> {
-    if let Some((members, _)) = map_before_keys(items) {
-        return Some(members);
-    }
-
     let (last, others) = items.items.split_last()?;
     if last.key.is_some() || !others.iter().all(|item| is_short(&item.value)) {
         return None;
@@ -679,24 +673,6 @@ fn last_bracket(items: &Items) -> Option<&Items> {
         Expr::Call { args, .. } => last_bracket(args),
         _ => None,
     }
-}
-
-/// For the arguments `#{ … }, ["key"]`, returns the map's members and the width of the rest. The map is the first to be
-/// broken into lines.
-fn map_before_keys(args: &Items) -> Option<(&Items, usize)> {
-    let [map, keys] = args.items.as_slice() else {
-        return None;
-    };
-    let (None, Expr::Map(members), Expr::Array(keys)) = (&map.key, &map.value, &keys.value) else {
-        return None;
-    };
-
-    let widths = keys.items.iter().map(|key| match &key.value {
-        Expr::Str(key) => Some(", ".len() + quoted(key).len()),
-        _ => None,
-    });
-    let width = widths.sum::<Option<usize>>()? + "[]".len();
-    (members.len() > 1).then_some((members, width))
 }
 
 /// Identifies items in the tree, since equal ones may occur in several places.

@@ -7,6 +7,7 @@ use rhai::packages::{Package, StandardPackage};
 use rhai::{Engine, LexError, Module, Position, Shared, Token};
 
 use super::exit::{ExitRequest, register_exit};
+use super::key_order::KeyOrder;
 use super::operands::{self, Operands};
 use super::resolver::{Resolver, ResolverHandle, register_prelude};
 use super::runtime_checks::RuntimeChecks;
@@ -145,11 +146,12 @@ fn register_run_hooks(
     });
 }
 
-/// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker` and [`Operands`] see all
-/// other tokens.
+/// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker`, [`Operands`] and
+/// [`KeyOrder`] see all other tokens.
 fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_input: ReplInput, linker: Arc<Linker>) {
     let control = context.control.clone();
     let operands = context.extension::<Operands>();
+    let key_order = context.extension::<KeyOrder>();
     let tokens = AtomicU32::new(0);
 
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
@@ -162,7 +164,7 @@ fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_i
         } else if token == Token::Underscore && repl_input.is_last_value(position) {
             Token::Identifier(Box::new(LAST_VALUE_VARIABLE.into()))
         } else {
-            operands.token(linker.token(token), position)
+            key_order.token(operands.token(linker.token(token), position), position)
         }
     });
 }

@@ -9,11 +9,13 @@
 //! | [`translation`], [`lookup`] | JavaScript, which a translator of the host turns into scripts; its modules |
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
 //! | [`operands`] | the values that the condition of an assertion has compared |
+//! | [`key_order`] | the order in which the keys of a `js::object` are written |
 
 pub mod engine;
 mod error;
 mod exit;
 pub mod interpreter;
+pub mod key_order;
 pub mod lookup;
 pub mod operands;
 pub mod parser;

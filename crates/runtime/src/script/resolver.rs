@@ -15,6 +15,7 @@ use rhai::{
 };
 
 use super::engine::{self, ReplInput};
+use super::key_order::KeyOrder;
 use super::lookup::has_extension;
 use super::operands::Operands;
 use super::parser::Parser;
@@ -131,10 +132,12 @@ impl Resolver {
         }
     }
 
-    /// Parses a script for running, with its assertions instrumented to record the values that they compare.
+    /// Parses a script for running: assertions record the values that they compare, and objects keep their key order.
     pub(super) fn parse_to_run(&self, scope: &Scope<'_>, text: &str) -> Result<AST, ParseError> {
         let parse = || self.parser.parse(scope, text);
-        self.context.extension::<Operands>().prepare(parse()?, parse)
+        let with_operands = |ast| self.context.extension::<Operands>().prepare(ast, parse);
+        let key_order = self.context.extension::<KeyOrder>();
+        key_order.prepare(parse()?, parse, with_operands)
     }
 
     /// Returns the namespace of built-in functions that an import of `path` gives, if any.

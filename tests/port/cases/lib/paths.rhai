@@ -10,7 +10,7 @@ export const Path = js::class("Path", js::object(#{
     toString: || {
         `/${this.parts.join("/")}`
     },
-}, ["constructor"]));
+}));
 
 fn parse(text) {
     js::construct_with(global::Path, js::chain(js::split(text, "/").filter(|part| part != "")))

@@ -18,7 +18,7 @@ export const Stack = js::class("Stack", js::object(#{
     includes: |item| { this.items.length + 100 },
     join: |other| { js::list([other]) },
     trim: || { "trimmed" },
-}, ["constructor"]));
+}));
 
 export const names = js::list(["b", "a"]);
 
@@ -74,7 +74,7 @@ fn emitter() {
     js::object(#{
         on: |listener| js::handle(listeners).push(listener),
         fire: |x| js::handle(listeners).forEach(|listener| { js::invoke(listener, x); }),
-    }, ["on"])
+    })
 }
 
 export const routes = js::object(#{ home: #{ open: || js::keys(global::routes).length + global::state.visits } });
