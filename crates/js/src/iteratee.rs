@@ -10,7 +10,10 @@ use crate::equality::{compare, is_nan};
 use crate::function::call;
 use crate::null::{is_nil, is_null};
 use crate::object::JsObject;
-use crate::{Call, Result, collection, path};
+use crate::path::{self, Lookup};
+use crate::{Call, Result, arg, collection, error};
+
+const MAX_PATTERN_DEPTH: usize = 100;
 
 /// Function that is applied to each element of a collection.
 pub(crate) enum Iteratee {
@@ -37,10 +40,7 @@ impl Iteratee {
         match JsObject::of(&given).map(|object| object.elements()) {
             None => Self::Property(given),
             Some(None) => Self::Matches(given),
-            Some(Some(parts)) => match <[Dynamic; 2]>::try_from(parts) {
-                Ok([path, value]) => Self::MatchesProperty(path, value),
-                Err(_) => Self::Property(given),
-            },
+            Some(Some(parts)) => Self::MatchesProperty(arg(&parts, 0).clone(), arg(&parts, 1).clone()),
         }
     }
 
@@ -63,25 +63,61 @@ impl Iteratee {
             Self::Identity => Ok(value.clone()),
             Self::Function(function) => call(ctx, function, None, vec![value.clone()]),
             Self::Property(path) => path::get(ctx, value, path),
-            Self::MatchesProperty(path, wanted) => matches(ctx, &path::get(ctx, value, path)?, wanted).map(Into::into),
-            Self::Matches(wanted) => matches(ctx, value, wanted).map(Into::into),
+            Self::MatchesProperty(path, wanted) => {
+                let is_match = matches(ctx, &path::get(ctx, value, path)?, wanted, 0)?;
+                Ok((is_match && path::has(ctx, value, path, Lookup::Inherited)?).into())
+            }
+            Self::Matches(wanted) => has_properties(ctx, value, wanted, 0).map(Into::into),
         }
     }
 }
 
-/// Returns whether a value matches `wanted`. An object may have additional properties.
-fn matches(ctx: &Call, value: &Dynamic, wanted: &Dynamic) -> Result<bool> {
-    if JsObject::of(wanted).is_none() || is_function(wanted) {
+/// Returns whether a value matches a part of a pattern. It may have additional properties or elements.
+fn matches(ctx: &Call, value: &Dynamic, wanted: &Dynamic, depth: usize) -> Result<bool> {
+    let (Some(object), Some(pattern)) = (JsObject::of(value), JsObject::of(wanted)) else {
         return Ok(is_equal(value, wanted));
+    };
+    if object == pattern {
+        return Ok(true);
+    }
+    if depth > MAX_PATTERN_DEPTH {
+        let message = "a pattern for lodash contains itself or is nested too deeply; pass a function instead";
+        return Err(error::unsupported(ctx, message));
     }
 
+    match (object.class_name(), pattern.class_name()) {
+        ("Object", "Object") => has_properties(ctx, value, wanted, depth + 1),
+        ("Array", "Array") | ("Set", "Set") | ("Map", "Map") => has_elements(ctx, value, wanted, depth + 1),
+        _ => Ok(is_equal(value, wanted)),
+    }
+}
+
+/// Returns whether each property of `wanted` matches an own or inherited property of the value.
+fn has_properties(ctx: &Call, value: &Dynamic, wanted: &Dynamic, depth: usize) -> Result<bool> {
     for entry in collection::entries_of(ctx, wanted) {
         let (key, wanted) = entry?;
-        if !matches(ctx, &collection::member(ctx, value, &key)?, &wanted)? {
+        let member = collection::member(ctx, value, &key)?;
+        let is_missing = member.is_unit() && !path::has_key(ctx, value, &key, Lookup::Inherited)?;
+        if is_missing || !matches(ctx, &member, &wanted, depth)? {
             return Ok(false);
         }
     }
-    Ok(!is_nil(value))
+    Ok(true)
+}
+
+/// Returns whether each element of `wanted` matches a different element of the value, at any position.
+fn has_elements(ctx: &Call, value: &Dynamic, wanted: &Dynamic, depth: usize) -> Result<bool> {
+    let mut unused = collection::iterate(ctx, value)?;
+    'wanted: for wanted in collection::iterate(ctx, wanted)? {
+        for (index, element) in unused.iter().enumerate() {
+            if matches(ctx, element, &wanted, depth)? {
+                drop(unused.remove(index));
+                continue 'wanted;
+            }
+        }
+        return Ok(false);
+    }
+    Ok(true)
 }
 
 /// The sort rank of `null`, `undefined` and NaN, which lodash puts last in that order. All other values have rank 0.

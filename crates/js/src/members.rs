@@ -30,7 +30,7 @@ fn list_of_names(names: impl IntoIterator<Item = ImmutableString>) -> Dynamic {
 }
 
 /// The names that `for…in` visits.
-fn enumerable_keys(value: &Dynamic) -> Vec<ImmutableString> {
+pub(crate) fn enumerable_keys(value: &Dynamic) -> Vec<ImmutableString> {
     let mut names = own_keys(value);
     if let Some(object) = JsObject::of(value).filter(|object| object.prototype().is_some()) {
         names.extend(object.prototype_chain().flat_map(|prototype| prototype.own_keys()));
@@ -388,7 +388,7 @@ pub mod natives {
     /// `js::from_entries(pairs: any) -> Object`
     ///
     /// `pairs` is a list or a `Map`. Functions with keys such as `"get name"` are accessors, as in `js::object`.
-    /// arangosh equivalent: `Object.fromEntries(pairs)`, `_.fromPairs(pairs)`.
+    /// arangosh equivalent: `Object.fromEntries(pairs)`.
     ///
     /// ```rhai
     /// assert::equal(js::from_entries([["a", 1]]).a, 1);
@@ -403,7 +403,7 @@ pub mod natives {
     ///
     /// `js::NULL` and `()` have no properties. Returns the target, or a changed copy if the target is a map.
     /// Errors: `TypeError` if the target is not an object.
-    /// arangosh equivalent: `Object.assign(target, ...sources)`, `{ ...a, ...b }`, `_.extend(target, ...sources)`.
+    /// arangosh equivalent: `Object.assign(target, ...sources)`, `{ ...a, ...b }`.
     ///
     /// ```rhai
     /// assert::equal(js::assign(#{}, #{ a: 1 }, #{ b: 2 }).keys(), ["a", "b"]);

@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 use rhai::plugin::FnManifestEntry;
 use rhai::{Dynamic, FuncRegistration, Module, RhaiFunc};
 
+use crate::lodash::arguments::drop_callback_arguments;
 use crate::{Call, Optional, Rest, Result, add_function};
 
 /// Maximum number of arguments that a direct call can pass to a [`Rest`] parameter.
@@ -66,7 +67,9 @@ impl Native {
     }
 
     /// Calls the function with any number of arguments: missing ones are `()`, surplus ones are dropped.
-    pub(crate) fn call(&self, ctx: &Call, args: Vec<Dynamic>) -> Result {
+    pub(crate) fn call(&self, ctx: &Call, mut args: Vec<Dynamic>) -> Result {
+        drop_callback_arguments(ctx, self.name(), &mut args)?;
+
         let mut given = args.into_iter();
         let mut args: Vec<Dynamic> = (0..self.required).map(|_| given.next().unwrap_or_default()).collect();
         args.extend((0..self.optional).map(|_| Dynamic::from(given.next())));

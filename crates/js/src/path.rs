@@ -14,35 +14,101 @@ fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dynamic>> {
     }
 
     let text = to_string(ctx, path)?;
-    if !text.contains(['.', '[']) || to_object(value).is_some_and(|object| object.property(&text).is_some()) {
+    let is_nested = text.contains('.') || text.split_once('[').is_some_and(|(_, rest)| rest.contains(']'));
+    if !path.is_string() || !is_nested || to_object(value).is_some_and(|object| object.property(&text).is_some()) {
         return Ok(vec![path.clone()]);
     }
+    Ok(split(&text).into_iter().map(Into::into).collect())
+}
 
-    let keys = text.split(['.', '[', ']']).filter(|key| !key.is_empty());
-    Ok(keys.map(|key| key.trim_matches(['"', '\'']).into()).collect())
+/// Splits a path such as `a[0]["b.c"]`. A dot without a name before or after it stands for an empty key.
+fn split(path: &str) -> Vec<String> {
+    let mut keys = Vec::new();
+    if path.starts_with('.') {
+        keys.push(String::new());
+    }
+
+    let mut rest = path;
+    while !rest.is_empty() {
+        if let Some(after) = rest.strip_prefix('.').or_else(|| rest.strip_prefix("[]")) {
+            if after.is_empty() || after.starts_with('.') || after.starts_with("[]") {
+                keys.push(String::new());
+            }
+            rest = after;
+        } else if let Some((key, after)) = quoted_key(rest) {
+            keys.push(key);
+            rest = after;
+        } else if let Some(after) = rest.strip_prefix(['[', ']']) {
+            rest = after;
+        } else {
+            let (key, after) = rest.split_at(rest.find(['.', '[', ']']).unwrap_or(rest.len()));
+            keys.push(key.to_owned());
+            rest = after;
+        }
+    }
+    keys
+}
+
+/// Reads `["key"]` or `['key']` at the start of a text. Returns the key and the remaining text.
+fn quoted_key(text: &str) -> Option<(String, &str)> {
+    let mut letters = text.strip_prefix('[')?.chars();
+    let quote = letters.next().filter(|letter| matches!(letter, '"' | '\''))?;
+
+    let mut key = String::new();
+    loop {
+        match letters.next()? {
+            '\\' => key.push(letters.next()?),
+            letter if letter == quote => return Some((key, letters.as_str().strip_prefix(']')?)),
+            letter => key.push(letter),
+        }
+    }
 }
 
 /// `_.get(value, path)`
 pub(crate) fn get(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result {
     let keys = keys(ctx, value, path)?;
+    if keys.is_empty() {
+        return Ok(Dynamic::UNIT);
+    }
     keys.iter()
         .try_fold(value.clone(), |value, key| collection::member(ctx, &value, key))
 }
 
-/// `_.has(value, path)`: whether all keys are own properties.
-pub(crate) fn has(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<bool> {
+/// Which properties of a value count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lookup {
+    Own,
+    /// Its own properties and those of its prototypes.
+    Inherited,
+}
+
+/// Returns whether a value of any type has a property.
+pub(crate) fn has_key(ctx: &Call, value: &Dynamic, key: &Dynamic, lookup: Lookup) -> Result<bool> {
+    if let Some(object) = to_object(value) {
+        let name = to_string(ctx, key)?;
+        let is_own = properties::has_own(&object, &name);
+        if lookup == Lookup::Own {
+            return Ok(is_own);
+        }
+        if is_own || object.property(&name).is_some() {
+            return Ok(true);
+        }
+    }
+    Ok(!collection::member(ctx, value, key)?.is_unit())
+}
+
+/// Returns whether there is a property at a path.
+pub(crate) fn has(ctx: &Call, value: &Dynamic, path: &Dynamic, lookup: Lookup) -> Result<bool> {
     let mut value = to_js(value.clone());
-    for key in keys(ctx, &value, path)? {
-        let Some(object) = JsObject::of(&value) else {
-            return Ok(false);
-        };
-        if !properties::has_own(&object, &to_string(ctx, &key)?) {
+    let keys = keys(ctx, &value, path)?;
+    for key in &keys {
+        if !has_key(ctx, &value, key, lookup)? {
             return Ok(false);
         }
-        value = properties::get(ctx, &object, &key)?;
+        value = collection::member(ctx, &value, key)?;
     }
 
-    Ok(true)
+    Ok(!keys.is_empty())
 }
 
 /// `_.set(object, path, value)`: creates missing objects on the path, and arrays for indexes.

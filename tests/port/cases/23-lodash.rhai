@@ -33,7 +33,7 @@ let options = js::defaults(#{ tries: 5 }, #{ delay: 0.5, tries: 1 });
 js::print_line(options.tries, options.delay);
 let merged = js::merge(#{ a: #{ x: 1 }, list: [1, 2, 3] }, #{ a: #{ y: 2 }, list: [9] });
 js::print_line(merged);
-let extended = js::assign(#{ a: #{ x: 1 } }, #{ a: #{ y: 2 } });
+let extended = js::extend(#{ a: #{ x: 1 } }, #{ a: #{ y: 2 } });
 js::print_line(extended);
 
 print(js::is_empty(#{}), js::is_empty([0]), js::is_empty(""), js::is_empty(js::NULL), js::size(plan));
@@ -56,7 +56,7 @@ js::print_line(
 );
 js::print_line(
     js::zip(["a", "b"], [1, 2]),
-    js::from_entries([["a", 1], ["b", 2]]),
+    js::from_pairs([["a", 1], ["b", 2]]),
     js::zip_with([1, 2], [10, 20], |a, b| js::add(a, b))
 );
 js::print_line(

@@ -48,7 +48,7 @@ const moves = js::list();
 js::each(byLeader, |own, leader| {
     for shard in js::values_of(own) {
         if own.length > 1 && js::less(shard.size, 15) {
-            moves.push(js::assign(#{ from: leader, to: "C" }, js::pick(shard, ["collection"])));
+            moves.push(js::extend(#{ from: leader, to: "C" }, js::pick(shard, ["collection"])));
             continue;
         }
         shard.stays = true;

@@ -82,7 +82,7 @@ const dead = "PRMR-4";
 let trx = js::list(["Current/ServersRegistered", "Supervision/Health"]).map(|name| {
     let path = `arango/${name}`;
     let before = lookUp(path);
-    let after = js::assign(#{}, before);
+    let after = js::extend(#{}, before);
     js::delete(after, dead);
     js::list([js::from_entries([[path, after]]), js::from_entries([[path, #{ old: before }]])])
 });

@@ -6,20 +6,30 @@ use agencysh_macros::natives;
 use agencysh_runtime::merge_sort;
 use rhai::Dynamic;
 
+use super::arguments::{collection_values, list_elements, list_length};
 use crate::coercion::to_string;
-use crate::collection::{concat, values_of};
+use crate::collection::{concat, own_keys};
 use crate::convert::{elements_of, from_len, to_object};
 use crate::iteratee::{Iteratee, order, rank};
 use crate::object::{JsObject, Properties, new_array, new_object};
 use crate::operators::add;
-use crate::{Call, Optional, Rest, Result};
+use crate::{Call, Optional, Rest, Result, error};
 
 /// Converts a list of iteratees, or a single one, to a vector.
 fn iteratees(by: &Dynamic) -> Vec<Iteratee> {
     match to_object(by).and_then(|list| list.elements()) {
         Some(none) if none.is_empty() => vec![Iteratee::Identity],
-        Some(several) => several.iter().map(Iteratee::new).collect(),
+        Some(several) => several.iter().map(sort_criterion).collect(),
         None => vec![Iteratee::new(by)],
+    }
+}
+
+/// Among the iteratees for sorting, a list is a path, and not a pair of path and value.
+fn sort_criterion(by: &Dynamic) -> Iteratee {
+    match to_object(by).and_then(|list| list.elements()).as_deref() {
+        Some([path]) => Iteratee::Property(path.clone()),
+        Some(_) => Iteratee::Property(by.clone()),
+        None => Iteratee::new(by),
     }
 }
 
@@ -38,7 +48,7 @@ fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Res
     let descending: Vec<bool> = orders.into_iter().map(is_descending).collect();
 
     let mut keyed = Vec::new();
-    for value in values_of(ctx, collection)? {
+    for value in collection_values(ctx, collection)? {
         let keys = by.iter().map(|by| by.of(ctx, &value)).collect::<Result<Vec<_>>>()?;
         keyed.push((keys, value));
     }
@@ -59,7 +69,7 @@ fn sort(ctx: &Call, collection: &Dynamic, by: &Dynamic, orders: &Dynamic) -> Res
 fn group(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Properties> {
     let by = Iteratee::new(by);
     let mut groups = Properties::default();
-    for value in values_of(ctx, collection)? {
+    for value in collection_values(ctx, collection)? {
         let key = to_string(ctx, &by.of(ctx, &value)?)?;
         match groups.get(key.as_str()).and_then(JsObject::of) {
             Some(group) => group.with_elements(|elements| elements.push(value)),
@@ -71,9 +81,15 @@ fn group(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Properties> {
 
 /// The greatest or least element by the result of the iteratee; `null`, `undefined` and NaN are ignored.
 fn extreme(ctx: &Call, collection: &Dynamic, by: &Dynamic, wanted: Ordering) -> Result {
+    // This function serves both libraries: underscore would search the values, and lodash would find nothing.
+    if list_length(ctx, collection)?.is_none() && !own_keys(collection).is_empty() {
+        let message = "the maximum or minimum of an object is not supported; pass a list of its values";
+        return Err(error::unsupported(ctx, message));
+    }
+
     let by = Iteratee::new(by);
     let mut best: Option<(Dynamic, Dynamic)> = None;
-    for value in values_of(ctx, collection)? {
+    for value in collection_values(ctx, collection)? {
         let key = by.of(ctx, &value)?;
         if rank(&key) > 0 {
             continue;
@@ -93,9 +109,14 @@ fn extreme(ctx: &Call, collection: &Dynamic, by: &Dynamic, wanted: Ordering) -> 
 
 /// The sum of the results of the iteratee; `()` is ignored.
 fn total(ctx: &Call, list: &Dynamic, by: &Dynamic) -> Result {
+    let elements = list_elements(ctx, list)?;
+    if elements.is_empty() {
+        return Ok(Dynamic::ZERO);
+    }
+
     let by = Iteratee::new(by);
     let mut sum = None;
-    for value in values_of(ctx, list)? {
+    for value in elements {
         let term = by.of(ctx, &value)?;
         if term.is_unit() {
             continue;
@@ -106,7 +127,7 @@ fn total(ctx: &Call, list: &Dynamic, by: &Dynamic) -> Result {
         };
     }
 
-    Ok(sum.unwrap_or(Dynamic::ZERO))
+    Ok(sum.unwrap_or_default())
 }
 
 #[natives("js")]
@@ -184,7 +205,7 @@ pub mod natives {
     fn key_by(ctx: &Call, collection: Dynamic, iteratee: Dynamic) -> Result {
         let iteratee = Iteratee::new(&iteratee);
         let mut properties = Properties::default();
-        for value in values_of(ctx, &collection)? {
+        for value in collection_values(ctx, &collection)? {
             properties.insert(to_string(ctx, &iteratee.of(ctx, &value)?)?, value);
         }
         Ok(new_object(properties))
@@ -194,7 +215,7 @@ pub mod natives {
     ///
     /// `js::sum(list: any) -> number`
     ///
-    /// `()` is ignored.
+    /// `()` is ignored, but a sum of nothing but `()` is `()`.
     /// arangosh equivalent: `_.sum(list)`.
     ///
     /// ```rhai
@@ -208,7 +229,7 @@ pub mod natives {
     ///
     /// `js::sum_by(list: any, iteratee?: any) -> number`
     ///
-    /// `iteratee` as for `js::map`. `()` is ignored.
+    /// `iteratee` as for `js::map`. `()` is ignored, but a sum of nothing but `()` is `()`.
     /// arangosh equivalent: `_.sumBy(list, iteratee)`.
     ///
     /// ```rhai

@@ -3,29 +3,24 @@
 use agencysh_macros::natives;
 use rhai::Dynamic;
 
-use crate::coercion::{to_number, truthy};
-use crate::collection::{self, values_of};
-use crate::convert::{from_number, is_function, to_js};
+use super::arguments::{array_elements, list_elements, list_length};
+use crate::coercion::{relative_index, to_number, truthy};
+use crate::collection;
+use crate::convert::{from_len, from_number, is_function, to_js};
 use crate::entries::Entries;
+use crate::equality::same_value_zero;
 use crate::function::call;
 use crate::iteratee::Iteratee;
 use crate::methods::call_method;
 use crate::null::is_nil;
-use crate::object::new_array;
+use crate::object::{JsObject, new_array};
 use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, arg, error, properties};
 
 /// The numbers of `_.range(start, end, step)`, of which only `end` is required.
 pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
-    let args = args
-        .iter()
-        .map(|argument| to_number(ctx, argument))
-        .collect::<Result<Vec<f64>>>()?;
-    let (start, end) = match args.as_slice() {
-        [] => (0.0, 0.0),
-        [end] => (0.0, *end),
-        [start, end, ..] => (*start, *end),
-    };
-    let step = args.get(2).copied().unwrap_or(if end < start { -1.0 } else { 1.0 });
+    let first = range_argument(ctx, arg(args, 0))?.unwrap_or_default();
+    let (start, end) = range_argument(ctx, arg(args, 1))?.map_or((0.0, first), |end| (first, end));
+    let step = range_argument(ctx, arg(args, 2))?.unwrap_or(if end < start { -1.0 } else { 1.0 });
 
     // as in lodash, a step of 0 repeats `start` once for each unit of the distance
     let divisor = if step == 0.0 { 1.0 } else { step };
@@ -35,9 +30,30 @@ pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
         return Err(error::range_error(ctx, "the range is too long"));
     };
 
-    Ok((0..length)
-        .map(|index| from_number(start + index as f64 * step))
-        .collect())
+    // The steps are added up, so that fractions have the same rounding errors as in lodash.
+    let numbers = std::iter::successors(Some(start), |number| Some(number + step));
+    Ok(numbers.take(length).map(from_number).collect())
+}
+
+/// Converts a bound or step to a finite number; `None` for `undefined`.
+fn range_argument(ctx: &Call, value: &Dynamic) -> Result<Option<f64>> {
+    let number = to_number(ctx, value)?.clamp(f64::MIN, f64::MAX);
+    Ok((!value.is_unit()).then_some(if number.is_nan() { 0.0 } else { number }))
+}
+
+/// Calls a method that changes an array in place.
+fn change_array(ctx: &Call, list: Dynamic, method: &str, args: &[Dynamic]) -> Result {
+    let list = to_js(list);
+    if JsObject::of(&list).and_then(|list| list.indexed_len()).is_none() {
+        let message = format!("_.{method} is only supported for arrays; convert the value with Array.from");
+        return Err(error::unsupported(ctx, &message));
+    }
+    call_method(ctx, &list, method, args)
+}
+
+/// The elements of an operand of a set operation, for which a string is empty.
+fn set_elements(ctx: &Call, list: &Dynamic) -> Result<Vec<Dynamic>> {
+    Ok(array_elements(ctx, list)?.unwrap_or_default())
 }
 
 /// Removes duplicates, keeping the first element for each key that the iteratee returns.
@@ -59,7 +75,7 @@ fn distinct(ctx: &Call, elements: Vec<Dynamic>, by: &Dynamic) -> Result {
 fn values_of_all(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Dynamic>> {
     let mut elements = Vec::new();
     for list in lists {
-        elements.extend(values_of(ctx, list)?);
+        elements.extend(set_elements(ctx, list)?);
     }
     Ok(elements)
 }
@@ -74,7 +90,7 @@ enum Keep {
 /// Filters a list by membership in `others`.
 fn select(ctx: &Call, list: &Dynamic, others: Vec<Dynamic>, keep: Keep) -> Result {
     let others: Entries = others.into_iter().map(|other| (to_js(other), Dynamic::UNIT)).collect();
-    let mut elements = values_of(ctx, list)?;
+    let mut elements = set_elements(ctx, list)?;
     elements.retain(|element| others.contains(element) == (keep == Keep::Common));
     Ok(new_array(elements))
 }
@@ -93,7 +109,7 @@ fn contains_with(ctx: &Call, elements: &[Dynamic], value: &Dynamic, is_equal: &D
 fn zip(ctx: &Call, lists: &[Dynamic]) -> Result<Vec<Vec<Dynamic>>> {
     let lists = lists
         .iter()
-        .map(|list| values_of(ctx, list))
+        .filter_map(|list| array_elements(ctx, list).transpose())
         .collect::<Result<Vec<_>>>()?;
     let length = lists.iter().map(Vec::len).max().unwrap_or_default();
 
@@ -121,7 +137,7 @@ pub mod natives {
     /// assert::equal(js::uniq([2, 1, 2]), [2, 1]);
     /// ```
     fn uniq(ctx: &Call, list: Dynamic) -> Result {
-        distinct(ctx, values_of(ctx, &list)?, &Dynamic::UNIT)
+        distinct(ctx, list_elements(ctx, &list)?, &Dynamic::UNIT)
     }
 
     /// Returns the first element for each result of an iteratee.
@@ -135,7 +151,7 @@ pub mod natives {
     /// assert::equal(js::uniq_by([1, 2, 3], |n| n % 2), [1, 2]);
     /// ```
     fn uniq_by(ctx: &Call, list: Dynamic, iteratee: Optional) -> Result {
-        distinct(ctx, values_of(ctx, &list)?, &iteratee.unwrap_or_default())
+        distinct(ctx, list_elements(ctx, &list)?, &iteratee.unwrap_or_default())
     }
 
     /// Returns the distinct elements of several lists.
@@ -187,9 +203,9 @@ pub mod natives {
     /// assert::equal(js::intersection([1, 2, 3], [3, 2]), [2, 3]);
     /// ```
     fn intersection(ctx: &Call, lists: Rest) -> Result {
-        let mut common = distinct(ctx, values_of(ctx, arg(&lists.0, 0))?, &Dynamic::UNIT)?;
+        let mut common = distinct(ctx, set_elements(ctx, arg(&lists.0, 0))?, &Dynamic::UNIT)?;
         for other in lists.0.iter().skip(1) {
-            common = select(ctx, &common, values_of(ctx, other)?, Keep::Common)?;
+            common = select(ctx, &common, set_elements(ctx, other)?, Keep::Common)?;
         }
         Ok(common)
     }
@@ -209,11 +225,11 @@ pub mod natives {
         let Some(is_equal) = lists.0.pop_if(|last| is_function(last)) else {
             return intersection(ctx, lists);
         };
-        let others = lists.0.iter().skip(1).map(|list| values_of(ctx, list));
+        let others = lists.0.iter().skip(1).map(|list| set_elements(ctx, list));
         let others = others.collect::<Result<Vec<_>>>()?;
 
         let mut common = Vec::new();
-        'elements: for element in values_of(ctx, arg(&lists.0, 0))? {
+        'elements: for element in set_elements(ctx, arg(&lists.0, 0))? {
             for other in &others {
                 if !contains_with(ctx, other, &element, &is_equal)? {
                     continue 'elements;
@@ -249,7 +265,7 @@ pub mod natives {
     /// assert::equal(js::flatten([[1], [2, 3]]).len, 3);
     /// ```
     fn flatten(ctx: &Call, list: Dynamic) -> Result {
-        Ok(collection::concat(values_of(ctx, &list)?))
+        Ok(collection::concat(list_elements(ctx, &list)?))
     }
 
     /// Concatenates the lists in a list, at any depth.
@@ -262,7 +278,12 @@ pub mod natives {
     /// assert::equal(js::flatten_deep([[1], [2, [3]]]).len, 3);
     /// ```
     fn flatten_deep(ctx: &Call, list: Dynamic) -> Result {
-        call_method(ctx, &new_array(values_of(ctx, &list)?), "flat", &[f64::INFINITY.into()])
+        call_method(
+            ctx,
+            &new_array(list_elements(ctx, &list)?),
+            "flat",
+            &[f64::INFINITY.into()],
+        )
     }
 
     /// Returns lists of the first elements of all lists, of the second ones, and so on.
@@ -325,7 +346,9 @@ pub mod natives {
     /// assert::equal(js::compact([0, 1, "", "a", ()]), [1, "a"]);
     /// ```
     fn compact(ctx: &Call, list: Dynamic) -> Result {
-        Ok(new_array(values_of(ctx, &list)?.into_iter().filter(truthy).collect()))
+        Ok(new_array(
+            list_elements(ctx, &list)?.into_iter().filter(truthy).collect(),
+        ))
     }
 
     /// Returns the index of a value in a list, or -1.
@@ -338,10 +361,16 @@ pub mod natives {
     /// assert::equal(js::index_of(["a", "b"], "b"), 1);
     /// ```
     fn index_of(ctx: &Call, list: Dynamic, value: Dynamic, start: Optional) -> Result {
-        if is_nil(&list) {
-            return Ok(Dynamic::NEGATIVE_ONE);
+        let list = to_js(list);
+        let value = to_js(value);
+        let length = list_length(ctx, &list)?.unwrap_or_default();
+
+        for index in relative_index(ctx, &start.unwrap_or_default(), length, 0)?..length {
+            if same_value_zero(&collection::member(ctx, &list, &from_len(index))?, &value) {
+                return Ok(from_len(index));
+            }
         }
-        call_method(ctx, &to_js(list), "indexOf", &[value, start.unwrap_or_default()])
+        Ok(Dynamic::NEGATIVE_ONE)
     }
 
     /// Replaces the elements of a list by a value, and returns the list.
@@ -354,8 +383,11 @@ pub mod natives {
     /// assert::equal(js::fill([1, 2, 3], 0, 1), [1, 0, 0]);
     /// ```
     fn fill(ctx: &Call, list: Dynamic, value: Dynamic, start: Optional, end: Optional) -> Result {
+        if list_length(ctx, &list)?.unwrap_or_default() == 0 {
+            return Ok(new_array(Vec::new()));
+        }
         let args = [value, start.unwrap_or_default(), end.unwrap_or_default()];
-        call_method(ctx, &to_js(list), "fill", &args)
+        change_array(ctx, list, "fill", &args)
     }
 
     /// Joins the elements of a list to a string.
@@ -369,7 +401,7 @@ pub mod natives {
     /// assert::equal(js::join([1, 2], "-"), "1-2");
     /// ```
     fn join(ctx: &Call, list: Dynamic, separator: Optional) -> Result {
-        let array = new_array(values_of(ctx, &list)?);
+        let array = new_array(list_elements(ctx, &list)?);
         call_method(ctx, &array, "join", &[separator.unwrap_or_default()])
     }
 
@@ -383,6 +415,9 @@ pub mod natives {
     /// assert::equal(js::reverse([1, 2]), [2, 1]);
     /// ```
     fn reverse(ctx: &Call, list: Dynamic) -> Result {
-        call_method(ctx, &to_js(list), "reverse", &[])
+        if is_nil(&list) {
+            return Ok(list);
+        }
+        change_array(ctx, list, "reverse", &[])
     }
 }

@@ -3,29 +3,57 @@
 use agencysh_macros::natives;
 use rhai::{Dynamic, ImmutableString};
 
+use super::arguments::{Traversal, collection_values, list_length};
 use crate::characters::{byte_offset, char_count};
 use crate::coercion::{relative_index, to_integer, to_string, truthy};
-use crate::collection::{self, Accept, Direction, IterateeResult, find, values_of, visit};
+use crate::collection::{self, Accept, IterateeResult};
 use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::same_value_zero;
+use crate::function::call;
 use crate::iteratee::Iteratee;
 use crate::object::new_array;
-use crate::properties::to_index;
 use crate::{Call, Optional, Result};
 
+/// The entries whose result is accepted.
+fn accepted(
+    ctx: &Call,
+    entries: Traversal,
+    by: &Dynamic,
+    accept: Accept,
+) -> impl Iterator<Item = Result<IterateeResult>> {
+    let is_rejected = move |visited: &IterateeResult| truthy(&visited.result) != (accept == Accept::Truthy);
+    entries
+        .visit(ctx, by)
+        .filter(move |visited| !visited.as_ref().is_ok_and(is_rejected))
+}
+
 /// The values whose result is accepted, as a list.
-fn select(ctx: &Call, collection: &Dynamic, by: &Dynamic, accept: Accept) -> Result {
-    let by = Iteratee::new(by);
-    let selected = collection::filter(ctx, collection, &by, accept);
-    selected
+fn select(ctx: &Call, collection: Dynamic, by: &Dynamic, accept: Accept) -> Result {
+    accepted(ctx, Traversal::of_collection(ctx, collection)?, by, accept)
         .map(|visited| Ok(visited?.value))
         .collect::<Result<_>>()
         .map(new_array)
 }
 
-/// The first entry for which the iteratee is truthy.
-fn find_entry(ctx: &Call, collection: &Dynamic, by: &Dynamic) -> Result<Option<IterateeResult>> {
-    find(ctx, collection, &Iteratee::new(by), Accept::Truthy)
+/// The first entry whose result is accepted.
+pub(super) fn find_entry(
+    ctx: &Call,
+    entries: Traversal,
+    by: &Dynamic,
+    accept: Accept,
+) -> Result<Option<IterateeResult>> {
+    accepted(ctx, entries, by, accept).next().transpose()
+}
+
+/// Calls `action` for each entry until it returns false, and returns the collection.
+fn visit_until_false(ctx: &Call, entries: Traversal, action: &Dynamic) -> Result {
+    let collection = entries.collection.clone();
+    for visited in entries.visit(ctx, action) {
+        if visited?.result.as_bool() == Ok(false) {
+            break;
+        }
+    }
+    Ok(collection)
 }
 
 /// Returns the first of `indexes` whose element satisfies the iteratee.
@@ -38,11 +66,6 @@ fn find_among(ctx: &Call, list: &Dynamic, by: Optional, indexes: impl Iterator<I
         }
     }
     Ok(None)
-}
-
-/// The length of a list or string; 0 for other values.
-fn length_of(ctx: &Call, list: &Dynamic) -> Result<usize> {
-    Ok(to_index(&collection::member(ctx, list, &"length".into())?).unwrap_or_default())
 }
 
 #[natives("js")]
@@ -60,13 +83,7 @@ pub mod natives {
     /// assert::equal(names.join(), "a,b");
     /// ```
     fn each(ctx: &Call, collection: Dynamic, action: Dynamic) -> Result {
-        let collection = to_js(collection);
-        for visited in visit(ctx, &collection, &Iteratee::new(&action)) {
-            if visited?.result.as_bool() == Ok(false) {
-                break;
-            }
-        }
-        Ok(collection)
+        visit_until_false(ctx, Traversal::of_collection(ctx, collection)?, &action)
     }
 
     /// Returns the results of an iteratee for each element or property.
@@ -81,7 +98,9 @@ pub mod natives {
     /// assert::equal(js::map([#{ id: 1 }, #{ id: 2 }], "id"), [1, 2]);
     /// ```
     fn map(ctx: &Call, collection: Dynamic, iteratee: Dynamic) -> Result {
-        collection::map(ctx, &collection, &Iteratee::new(&iteratee))
+        let visits = Traversal::of_collection(ctx, collection)?.visit(ctx, &iteratee);
+        let results = visits.map(|visited| Ok(visited?.result));
+        results.collect::<Result<_>>().map(new_array)
     }
 
     /// Returns the results of an iteratee for each element, flattened by one level.
@@ -104,7 +123,7 @@ pub mod natives {
     /// `js::filter(collection: any, predicate: any) -> List`
     ///
     /// A predicate is an iteratee as for `js::map` whose result is truthy; an object, whose properties the element must
-    /// have; or a list of path and value.
+    /// have; or a list of path and value. A list inside such an object matches if all its elements occur, in any order.
     /// arangosh equivalent: `_.filter(collection, predicate)`.
     ///
     /// ```rhai
@@ -112,7 +131,7 @@ pub mod natives {
     /// assert::equal(js::filter(servers, #{ role: "agent" })[0].id, "A");
     /// ```
     fn filter(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
-        select(ctx, &collection, &predicate, Accept::Truthy)
+        select(ctx, collection, &predicate, Accept::Truthy)
     }
 
     /// Returns the elements that do not fulfil a predicate.
@@ -126,7 +145,7 @@ pub mod natives {
     /// assert::equal(js::reject([1, 2, 3], |n| n == 2), [1, 3]);
     /// ```
     fn reject(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
-        select(ctx, &collection, &predicate, Accept::Falsy)
+        select(ctx, collection, &predicate, Accept::Falsy)
     }
 
     /// Splits a collection into the elements that fulfil a predicate, and the others.
@@ -141,9 +160,9 @@ pub mod natives {
     /// ```
     fn partition(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
         let (mut accepted, mut rejected) = (Vec::new(), Vec::new());
-        for visited in visit(ctx, &collection, &Iteratee::new(&predicate)) {
-            let IterateeResult { value, result, .. } = visited?;
-            if truthy(&result) {
+        let predicate = Iteratee::new(&predicate);
+        for value in collection_values(ctx, &collection)? {
+            if truthy(&predicate.of(ctx, &value)?) {
                 accepted.push(value);
             } else {
                 rejected.push(value);
@@ -154,16 +173,20 @@ pub mod natives {
 
     /// Returns the first element that fulfils a predicate, or `()`.
     ///
-    /// `js::find(collection: any, predicate: any) -> any`
+    /// `js::find(collection: any, predicate: any, start?: number) -> any`
     ///
     /// `predicate` as for `js::filter`.
-    /// arangosh equivalent: `_.find(collection, predicate)`.
+    /// arangosh equivalent: `_.find(collection, predicate, start)`.
     ///
     /// ```rhai
     /// assert::equal(js::find([1, 2, 3], |n| n > 1), 2);
     /// ```
-    fn find(ctx: &Call, collection: Dynamic, predicate: Dynamic) -> Result {
-        let entry = find_entry(ctx, &collection, &predicate)?;
+    fn find(ctx: &Call, collection: Dynamic, predicate: Dynamic, start: Optional) -> Result {
+        let mut entries = Traversal::of_collection(ctx, collection)?;
+        let start = relative_index(ctx, &start.unwrap_or_default(), entries.keys.len(), 0)?;
+        entries.keys = Box::new(entries.keys.skip(start));
+
+        let entry = find_entry(ctx, entries, &predicate, Accept::Truthy)?;
         Ok(entry.map(|entry| entry.value).unwrap_or_default())
     }
 
@@ -179,7 +202,7 @@ pub mod natives {
     /// ```
     fn find_index(ctx: &Call, list: Dynamic, predicate: Optional, start: Optional) -> Result {
         let list = to_js(list);
-        let length = length_of(ctx, &list)?;
+        let length = list_length(ctx, &list)?.unwrap_or_default();
         let start = relative_index(ctx, &start.unwrap_or_default(), length, 0)?;
         find_among(ctx, &list, predicate, start..length).map(from_index)
     }
@@ -196,7 +219,7 @@ pub mod natives {
     /// ```
     fn find_last_index(ctx: &Call, list: Dynamic, predicate: Optional, start: Optional) -> Result {
         let list = to_js(list);
-        let length = length_of(ctx, &list)?;
+        let length = list_length(ctx, &list)?.unwrap_or_default();
         let start = relative_index(ctx, &start.unwrap_or_default(), length, length)?;
         find_among(ctx, &list, predicate, (0..length.min(start + 1)).rev()).map(from_index)
     }
@@ -212,7 +235,7 @@ pub mod natives {
     /// assert::equal(js::find_key(#{ a: 1, b: 2 }, |n| n > 1), "b");
     /// ```
     fn find_key(ctx: &Call, object: Dynamic, predicate: Dynamic) -> Result {
-        let entry = find_entry(ctx, &object, &predicate)?;
+        let entry = find_entry(ctx, Traversal::of_object(object), &predicate, Accept::Truthy)?;
         Ok(entry.map(|entry| entry.key).unwrap_or_default())
     }
 
@@ -227,7 +250,8 @@ pub mod natives {
     /// assert(js::some([1, 2, 3], |n| n > 2));
     /// ```
     fn some(ctx: &Call, collection: Dynamic, predicate: Optional) -> Result<bool> {
-        Ok(find_entry(ctx, &collection, &predicate.unwrap_or_default())?.is_some())
+        let entries = Traversal::of_collection(ctx, collection)?;
+        Ok(find_entry(ctx, entries, &predicate.unwrap_or_default(), Accept::Truthy)?.is_some())
     }
 
     /// Returns whether all elements fulfil a predicate.
@@ -241,8 +265,8 @@ pub mod natives {
     /// assert(!js::every([1, 2, 3], |n| n > 2));
     /// ```
     fn every(ctx: &Call, collection: Dynamic, predicate: Optional) -> Result<bool> {
-        let predicate = Iteratee::new(&predicate.unwrap_or_default());
-        Ok(super::find(ctx, &collection, &predicate, Accept::Falsy)?.is_none())
+        let entries = Traversal::of_collection(ctx, collection)?;
+        Ok(find_entry(ctx, entries, &predicate.unwrap_or_default(), Accept::Falsy)?.is_none())
     }
 
     /// Combines all elements into one value.
@@ -256,8 +280,15 @@ pub mod natives {
     /// assert::equal(js::reduce(#{ a: 1, b: 2 }, |sum, value| sum + value, 10), 13);
     /// ```
     fn reduce(ctx: &Call, collection: Dynamic, combine: Dynamic, start: Optional) -> Result {
-        let start = start.map(to_js);
-        let result = collection::reduce(ctx, &collection, &combine, start, Direction::Forward)?;
+        let Traversal { collection, keys } = Traversal::of_collection(ctx, collection)?;
+        let mut result = start.map(to_js);
+        for key in keys {
+            let value = collection::member(ctx, &collection, &key)?;
+            result = Some(match result {
+                Some(result) => call(ctx, &combine, None, vec![result, value, key, collection.clone()])?,
+                None => value,
+            });
+        }
         Ok(result.unwrap_or_default())
     }
 
@@ -277,7 +308,7 @@ pub mod natives {
             return Ok(text[start..].contains(to_string(ctx, &value)?.as_str()));
         }
 
-        let values = values_of(ctx, &collection)?;
+        let values = collection_values(ctx, &collection)?;
         let start = relative_index(ctx, &start, values.len(), 0)?;
         Ok(values[start..].iter().any(|element| same_value_zero(element, &value)))
     }
@@ -298,5 +329,21 @@ pub mod natives {
         let action = Iteratee::new(&action);
         let results = indexes.iter().map(|index| action.of(ctx, index));
         results.collect::<Result<_>>().map(new_array)
+    }
+
+    /// Calls a function for each own property, until it returns false.
+    ///
+    /// `js::for_own(object: any, action: function) -> any`
+    ///
+    /// Unlike `js::each`, it passes all keys as strings, and gives no meaning to `length`. Returns the object.
+    /// arangosh equivalent: `_.forOwn(object, action)`.
+    ///
+    /// ```rhai
+    /// let names = js::list();
+    /// js::for_own(#{ length: 1, width: 2 }, |value, name| { names.push(name); });
+    /// assert::equal(names.join(), "length,width");
+    /// ```
+    fn for_own(ctx: &Call, object: Dynamic, action: Dynamic) -> Result {
+        visit_until_false(ctx, Traversal::of_object(object), &action)
     }
 }

@@ -3,6 +3,7 @@
 //! There is a file for each group of functions; `iteration` has the most common ones, such as `each` and `map`.
 
 pub mod aggregation;
+pub(crate) mod arguments;
 pub mod arrays;
 pub mod iteration;
 pub mod objects;

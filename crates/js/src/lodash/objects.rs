@@ -1,18 +1,43 @@
 //! lodash's functions for objects.
 
 use agencysh_macros::natives;
-use rhai::Dynamic;
+use rhai::{Dynamic, ImmutableString};
 
+use super::arguments::{Traversal, collection_values, list_elements, list_length};
 use crate::class::class_name;
-use crate::coercion::to_string;
-use crate::collection::{self, Accept, concat, filter, own_entries, own_keys, own_pairs, target_object, visit};
+use crate::coercion::{to_string, truthy};
+use crate::collection::{self, Accept, concat, member, own_keys, own_pairs, target_object};
 use crate::convert::{elements_of, from_len, to_js};
+use crate::equality::same_value_zero;
+use crate::function::call;
 use crate::iteratee::Iteratee;
+use crate::members::enumerable_keys;
 use crate::methods::call_method;
+use crate::null::is_nil;
 use crate::object::{JsObject, Kind, Properties, new_array, new_object};
-use crate::{Call, Optional, Rest, Result, deep, error, path, properties};
+use crate::path::Lookup;
+use crate::{Call, Optional, Rest, Result, deep, error, function_object, path, properties};
 
 const MAX_MERGE_DEPTH: usize = 100;
+
+/// The enumerable properties of any value, including inherited ones.
+fn all_entries(ctx: &Call, value: &Dynamic) -> Result<Vec<(ImmutableString, Dynamic)>> {
+    let value = to_js(function_object::holder(ctx, value));
+    let mut entries = Vec::new();
+    for key in enumerable_keys(&value) {
+        entries.push((key.clone(), member(ctx, &value, &key.into())?));
+    }
+    Ok(entries)
+}
+
+/// The value to which properties are copied. A new object takes the place of `null` and `undefined`.
+fn target_or_new(target: Dynamic) -> Dynamic {
+    if is_nil(&target) {
+        new_object(Properties::default())
+    } else {
+        to_js(target)
+    }
+}
 
 /// An empty array or object of the kind of `value`; `None` for values that `merge` assigns as a whole.
 fn mergeable_kind(value: &Dynamic) -> Option<Kind> {
@@ -33,11 +58,12 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
         ));
     }
 
-    for entry in collection::entries_of(ctx, source) {
-        let (key, value) = entry?;
+    for (key, value) in all_entries(ctx, source)? {
+        let key = Dynamic::from(key);
         let Some(kind) = mergeable_kind(&value) else {
             // `undefined` does not replace an existing property
-            if !value.is_unit() || !properties::has_own(target, &to_string(ctx, &key)?) {
+            let is_change = !value.is_unit() && !same_value_zero(&value, &properties::get(ctx, target, &key)?);
+            if is_change || !path::has_key(ctx, &target.clone().into(), &key, Lookup::Inherited)? {
                 properties::set(ctx, target, &key, value)?;
             }
             continue;
@@ -57,11 +83,17 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
 /// The properties for which the result of the predicate is accepted.
 fn pick_by(ctx: &Call, object: &Dynamic, predicate: &Dynamic, accept: Accept) -> Result {
     let predicate = Iteratee::new(predicate);
-    let properties = filter(ctx, object, &predicate, accept).map(|visited| {
-        let visited = visited?;
-        Ok((to_string(ctx, &visited.key)?, visited.value))
-    });
-    properties.collect::<Result<_>>().map(new_object)
+    let mut picked = Properties::default();
+    for (key, value) in all_entries(ctx, object)? {
+        let result = match &predicate {
+            Iteratee::Function(function) => call(ctx, function, None, vec![value.clone(), key.clone().into()])?,
+            shorthand => shorthand.of(ctx, &value)?,
+        };
+        if truthy(&result) == (accept == Accept::Truthy) {
+            picked.insert(key, value);
+        }
+    }
+    Ok(new_object(picked))
 }
 
 fn size_of(value: &Dynamic) -> usize {
@@ -82,7 +114,7 @@ pub mod natives {
     /// assert(js::has(#{ a: #{ b: 1 } }, "a.b"));
     /// ```
     fn has(ctx: &Call, value: Dynamic, path: Dynamic) -> Result<bool> {
-        path::has(ctx, &value, &path)
+        path::has(ctx, &value, &path, Lookup::Own)
     }
 
     /// Returns a property of any value, or one at a path.
@@ -138,19 +170,19 @@ pub mod natives {
         new_array(own_keys(&value).into_iter().map(Into::into).collect())
     }
 
-    /// Returns the values of the own enumerable properties of any value, or the elements of a `Set` or `Map`.
+    /// Returns the values of the own enumerable properties of any value.
     ///
     /// `js::values_of(value: any) -> List`
     ///
     /// Unlike `js::values`, it returns an empty list for `js::NULL` and `()`.
-    /// arangosh equivalent: `_.values(value)`, `_.toArray(value)`.
+    /// arangosh equivalent: `_.values(value)`.
     ///
     /// ```rhai
     /// assert::equal(js::values_of(#{ a: 1 }), [1]);
     /// assert::equal(js::values_of(()), []);
     /// ```
     fn values_of(ctx: &Call, value: Dynamic) -> Result {
-        collection::values(ctx, &value)
+        collection::values_of(ctx, &value).map(new_array)
     }
 
     /// Returns the own enumerable properties of any value, or the entries of a `Map`, as pairs.
@@ -176,17 +208,17 @@ pub mod natives {
     /// `js::defaults(target: any, source…: any) -> Object`
     ///
     /// Each property is taken from the first source that has it. Returns the target.
-    /// Errors: `TypeError` if the target is not an object.
+    /// Errors: `TypeError` if the target is a string, number or boolean.
     /// arangosh equivalent: `_.defaults(target, ...sources)`.
     ///
     /// ```rhai
     /// assert::equal(js::defaults(#{ tries: 5 }, #{ tries: 1, delay: 2 }).tries, 5);
     /// ```
     fn defaults(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
-        let object = target_object(ctx, &to_js(target))?;
+        let object = target_object(ctx, &target_or_new(target))?;
         for source in &sources.0 {
-            for entry in collection::entries_of(ctx, source) {
-                let (key, value) = entry?;
+            for (key, value) in all_entries(ctx, source)? {
+                let key = Dynamic::from(key);
                 if properties::get(ctx, &object, &key)?.is_unit() {
                     properties::set(ctx, &object, &key, value)?;
                 }
@@ -200,14 +232,14 @@ pub mod natives {
     /// `js::merge(target: any, source…: any) -> Object`
     ///
     /// Returns the target.
-    /// Errors: `TypeError` if the target is not an object; `RangeError` for more than 100 levels.
+    /// Errors: `TypeError` if the target is a string, number or boolean; `RangeError` for more than 100 levels.
     /// arangosh equivalent: `_.merge(target, ...sources)`.
     ///
     /// ```rhai
     /// assert::equal(js::merge(#{ a: #{ x: 1 } }, #{ a: #{ y: 2 } }).a.keys(), ["x", "y"]);
     /// ```
     fn merge(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
-        let object = target_object(ctx, &to_js(target))?;
+        let object = target_object(ctx, &target_or_new(target))?;
         for source in &sources.0 {
             merge_into(ctx, &object, source, MAX_MERGE_DEPTH)?;
         }
@@ -287,8 +319,8 @@ pub mod natives {
     /// ```rhai
     /// assert::equal(js::size(#{ a: 1, b: 2 }), 2);
     /// ```
-    fn size(value: Dynamic) -> Dynamic {
-        from_len(size_of(&value))
+    fn size(ctx: &Call, value: Dynamic) -> Result {
+        Ok(from_len(list_length(ctx, &value)?.unwrap_or_else(|| size_of(&value))))
     }
 
     /// Returns an object with the same keys and the results of an iteratee as values.
@@ -303,7 +335,7 @@ pub mod natives {
     /// ```
     fn map_values(ctx: &Call, object: Dynamic, iteratee: Dynamic) -> Result {
         let mut properties = Properties::default();
-        for visited in visit(ctx, &object, &Iteratee::new(&iteratee)) {
+        for visited in Traversal::of_object(object).visit(ctx, &iteratee) {
             let visited = visited?;
             properties.insert(to_string(ctx, &visited.key)?, visited.result);
         }
@@ -322,7 +354,7 @@ pub mod natives {
     /// ```
     fn map_keys(ctx: &Call, object: Dynamic, iteratee: Dynamic) -> Result {
         let mut properties = Properties::default();
-        for visited in visit(ctx, &object, &Iteratee::new(&iteratee)) {
+        for visited in Traversal::of_object(object).visit(ctx, &iteratee) {
             let visited = visited?;
             properties.insert(to_string(ctx, &visited.result)?, visited.value);
         }
@@ -342,7 +374,7 @@ pub mod natives {
     fn pick(ctx: &Call, object: Dynamic, names: Rest) -> Result {
         let picked = JsObject::new(Kind::Plain);
         for path in elements_of(&concat(names.0)) {
-            if path::has(ctx, &object, &path)? {
+            if path::has(ctx, &object, &path, Lookup::Inherited)? {
                 path::set(ctx, &picked, &path, path::get(ctx, &object, &path)?)?;
             }
         }
@@ -360,7 +392,7 @@ pub mod natives {
     /// assert::equal(js::omit(#{ a: 1, b: 2 }, ["a"]).keys(), ["b"]);
     /// ```
     fn omit(ctx: &Call, object: Dynamic, names: Rest) -> Result {
-        let copy = JsObject::with_properties(Kind::Plain, own_entries(ctx, &object)?.into_iter().collect());
+        let copy = JsObject::with_properties(Kind::Plain, all_entries(ctx, &object)?.into_iter().collect());
         for path in elements_of(&concat(names.0)) {
             path::omit(ctx, &copy, &path)?;
         }
@@ -405,11 +437,78 @@ pub mod natives {
     /// assert::equal(js::zip_object(["a", "b"], [1, 2]).b, 2);
     /// ```
     fn zip_object(ctx: &Call, keys: Dynamic, values: Dynamic) -> Result {
-        let mut values = collection::values_of(ctx, &values)?.into_iter();
+        let mut values = list_elements(ctx, &values)?.into_iter();
         let mut properties = Properties::default();
-        for key in collection::values_of(ctx, &keys)? {
+        for key in list_elements(ctx, &keys)? {
             properties.insert(to_string(ctx, &key)?, values.next().unwrap_or_default());
         }
         Ok(new_object(properties))
+    }
+
+    /// Returns an object with the keys and values from a list of pairs.
+    ///
+    /// `js::from_pairs(pairs: any) -> Object`
+    ///
+    /// Unlike `js::from_entries`, it returns an empty object for any value that is not a list.
+    /// arangosh equivalent: `_.fromPairs(pairs)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::from_pairs([["a", 1]]).a, 1);
+    /// ```
+    fn from_pairs(ctx: &Call, pairs: Dynamic) -> Result {
+        collection::from_entries(ctx, &new_array(list_elements(ctx, &pairs)?))
+    }
+
+    /// Returns the elements of a list, string, `Set` or `Map`, or the values of an object, as a new list.
+    ///
+    /// `js::to_list(value: any) -> List`
+    ///
+    /// arangosh equivalent: `_.toArray(value)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::to_list(#{ a: 1, b: 2 }), [1, 2]);
+    /// ```
+    fn to_list(ctx: &Call, value: Dynamic) -> Result {
+        match class_name(&value) {
+            "Set" | "Map" => collection::iterate(ctx, &value).map(new_array),
+            _ => collection_values(ctx, &value).map(new_array),
+        }
+    }
+
+    /// Copies the own properties of objects to another one, and returns that.
+    ///
+    /// `js::assign_own(target: any, source…: any) -> Object`
+    ///
+    /// Unlike `js::assign`, it creates an object if the target is `js::NULL` or `()`.
+    /// Errors: `TypeError` if the target is a string, number or boolean.
+    /// arangosh equivalent: `_.assign(target, ...sources)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::assign_own((), #{ tries: 5 }).tries, 5);
+    /// ```
+    fn assign_own(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
+        collection::assign(ctx, target_or_new(target), &sources.0)
+    }
+
+    /// Copies the own and inherited properties of objects to another one, and returns that.
+    ///
+    /// `js::extend(target: any, source…: any) -> Object`
+    ///
+    /// `target` as for `js::assign_own`.
+    /// Errors: `TypeError` if the target is a string, number or boolean.
+    /// arangosh equivalent: `_.extend(target, ...sources)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::extend(#{}, js::create(js::object(#{ tries: 5 }))).tries, 5);
+    /// ```
+    fn extend(ctx: &Call, target: Dynamic, sources: Rest) -> Result {
+        let target = target_or_new(target);
+        let object = target_object(ctx, &target)?;
+        for source in &sources.0 {
+            for (key, value) in all_entries(ctx, source)? {
+                properties::set(ctx, &object, &key.into(), value)?;
+            }
+        }
+        Ok(target)
     }
 }

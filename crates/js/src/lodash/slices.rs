@@ -3,9 +3,10 @@
 use agencysh_macros::natives;
 use rhai::{Dynamic, INT};
 
+use super::arguments::{Traversal, list_elements};
+use super::iteration::find_entry;
 use crate::coercion::{clamped_index, to_integer};
-use crate::collection::{Accept, find, member, values_of};
-use crate::iteratee::Iteratee;
+use crate::collection::{Accept, member};
 use crate::object::new_array;
 use crate::properties::to_index;
 use crate::{Call, Optional, Result};
@@ -23,7 +24,7 @@ fn element(ctx: &Call, list: &Dynamic, index: INT) -> Result {
 
 /// Splits a list into its leading elements and its last `count` elements.
 fn split_right(ctx: &Call, list: &Dynamic, count: Optional) -> Result<(Vec<Dynamic>, Vec<Dynamic>)> {
-    let mut elements = values_of(ctx, list)?;
+    let mut elements = list_elements(ctx, list)?;
     let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
     let last = elements.split_off(elements.len().saturating_sub(count));
     Ok((elements, last))
@@ -81,7 +82,7 @@ pub mod natives {
     /// assert::equal(js::tail([7, 8, 9]), [8, 9]);
     /// ```
     fn tail(ctx: &Call, list: Dynamic) -> Result {
-        Ok(new_array(values_of(ctx, &list)?.into_iter().skip(1).collect()))
+        Ok(new_array(list_elements(ctx, &list)?.into_iter().skip(1).collect()))
     }
 
     /// Returns all elements except the last.
@@ -94,7 +95,7 @@ pub mod natives {
     /// assert::equal(js::initial([7, 8, 9]), [7, 8]);
     /// ```
     fn initial(ctx: &Call, list: Dynamic) -> Result {
-        let mut elements = values_of(ctx, &list)?;
+        let mut elements = list_elements(ctx, &list)?;
         elements.pop();
         Ok(new_array(elements))
     }
@@ -110,7 +111,7 @@ pub mod natives {
     /// assert::equal(js::take([1, 2, 3], 2), [1, 2]);
     /// ```
     fn take(ctx: &Call, list: Dynamic, count: Optional) -> Result {
-        let mut elements = values_of(ctx, &list)?;
+        let mut elements = list_elements(ctx, &list)?;
         elements.truncate(clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?);
         Ok(new_array(elements))
     }
@@ -140,13 +141,13 @@ pub mod natives {
     /// assert::equal(js::take_while([1, 2, 3, 1], |n| n < 3), [1, 2]);
     /// ```
     fn take_while(ctx: &Call, list: Dynamic, predicate: Optional) -> Result {
-        let end = find(
-            ctx,
-            &list,
-            &Iteratee::new(&predicate.unwrap_or_default()),
-            Accept::Falsy,
-        )?;
-        let mut elements = values_of(ctx, &list)?;
+        let mut elements = list_elements(ctx, &list)?;
+        if elements.is_empty() {
+            return Ok(new_array(elements));
+        }
+
+        let entries = Traversal::of_collection(ctx, list)?;
+        let end = find_entry(ctx, entries, &predicate.unwrap_or_default(), Accept::Falsy)?;
         elements.truncate(end.and_then(|end| to_index(&end.key)).unwrap_or(usize::MAX));
         Ok(new_array(elements))
     }
@@ -162,7 +163,7 @@ pub mod natives {
     /// assert::equal(js::drop([1, 2, 3], 2), [3]);
     /// ```
     fn drop(ctx: &Call, list: Dynamic, count: Optional) -> Result {
-        let elements = values_of(ctx, &list)?;
+        let elements = list_elements(ctx, &list)?;
         let count = clamped_index(ctx, &count.unwrap_or_default(), elements.len(), 1)?;
         Ok(new_array(elements.into_iter().skip(count).collect()))
     }
@@ -192,7 +193,7 @@ pub mod natives {
     /// assert::equal(js::chunk([1, 2, 3], 2)[0], [1, 2]);
     /// ```
     fn chunk(ctx: &Call, list: Dynamic, size: Optional) -> Result {
-        let elements = values_of(ctx, &list)?;
+        let elements = list_elements(ctx, &list)?;
         let size = clamped_index(ctx, &size.unwrap_or_default(), elements.len().max(1), 1)?;
         // a size of 0 gives no lists
         let chunks = elements.chunks(size.max(1)).filter(|_| size > 0);
