@@ -15,6 +15,7 @@ pub(crate) static GDB: Requirement = Requirement::new("gdb", || find_program("gd
 pub(crate) static JQ: Requirement = Requirement::new("jq", || find_program("jq").is_some());
 pub(crate) static LLDB: Requirement = Requirement::new("lldb", || find_program("lldb").is_some());
 pub(crate) static NODE: Requirement = Requirement::new("node", || find_program("node").is_some());
+pub(crate) static NPM: Requirement = Requirement::new("npm", || find_program("npm").is_some());
 pub(crate) static NVIM: Requirement = Requirement::new("nvim", || find_program("nvim").is_some());
 pub(crate) static PTRACE: Requirement = Requirement::new("the permission to attach a debugger", may_attach);
 pub(crate) static SANITIZERS: Requirement = Requirement::new("cc with sanitizers", has_sanitizers);

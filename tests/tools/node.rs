@@ -1,21 +1,47 @@
-//! `port`: the differential test in `tests/port`; the README there describes it.
+//! `port`: the differential tests in `tests/port`; the README there describes them.
 
 use std::process::Command;
 
-use crate::machine::NODE;
+use crate::machine::{NODE, NPM};
+use crate::program::Folder;
 use crate::requirements::{Test, tests};
 
 pub(crate) const TESTS: &[Test] = tests! {
     generated_programs_do_the_same_as_under_node: [NODE];
+    our_lodash_does_the_same_as_the_real_one: [NODE, NPM];
 };
 
+/// The version that arangosh 3.12 includes.
+const LODASH_PACKAGE: &str = "lodash@4.17.21";
+
 fn generated_programs_do_the_same_as_under_node() {
-    let output = Command::new("node")
-        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/differential/run.js"))
-        .arg(env!("CARGO_BIN_EXE_agencysh"))
-        .args(["--from", "1", "--count", "200"])
-        .output()
-        .unwrap();
+    assert_succeeds(
+        Command::new("node")
+            .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/differential/run.js"))
+            .arg(env!("CARGO_BIN_EXE_agencysh"))
+            .args(["--from", "1", "--count", "200"]),
+    );
+}
+
+fn our_lodash_does_the_same_as_the_real_one() {
+    let folder = Folder::new();
+    assert_succeeds(
+        Command::new("npm")
+            .args(["install", "--no-audit", "--no-fund", "--prefer-offline", LODASH_PACKAGE])
+            .arg("--prefix")
+            .arg(folder.path()),
+    );
+
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/differential/lodash/run.js");
+    assert_succeeds(
+        Command::new("node")
+            .args([script, env!("CARGO_BIN_EXE_agencysh")])
+            .arg(folder.path().join("node_modules/lodash")),
+    );
+}
+
+fn assert_succeeds(command: &mut Command) {
+    let output = command.output().unwrap();
     assert!(
         output.status.success(),
         "{}{}",
