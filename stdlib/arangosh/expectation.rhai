@@ -452,7 +452,7 @@ private fn has_part(expectation, part) {
     let is_object = js::class_text(part) == "[object Object]";
     if is_object && !js::is_list(whole) {
         if expectation._state.is_negated == true {
-            let has_all = js::every(part, |value, name| js::is_equal(js::property(whole, name), value));
+            let has_all = js::every(js::entries(part), |entry| js::is_equal(js::property(whole, entry[0]), entry[1]));
             return expectations::verify(expectation, has_all, "include", [part]);
         }
         for name in js::keys(part) {
