@@ -8,7 +8,7 @@ use crate::object::{JsObject, Kind, array_index};
 use crate::{Call, Result, collection, deep, properties};
 
 /// The keys of a path, which is an array of keys or a string. A string that is the name of a property is one key.
-fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dynamic>> {
+pub(crate) fn keys(ctx: &Call, value: &Dynamic, path: &Dynamic) -> Result<Vec<Dynamic>> {
     if to_object(path).is_some_and(|keys| keys.is_array()) {
         return Ok(elements_of(path));
     }

@@ -15,6 +15,7 @@ show(_.map([null, 1], {}));
 // Paths
 show(_.get({ a: 1 }, [], 'none'), _.has({}, []), _.has({ a: 'xy' }, 'a[0]'));
 show(_.set({}, 'hosts["db.local"].port', 1), _.set({}, 'a..b', 1));
+show(_.pick({ 'log.level': 'info' }, 'log.level'));
 show(_.orderBy([{ a: { b: 2 } }, { a: { b: 1 } }], [['a', 'b']]));
 
 // What counts as a list

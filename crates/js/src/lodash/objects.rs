@@ -374,6 +374,8 @@ pub mod natives {
     fn pick(ctx: &Call, object: Dynamic, names: Rest) -> Result {
         let picked = JsObject::new(Kind::Plain);
         for path in elements_of(&concat(names.0)) {
+            // The source decides whether "a.b" is one key or two.
+            let path = new_array(path::keys(ctx, &object, &path)?);
             if path::has(ctx, &object, &path, Lookup::Inherited)? {
                 path::set(ctx, &picked, &path, path::get(ctx, &object, &path)?)?;
             }
