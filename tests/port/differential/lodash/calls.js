@@ -46,7 +46,8 @@ const SIGNATURES = [
   ['collection path', 'has'],
   ['collection path value?', 'get'],
   ['object path value', 'set'],
-  ['object path*', 'omit pick'],
+  ['object path*', 'pick'],
+  ['object namedPath*', 'omit'],
 ];
 
 const PARAMETERS = new Map(
@@ -149,6 +150,11 @@ class Arguments {
   path() {
     const unusual = () => this.oneOf('"a[0]"', '"[1].a"', '"a.0.b"', `'["a.b"]'`, '"a..b"', '""', '[]', 0, 1);
     return this.oneOf('"a"', '"b"', '"c"', '"a.b"', '["a", "b"]', unusual, unusual);
+  }
+
+  /** With an index in a path, the real `omit` changes its argument. That is a documented difference. */
+  namedPath() {
+    return this.oneOf('"a"', '"b"', '"c"', '"a.b"', '["a", "b"]', '[["a", "c"]]', '[]', 1);
   }
 
   /** `seen` records its arguments, and returns the first. */
