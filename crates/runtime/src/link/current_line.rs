@@ -11,8 +11,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use rhai::{
-    AST, ASTNode, CustomExpr, Dynamic, Engine, EvalContext, Expr, Expression, FlowControl, ImmutableString, Module,
-    Position, ScriptFuncDef, Shared, Stmt, StmtBlock,
+    AST, ASTNode, CustomExpr, Dynamic, Engine, EvalContext, Expr, Expression, FlowControl, FnCallExpr, ImmutableString,
+    Module, Position, ScriptFuncDef, Shared, Stmt, StmtBlock,
 };
 
 use super::call_stack::{CallStack, Site, StackFrame, TrackedCode, frames_of};
@@ -30,6 +30,9 @@ const AT_LINE: &str = "line$";
 /// Key of a block that notes where it fails, since an expression without a call can fail as well.
 const WATCHED_BLOCK: &str = "block$";
 
+/// Functions of the library `js` that stand for tests of a value. They neither fail nor run a script.
+const VALUE_TESTS: [&str; 4] = ["identical", "is_list", "truthy", "typeof"];
+
 /// A line of a script or module.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScriptLine {
@@ -44,8 +47,8 @@ pub struct ScriptLine {
 pub struct CurrentLine {
     is_enabled: AtomicBool,
     stack: Mutex<CallStack>,
-    /// The changed statements of each function, as a block.
-    bodies: Mutex<Vec<Arc<Expr>>>,
+    /// The changed statements of each function, as a block, and where it begins.
+    bodies: Mutex<Vec<Arc<(Expr, Site)>>>,
 }
 
 impl CurrentLine {
@@ -76,7 +79,7 @@ impl CurrentLine {
         lock(&self.stack).take_failure()
     }
 
-    /// Evaluates an [`AT_LINE`] expression or a [`WATCHED_BLOCK`].
+    /// Evaluates an [`AT_LINE`] expression, a [`WATCHED_BLOCK`] or the body of a function.
     fn evaluate(
         &self,
         context: &mut EvalContext,
@@ -99,7 +102,8 @@ impl CurrentLine {
         let run_body = move |context: &mut EvalContext, numbers: &[Expression]| {
             let body = number_at(numbers, 0).and_then(|number| lock(&tracker.bodies).get(number).cloned());
             let body = body.ok_or_else(|| format!("'{TRACKED_BODY}' is a reserved word"))?;
-            context.eval_expression_tree(&Expression::from(&*body))
+            let (block, site) = &*body;
+            tracker.evaluate(context, &Expression::from(block), site, true)
         };
         engine
             .register_custom_syntax([TRACKED_BODY, "$int$"], false, run_body)
@@ -145,9 +149,14 @@ impl CurrentLine {
         let start = function.body.start_position();
         let mut block = StmtBlock::new(statements_of(function), start, function.body.end_position());
         track_block(&mut block, &code);
+        let block = Expr::Stmt(Box::new(block));
+        let site = Site {
+            code,
+            position: block.start_position(),
+        };
         let number = {
             let mut bodies = lock(&self.bodies);
-            bodies.push(Arc::new(watched(block, &code)));
+            bodies.push(Arc::new((block, site)));
             bodies.len() - 1
         };
 
@@ -270,13 +279,20 @@ fn wrapped(key: &str, expression: Expr, code: &Arc<TrackedCode>) -> Expr {
     Expr::Custom(Box::new(custom), position)
 }
 
-/// Returns whether an expression calls anything but operators.
+/// Returns whether an expression calls anything but operators and tests of variables.
 fn has_call(expression: &Expr) -> bool {
     // The walk ends, and returns false, at the first call.
     !expression.walk(&mut Vec::new(), &mut |nodes: &[ASTNode]| match nodes.last() {
         Some(
             ASTNode::Expr(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) | ASTNode::Stmt(Stmt::FnCall(call, _)),
-        ) => call.op_token.is_some(),
+        ) => call.op_token.is_some() || is_test_of_variables(call),
         _ => true,
     })
+}
+
+fn is_test_of_variables(call: &FnCallExpr) -> bool {
+    call.is_qualified()
+        && call.namespace.root() == "js"
+        && VALUE_TESTS.contains(&call.name.as_str())
+        && call.args.iter().all(|argument| matches!(argument, Expr::Variable(..)))
 }
