@@ -86,8 +86,8 @@ impl SearchCost {
 
 pub(crate) struct RegExp {
     regex: Regex,
-    /// For the flag `y`: the pattern with an empty group as its last alternative. That matches wherever the pattern does
-    /// not, so a search never goes on through the rest of the text.
+    /// For the flag `y`: the pattern with an empty group as its last alternative. That matches wherever the pattern
+    /// does not, so a search never goes on through the rest of the text.
     sticky: Option<Regex>,
     source: String,
     flags: String,
