@@ -12,7 +12,6 @@ use crate::types::Kinds;
 pub(super) struct Iteration<'a> {
     collection: &'a Expr,
     callback: &'a Function,
-    is_lodash: bool,
 }
 
 impl<'a> Emitter<'a> {
@@ -21,12 +20,10 @@ impl<'a> Emitter<'a> {
         let Some(iteration) = self.loop_of(call) else {
             return false;
         };
-        let Iteration {
-            collection, callback, ..
-        } = iteration;
+        let Iteration { collection, callback } = iteration;
 
         let entries = match callback.params.as_slice() {
-            [entry] => self.entries_head(entry, collection, callback.span, Mode::Declare),
+            [entry] => self.entries_head(entry, collection, Mode::Declare),
             _ => None,
         };
         let head = entries.unwrap_or_else(|| self.elements_head(&iteration));
@@ -43,20 +40,13 @@ impl<'a> Emitter<'a> {
     }
 
     fn elements_head(&mut self, iteration: &Iteration<'a>) -> Head {
-        let Iteration {
-            collection,
-            callback,
-            is_lodash,
-        } = *iteration;
+        let Iteration { collection, callback } = *iteration;
         let list = self.receiver(collection, "forEach");
         let list = if self.types.expr(collection).is(Kinds::ARRAY) {
             list
-        } else if is_lodash {
+        } else {
             // lodash treats a missing collection as an empty one.
             self.call_builtin("lodash.values", [list].into())
-        } else {
-            // a loop over a `Map` would get pairs
-            list.method("values", [])
         };
 
         let Some(element) = callback.params.first() else {
@@ -120,12 +110,11 @@ impl<'a> Emitter<'a> {
 
         let info = self.scopes.info(callback);
         // The second argument of the callback is an index only for arrays. For a `Map` or an object it is a key.
-        let max_params = if self.types.expr(collection).is(Kinds::ARRAY) {
-            2
-        } else {
-            1
-        };
+        let is_array = self.types.expr(collection).is(Kinds::ARRAY);
+        let max_params = if is_array { 2 } else { 1 };
         let is_loop = self.is_statement(call)
+            // Any other value may have no `forEach`, or one of its own.
+            && (is_array || is_lodash)
             && callback.params.len() <= max_params
             && callback.unsupported.is_none()
             && callback.rest.is_none()
@@ -136,13 +125,9 @@ impl<'a> Emitter<'a> {
             && !(is_lodash && info.returns.iter().any(Option::is_some))
             && !collection.is_spread()
             && !collection.is_optional_chain()
-            && (collection.root().is_none() || !self.is_mutated_in(collection, callback.span));
+            && self.keeps_elements(collection, callback.span);
 
-        is_loop.then_some(Iteration {
-            collection,
-            callback,
-            is_lodash,
-        })
+        is_loop.then_some(Iteration { collection, callback })
     }
 
     /// Returns whether an expression becomes a statement. That includes the result of a callback that becomes a loop.

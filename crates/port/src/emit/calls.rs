@@ -74,7 +74,7 @@ impl<'a> Emitter<'a> {
             .written_members
             .iter()
             .filter(|member| parentheses(call).contains(member.span.start));
-        written.any(|member| member.member().map(|(_, name)| name) == name)
+        written.any(|member| name.is_some() && member.member().map(|(_, name)| name) == name)
     }
 
     /// Translates a method call in which the method must be looked up before the arguments are evaluated.

@@ -14,8 +14,8 @@ use crate::syntax::{Expr, ExprKind, Function, Property, Span};
 use crate::types::Kinds;
 
 /// Built-in methods that call their argument before they return, and do not keep it.
-const CALLBACK_METHODS: &str = "every filter find findIndex findLast findLastIndex flatMap forEach map reduce \
-    reduceRight replace replaceAll some sort";
+pub(super) const CALLBACK_METHODS: &str = "every filter find findIndex findLast findLastIndex flatMap forEach map \
+    reduce reduceRight replace replaceAll some sort";
 
 /// Built-in methods that call no function.
 const SIMPLE_METHODS: &str = "add at charAt charCodeAt clear concat delete endsWith entries exec fill flat get getTime \
@@ -122,7 +122,7 @@ impl<'a> Emitter<'a> {
     fn may_call_user_of(&self, id: BindingId, span: Span) -> bool {
         // functions reach a variable by capturing it, or as a member of the file's state
         (self.is_captured(id) || !self.is_variable(id))
-            && (!self.scopes.accessors.is_empty() || self.scopes.calls_in(span).any(|call| self.may_run_script(call)))
+            && (self.has_implicit_calls() || self.scopes.calls_in(span).any(|call| self.may_run_script(call)))
             && self.is_reached_from(id, span)
     }
 
@@ -196,15 +196,10 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a call is a collection method that only sends a request, and so runs no code of this file.
     fn only_sends_request(&self, object: &Expr, method: &str, args: &[Expr]) -> bool {
-        // Getters and conversion methods would run while the arguments are converted.
-        let has_conversions = !self.scopes.accessors.is_empty()
-            || ["toJSON", "toString", "valueOf"]
-                .iter()
-                .any(|name| self.scopes.methods.contains(*name));
         let handle = self.types.handle_without_own(object, method);
 
         handle.is_some_and(|handle| handle.name() == "collection")
-            && !has_conversions
+            && !self.has_implicit_calls()
             && !args.iter().any(|arg| self.may_hold_closure(arg, None))
     }
 
@@ -273,7 +268,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// Returns whether a call may run a function defined in this file or in another file.
-    pub(super) fn may_run_script(&self, call: &Expr) -> bool {
+    fn may_run_script(&self, call: &Expr) -> bool {
         let (ExprKind::Call { callee, args, .. } | ExprKind::New { callee, args }) = &call.kind else {
             return false;
         };

@@ -1,16 +1,14 @@
 //! Side effects of expressions, which decide whether the translation may change the order of evaluation.
 
 use super::Emitter;
-use crate::operator::{BinaryOp, UnaryOp};
-use crate::scopes::{BindingId, Parent, Reference};
-use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property, Span};
+use super::captures::CALLBACK_METHODS;
+use crate::operator::UnaryOp;
+use crate::scopes::{BindingId, Reference};
+use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property};
 use crate::types::Kinds;
 
-/// Methods that change their array, `Set` or `Map`.
-const MUTATING_METHODS: &str = "add clear copyWithin delete fill pop push reverse set shift sort splice unshift";
-
 /// Built-in methods that change nothing, unless their callback does.
-const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find findIndex flat get \
+pub(super) const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find findIndex flat get \
     getTime has hasOwnProperty includes indexOf join keys lastIndexOf map match padEnd padStart reduce repeat replace \
     slice some split startsWith substr substring toFixed toLowerCase toString toUpperCase trim values";
 
@@ -52,7 +50,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    fn property_has_effects(&self, property: &Property) -> bool {
+    pub(super) fn property_has_effects(&self, property: &Property) -> bool {
         match property {
             Property::Value {
                 key: Key::Computed(key),
@@ -71,9 +69,23 @@ impl<'a> Emitter<'a> {
             None => self.is_built_in_method(callee, READING_METHODS) && !self.has_effects(callee),
         };
         !is_reading
-            || args
-                .iter()
-                .any(|arg| self.has_effects(arg) || self.calls_back_with_effects(arg))
+            || args.iter().any(|arg| self.has_effects(arg))
+            || self
+                .callback_of(callee, args)
+                .is_some_and(|callback| self.calls_back_with_effects(callback))
+    }
+
+    /// The argument that a built-in function or method calls, if that argument is a function.
+    pub(super) fn callback_of<'e>(&self, callee: &Expr, args: &'e [Expr]) -> Option<&'e Expr> {
+        let is_second = matches!(
+            self.scopes.builtin(callee).as_deref(),
+            Some("Array.from" | "JSON.parse" | "JSON.stringify")
+        );
+        if is_second || self.is_built_in_method(callee, "replace replaceAll") {
+            return args.get(1);
+        }
+        args.first()
+            .filter(|_| self.is_built_in_method(callee, CALLBACK_METHODS))
     }
 
     /// Returns whether the file defines a getter or setter with this member's name.
@@ -84,13 +96,10 @@ impl<'a> Emitter<'a> {
     }
 
     fn calls_back_with_effects(&self, argument: &Expr) -> bool {
-        self.scopes
-            .function_in(argument)
-            .is_some_and(|function| match &function.body {
-                // Do not follow a function that is passed by name: it could be the one that is being analyzed.
-                Body::Expr(result) if argument.function().is_some() => self.has_effects(result),
-                _ => true,
-            })
+        match argument.function().map(|function| &function.body) {
+            Some(Body::Expr(result)) => self.has_effects(result),
+            _ => self.types.expr(argument).may_be(Kinds::FUNCTION),
+        }
     }
 
     /// Returns whether a callee is one of the listed methods, and the file defines no method of that name.
@@ -130,73 +139,13 @@ impl<'a> Emitter<'a> {
         match self.scopes.binding_of(read) {
             Some(id) => self.is_changed_by(id, code.span),
             None if self.is_fixed(read) => false,
-            // Assume that members do not change unless `code` mentions their object. Otherwise every `a.b.f(g())` would
-            // need a workaround.
-            None if read.is_simple() => self.is_mutated_in(read, code.span) || self.index_is_changed(read, code.span),
-            None => self.has_effects(code),
+            None => self.has_effects(code) && !self.is_stable(read, code.span),
         }
-    }
-
-    fn index_is_changed(&self, place: &Expr, span: Span) -> bool {
-        let mut links = std::iter::successors(Some(place), |link| Some(link.link()?.0));
-        links.any(|link| matches!(&link.kind, ExprKind::Index { index, .. } if !self.is_stable(index, span)))
     }
 
     /// The places that assign to a variable, except its declaration.
     pub(super) fn writes(&self, id: BindingId) -> impl Iterator<Item = &Reference<'a>> {
         let references = self.scopes.bindings[id].references.iter();
         references.filter(|reference| reference.expr.is_none_or(|expr| self.scopes.is_written(expr)))
-    }
-
-    /// Returns whether an expression keeps its value while a part of the source runs.
-    pub(super) fn is_stable(&self, expr: &Expr, span: Span) -> bool {
-        match &expr.kind {
-            ExprKind::Binary(BinaryOp::Add | BinaryOp::Sub | BinaryOp::Mul, left, right) => {
-                self.is_stable(left, span) && self.is_stable(right, span)
-            }
-            _ if expr.is_literal() => true,
-            _ => expr.is_simple() && !self.is_mutated_in(expr, span) && !self.index_is_changed(expr, span),
-        }
-    }
-
-    /// Returns whether the code in `span` may change the variable at the root of `place`, or its contents.
-    pub(super) fn is_mutated_in(&self, place: &Expr, span: Span) -> bool {
-        let Some(id) = place.root().and_then(|root| self.scopes.binding_of(root)) else {
-            return self.scopes.calls_in(span).any(|call| self.has_effects(call)) && self.scopes.path(place).is_none();
-        };
-        if self.is_changed_by(id, span) {
-            return true;
-        }
-        if self.types.binding(id).is(Kinds::PRIMITIVE) {
-            return false;
-        }
-
-        // the code may call other functions that use the variable
-        let has_calls = self.scopes.calls_in(span).any(|call| self.may_run_script(call));
-        let binding = &self.scopes.bindings[id];
-        let mut uses = binding.references.iter().filter(|reference| {
-            span.contains(reference.at)
-                || has_calls && reference.function != binding.function && !span.contains(binding.at)
-        });
-        uses.any(|reference| reference.expr.is_none_or(|expr| self.is_mutation(expr)))
-    }
-
-    /// Returns whether a use of a variable modifies its contents, or passes it to a function that could.
-    fn is_mutation(&self, name: &Expr) -> bool {
-        let mut expr = name;
-        while let Parent::Expr(user) = self.scopes.parent(expr) {
-            match &user.kind {
-                ExprKind::Member { name, .. } if is_listed(MUTATING_METHODS, name) => return true,
-                ExprKind::Member { object, .. } | ExprKind::Index { object, .. } if std::ptr::eq(&**object, expr) => {
-                    expr = user;
-                }
-                ExprKind::Call { callee, .. } if !std::ptr::eq(&**callee, expr) => {
-                    return std::ptr::eq(expr, name) && self.scopes.builtin(callee).is_none() && self.has_effects(user);
-                }
-                _ => break,
-            }
-        }
-
-        self.scopes.is_written(expr)
     }
 }

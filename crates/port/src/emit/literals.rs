@@ -104,13 +104,29 @@ impl<'a> Emitter<'a> {
                 end: last.end,
             });
             parts.push(match (group, span) {
-                ([Property::Spread(value)], _) => self.operand(value),
+                ([Property::Spread(value)], _) => self.spread_members(value, properties),
                 (_, Some(span)) if is_map(group) => ordered_map(self.members(span, group)),
                 (_, span) => self.entries(span.unwrap_or_default(), group),
             });
         }
 
         self.call_builtin("Object.assign", parts.into_iter().collect())
+    }
+
+    /// Translates an object that is spread. It is copied at once if one of the later `properties` may change it.
+    fn spread_members(&mut self, value: &'a Expr, properties: &[Property]) -> rhai::Expr {
+        let is_changed = properties
+            .iter()
+            .rev()
+            .take_while(|later| !matches!(later, Property::Spread(spread) if spread.span == value.span))
+            .any(|later| self.property_has_effects(later));
+
+        let object = self.operand(value);
+        if is_changed {
+            js("assign", [rhai::Expr::Map(Items::default()), object])
+        } else {
+            object
+        }
     }
 
     /// Builds a list that includes the elements of other lists: `[a, ...b]`.

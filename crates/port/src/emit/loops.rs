@@ -52,7 +52,7 @@ impl<'a> Emitter<'a> {
             } => {
                 let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
                 let head = if *of {
-                    self.for_of_head(left, right, body.span, mode)
+                    self.for_of_head(left, right, mode)
                 } else {
                     self.for_in_head(left, right, body.span, mode)
                 };
@@ -62,8 +62,8 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    fn for_of_head(&mut self, pattern: &'a Pattern, iterated: &'a Expr, body: Span, mode: Mode) -> Head {
-        if let Some(head) = self.entries_head(pattern, iterated, body, mode) {
+    fn for_of_head(&mut self, pattern: &'a Pattern, iterated: &'a Expr, mode: Mode) -> Head {
+        if let Some(head) = self.entries_head(pattern, iterated, mode) {
             return head;
         }
 
@@ -72,15 +72,22 @@ impl<'a> Emitter<'a> {
     }
 
     fn for_in_head(&mut self, pattern: &'a Pattern, object: &'a Expr, body: Span, mode: Mode) -> Head {
-        let keys = js("keys_in", [self.operand(object)]);
-        let mut head = self.head(keys, (pattern, object), mode);
-
-        // JavaScript skips a key that an earlier round has removed
-        if object.is_simple() && self.may_lose_members(object, body) {
-            let test = js("in_object", [rhai::Expr::name(&head.element), self.operand(object)]);
-            let skip = self.block(|this| this.push_if(test.negated(), |this| this.push(rhai::StmtKind::Continue)));
-            head.start.splice(0..0, skip);
+        if !self.may_lose_members(object, body) {
+            let keys = js("keys_in", [self.operand(object)]);
+            return self.head(keys, (pattern, object), mode);
         }
+
+        let value = self.value(object);
+        let mut holder = self.temporary("object", value);
+        let mut head = self.head(js("keys_in", [holder.clone()]), (pattern, object), mode);
+        if self.types.expr(object).may_be(Kinds::STRING) {
+            holder = js("to_object", [holder]);
+        }
+
+        // JavaScript skips a key that an earlier round has removed.
+        let test = js("in_object", [rhai::Expr::name(&head.element), holder]);
+        let skip = self.block(|this| this.push_if(test.negated(), |this| this.push(rhai::StmtKind::Continue)));
+        head.start.splice(0..0, skip);
         head
     }
 
@@ -91,12 +98,8 @@ impl<'a> Emitter<'a> {
                 .scopes
                 .all_calls()
                 .filter_map(Expr::link)
-                .any(|(callee, _)| self.is_built_in_method(callee, "pop shift splice"));
-        let is_same_object = self
-            .scopes
-            .binding_of(object)
-            .is_some_and(|id| !self.is_changed_by(id, body));
-        removes && is_same_object && !self.may_be_primitive(object) && self.is_mutated_in(object, body)
+                .any(|(callee, _)| matches!(callee.member(), Some((_, "pop" | "shift" | "splice"))));
+        removes && !self.keeps_elements(object, body)
     }
 
     /// Returns whether a write to a member may remove members: `delete a.b`, `a.length = 0`.
@@ -172,39 +175,22 @@ impl<'a> Emitter<'a> {
         (name, start)
     }
 
-    /// `for (const [key, value] of Object.entries(object))` becomes a loop over the keys.
-    pub(super) fn entries_head(
-        &mut self,
-        pattern: &'a Pattern,
-        list: &'a Expr,
-        body: Span,
-        mode: Mode,
-    ) -> Option<Head> {
-        let (Pattern::Array { items, rest: None }, ExprKind::Call { callee, args, .. }) = (pattern, &list.kind) else {
+    /// `for (const [key, value] of Object.entries(object))`, whose elements are known to be arrays.
+    pub(super) fn entries_head(&mut self, pattern: &'a Pattern, list: &'a Expr, mode: Mode) -> Option<Head> {
+        let Pattern::Array { items, rest } = pattern else {
             return None;
         };
-        let ([Some(key), Some(value)], [object]) = (items.as_slice(), args.as_slice()) else {
-            return None;
-        };
-
-        let is_entries = self.scopes.builtin(callee).as_deref() == Some("Object.entries");
-        if !is_entries
-            || !self.scopes.accessors.is_empty()
-            || !object.is_simple()
-            || self.may_be_primitive(object)
-            || !self.is_stable(object, body)
-        {
+        if self.scopes.builtin(list.callee()?)? != "Object.entries" {
             return None;
         }
 
-        let (element, mut start) = self.loop_variable(key, "key", mode);
-        let object = self.value(object);
-        let member = object.clone().index(rhai::Expr::name(&element));
-        start.extend(self.block(|this| this.destructure(value, member, mode)));
+        let list = self.value(list);
+        let element = self.unused_name("entry");
+        let start = self.block(|this| this.destructure_list(items, rest.as_deref(), &rhai::Expr::name(&element), mode));
         Some(Head {
             element,
             index: None,
-            list: js("keys", [object]),
+            list,
             start,
         })
     }
@@ -357,7 +343,8 @@ impl<'a> Emitter<'a> {
             && !(binding.kind == BindingKind::Var && binding.is_captured())
             && self.types.expr(from).is(Kinds::INT)
             && (is_whole || *operator == BinaryOp::Lt)
-            && self.is_stable(to, body.span);
+            && self.is_stable(to, body.span)
+            && self.is_stable(to, update.span);
         if !is_range {
             return None;
         }

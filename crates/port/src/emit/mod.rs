@@ -4,7 +4,8 @@
 //!   `exceptions`, `jumps`
 //! * expressions: `expressions`, `operators`, `conditions`, `strings`, `literals`, `functions`, `classes`, `calls`
 //! * names defined by JavaScript, arangosh and other files: `modules`, `handles`
-//! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`
+//! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`,
+//!   `stability`
 //! * `rhai_data`: Rhai's arrays and maps in a session
 //! * `comments`: comments, blank lines and line breaks
 
@@ -30,6 +31,7 @@ mod operators;
 mod patterns;
 mod plain;
 mod rhai_data;
+mod stability;
 mod statements;
 mod strings;
 mod switch;

@@ -159,7 +159,7 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    fn destructure_list(
+    pub(super) fn destructure_list(
         &mut self,
         items: &'a [Option<Pattern>],
         rest: Option<&'a Pattern>,

@@ -463,7 +463,7 @@ impl<'a> Walker<'a> {
     fn expr(&mut self, expr: &'a Expr, parent: Parent<'a>) {
         self.scopes.parents.insert(address(expr), parent);
         self.scopes.member_names.extend(expr.member().map(|(_, name)| name));
-        if expr.member().is_some() && self.scopes.is_written(expr) {
+        if expr.link().is_some() && self.scopes.is_written(expr) {
             self.scopes.written_members.push(expr);
         }
 
@@ -492,10 +492,12 @@ impl<'a> Walker<'a> {
                             if let Key::Computed(key) = key {
                                 self.expr(key, Parent::Other);
                             }
-                            if let (Key::Name(name), Some(_)) = (key, value.function()) {
+                            self.expr(value, here);
+                            if let Key::Name(name) = key
+                                && self.scopes.function_in(value).is_some()
+                            {
                                 self.method(name, *kind);
                             }
-                            self.expr(value, here);
                         }
                     }
                 }
@@ -542,15 +544,18 @@ impl<'a> Walker<'a> {
                 }
             }
             ExprKind::Assign { target, value } => {
-                if let Pattern::Target(target) = &**target {
-                    if let (Some((_, name)), Some(_)) = (target.member(), value.function()) {
-                        self.scopes.methods.insert(name.to_owned());
-                    }
-                    self.expr(target, here);
-                } else {
+                let Pattern::Target(member) = &**target else {
                     self.bind(target, Source::Value(value), PatternUse::Assignment);
-                }
+                    return self.expr(value, here);
+                };
+
+                self.expr(member, here);
                 self.expr(value, here);
+                if let Some((_, name)) = member.member()
+                    && self.scopes.function_in(value).is_some()
+                {
+                    self.method(name, MemberKind::Method);
+                }
             }
             ExprKind::Member { object, .. } => self.expr(object, here),
             ExprKind::Index { object, index, .. } => {
