@@ -15,6 +15,7 @@ use crate::function_object::{holder, may_be_constructor};
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
+use crate::private_members::{self, PrivateMethod, add_member};
 use crate::{Call, Optional, Rest, Result, arg, buffer, builtins, date, deep, entries, error};
 
 /// A class that the script defines.
@@ -77,10 +78,12 @@ impl Class {
         let kind = Kind::Function(Arc::new(Function::Class(Arc::new(self))));
         let class = JsObject::with_content(Content {
             kind,
-            properties: statics,
             prototype: parent,
             ..Content::default()
         });
+        for (key, value) in statics.into_entries() {
+            add_member(&class, key, value);
+        }
         prototype.insert_hidden("constructor", class.clone().into());
         class.into()
     }
@@ -130,16 +133,22 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
     let mut methods = Properties::default();
     let mut statics = Properties::default();
     let mut fields = Properties::default();
+    let mut private_methods = Vec::new();
 
     let body = JsObject::of(&to_js(body));
     let body = body.map(|body| body.content().properties).unwrap_or_default();
     for (key, value) in body.into_entries() {
+        let is_private = private_members::name_of(&key).is_some();
         if key == "constructor" {
             constructor = Some(value);
         } else if let Some(name) = key.strip_prefix("static ") {
             define(&mut statics, name.into(), value);
         } else if let Some(name) = key.strip_prefix("field ") {
             fields.insert(name.into(), Dynamic::from(Initializer(value)));
+        } else if is_private && is_function(&value) {
+            private_methods.push((key, Dynamic::from(PrivateMethod(value))));
+        } else if is_private && value.is::<Accessor>() {
+            private_methods.push((key, value));
         } else if is_function(&value) || value.is::<Accessor>() {
             methods.insert(key, value);
         } else {
@@ -164,7 +173,8 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
         constructor,
         is_callable: false,
         parent,
-        fields,
+        // Each object gets the private methods, before the fields that may call them.
+        fields: private_methods.into_iter().chain(fields.into_entries()).collect(),
         prototype: Mutex::new(JsObject::with_content(prototype)),
     };
     Ok(class.into_value(statics, parent_object))
@@ -217,7 +227,7 @@ fn initialize_fields(ctx: &Call, class: &Arc<Class>, instance: &JsObject) -> Res
                 Some(field) => call(ctx, &field.0, Some(&instance.clone().into()), Vec::new())?,
                 None => deep::clone_deep(value),
             };
-            instance.insert(name.clone(), value);
+            add_member(instance, name.clone(), value);
         }
     }
     Ok(())

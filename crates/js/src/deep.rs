@@ -113,6 +113,7 @@ pub(crate) fn clone(value: &Dynamic) -> Dynamic {
     match JsObject::of(&value).filter(|object| object.function().is_none()) {
         Some(object) => JsObject::with_content(Content {
             is_frozen: false,
+            private: None,
             ..object.content()
         })
         .into(),
@@ -150,6 +151,7 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
     while let Some((source, target)) = copies.pending.pop() {
         let mut content = Content {
             is_frozen: false,
+            private: None,
             ..source.content()
         };
         for value in content.properties.values_mut() {

@@ -9,6 +9,7 @@
 //! * `object`, `ordered_map`, `object_registry`: objects, their properties, and the release of reference cycles
 //! * `convert`, `coercion`, `equality`, `deep`, `number`, `characters`: conversions, comparisons, copies
 //! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
+//! * `private_members`: `object.#name`
 //! * `function_object`, `primitive_members`: the source and properties of functions, and members of other non-objects
 //! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
@@ -63,6 +64,7 @@ mod ordered_map;
 mod path;
 pub mod predicates;
 mod primitive_members;
+pub mod private_members;
 mod properties;
 mod prototypes;
 mod regex;

@@ -15,7 +15,7 @@ use crate::modules::{has_own_property, has_property};
 use crate::null::is_nil;
 use crate::object::{Accessor, JsObject, Kind, Properties, new_array, new_object};
 use crate::properties::{self, no_properties};
-use crate::{Call, Rest, Result, error};
+use crate::{Call, Rest, Result, error, private_members};
 
 /// Fails for `null` and `undefined`, as the functions of `Object` do.
 fn with_properties(ctx: &Call, value: Dynamic) -> Result {
@@ -49,6 +49,7 @@ pub(crate) fn of_any(ctx: &Call, value: Dynamic, key: &Dynamic) -> Result {
     let value = to_js(value);
     match JsObject::of(&value) {
         Some(object) => properties::get(ctx, &object, key),
+        None if let Some(key) = private_members::as_key(key) => private_members::get(ctx, &value, &key),
         None => of_primitive(ctx, &value, key),
     }
 }
@@ -238,6 +239,7 @@ pub mod natives {
         };
 
         Ok(properties::has_own(&object, &name)
+            || private_members::stored(&object, &name).is_some()
             || !properties::built_in(ctx, &object, &name)?.is_unit()
             || has_property(ctx, &object, &name)?)
     }

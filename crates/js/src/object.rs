@@ -31,6 +31,8 @@ pub(crate) struct Inner(Mutex<Content>);
 pub(crate) struct Content {
     pub(crate) kind: Kind,
     pub(crate) properties: Properties,
+    /// The private members, which few objects have.
+    pub(crate) private: Option<Box<Properties>>,
     pub(crate) prototype: Option<JsObject>,
     /// Set for the object of a module below `stdlib/arangosh`.
     pub(crate) module: Option<Arc<ArangoshModule>>,
@@ -308,7 +310,12 @@ impl Content {
 
     /// Moves all references to objects into `into`.
     fn take_objects(&mut self, into: &mut Vec<JsObject>) {
-        for (_, value) in std::mem::take(&mut self.properties).into_entries() {
+        let private = self
+            .private
+            .take()
+            .into_iter()
+            .flat_map(|members| members.into_entries());
+        for (_, value) in std::mem::take(&mut self.properties).into_entries().chain(private) {
             into.extend(JsObject::of(&value));
         }
 

@@ -19,7 +19,7 @@ use crate::operators::OPERATORS;
 use crate::prototypes::Method;
 use crate::{
     Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error,
-    function_object, primitive_members,
+    function_object, primitive_members, private_members,
 };
 
 /// The engine's name for `object[key] = value`.
@@ -170,6 +170,9 @@ pub(crate) fn get(ctx: &Call, object: &JsObject, key: &Dynamic) -> Result {
     {
         return Ok(object.element(index).unwrap_or_default());
     }
+    if let Some(key) = private_members::as_key(key) {
+        return private_members::get(ctx, &object.clone().into(), &key);
+    }
     get_property(ctx, object, &to_string(ctx, key)?)
 }
 
@@ -193,6 +196,9 @@ pub(crate) fn assign(ctx: &Call, object: &JsObject, key: &Dynamic, value: &Dynam
 /// `object[key] = value`; an array grows up to the index.
 pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) -> Result<()> {
     let value = to_js(value);
+    if let Some(key) = private_members::as_key(key) {
+        return private_members::set(ctx, object, key, value);
+    }
     check_not_frozen(ctx, object)?;
 
     let is_array = object.is_array();

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use agencysh_js::private_members;
 use agencysh_runtime::script::translation::FunctionOrigin;
 
 use crate::source::Edit;
@@ -101,7 +102,7 @@ impl Origins {
 
     fn add_member(&mut self, key: &Key, kind: MemberKind, value: &Expr) {
         if let Key::Name(name) = key {
-            self.infer_name(value, name);
+            self.infer_name(value, private_members::name_of(name).unwrap_or(name));
         }
         if let Some(origin) = self.of_value(value).filter(|_| kind != MemberKind::Field) {
             origin.is_constructor = false;

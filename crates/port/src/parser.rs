@@ -1,6 +1,7 @@
 //! Source text to syntax tree, by tree-sitter.
 
 mod expressions;
+mod identifiers;
 
 use expressions::with_holes;
 use tree_sitter::Node;
@@ -102,7 +103,7 @@ impl Reader<'_> {
 
     fn name(&self, node: Node<'_>) -> Name {
         Name {
-            text: self.text(node),
+            text: self.identifier(node),
             span: span(node),
         }
     }
@@ -166,10 +167,10 @@ impl Reader<'_> {
                     .unwrap_or_default(),
             },
             "try_statement" => self.try_statement(node),
-            "break_statement" => StmtKind::Break(field("label").map(|label| self.text(label))),
-            "continue_statement" => StmtKind::Continue(field("label").map(|label| self.text(label))),
+            "break_statement" => StmtKind::Break(field("label").map(|label| self.identifier(label))),
+            "continue_statement" => StmtKind::Continue(field("label").map(|label| self.identifier(label))),
             "labeled_statement" => {
-                let label = field("label").map(|label| self.text(label)).unwrap_or_default();
+                let label = field("label").map(|label| self.identifier(label)).unwrap_or_default();
                 StmtKind::Labeled(label, self.statement_field(node, "body"))
             }
             "statement_block" => StmtKind::Block(self.statements(node)),
@@ -358,7 +359,7 @@ impl Reader<'_> {
                 None => Key::Name(String::new()),
             },
             "number" => Key::Name(crate::numbers::key(&self.text(node))),
-            _ => Key::Name(self.text(node)),
+            _ => Key::Name(self.member_name(node)),
         }
     }
 

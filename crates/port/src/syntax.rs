@@ -1,5 +1,7 @@
 //! The syntax tree of a JavaScript file.
 
+use agencysh_js::private_members;
+
 use crate::operator::{BinaryOp, UnaryOp};
 
 /// Byte offsets in the source: start and end.
@@ -424,6 +426,12 @@ impl Expr {
             },
             _ => None,
         }
+    }
+
+    /// Returns whether the expression is `object.#name`.
+    pub(crate) fn is_private_member(&self) -> bool {
+        self.member()
+            .is_some_and(|(_, key)| private_members::name_of(key).is_some())
     }
 
     pub(crate) fn function(&self) -> Option<&Function> {

@@ -25,8 +25,10 @@ pub(super) fn needs_list(args: &[Expr]) -> bool {
 
 impl<'a> Emitter<'a> {
     pub(super) fn call(&mut self, call: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
-        let is_read_first =
-            self.evaluated(callee).is_some() || self.is_accessor(callee) || self.is_replaced_by_arguments(call, callee);
+        let is_read_first = self.evaluated(callee).is_some()
+            || self.is_accessor(callee)
+            || callee.is_private_member()
+            || self.is_replaced_by_arguments(call, callee);
         if let Some(receiver) = self.receiver_of(callee).filter(|_| is_read_first) {
             return self.call_of_property(call, (receiver, callee), args);
         }

@@ -337,7 +337,7 @@ impl<'a> Emitter<'a> {
                 if let Some(special) = self.special_member(expr, object, name) {
                     return special;
                 }
-                (object, false, *optional)
+                (object, expr.is_private_member(), *optional)
             }
             ExprKind::Index {
                 object,

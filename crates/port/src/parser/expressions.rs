@@ -70,11 +70,13 @@ impl Reader<'_> {
         let optional = node.child_by_field_name("optional_chain").is_some();
 
         match node.kind() {
-            "identifier" | "shorthand_property_identifier" => match self.text(node) {
+            "identifier" | "shorthand_property_identifier" => match self.identifier(node) {
                 name if name == "undefined" => ExprKind::Undefined,
                 name => ExprKind::Name(name),
             },
             "undefined" => ExprKind::Undefined,
+            // `#name in object`
+            "private_property_identifier" => ExprKind::Str(self.member_name(node)),
             "this" => ExprKind::This,
             "super" => ExprKind::Super,
             "null" => ExprKind::Null,
@@ -128,7 +130,10 @@ impl Reader<'_> {
             },
             "member_expression" => ExprKind::Member {
                 object: boxed("object"),
-                name: self.text_field(node, "property"),
+                name: node
+                    .child_by_field_name("property")
+                    .map(|name| self.member_name(name))
+                    .unwrap_or_default(),
                 optional,
             },
             "subscript_expression" => ExprKind::Index {
@@ -193,7 +198,7 @@ impl Reader<'_> {
                 }
             }
             _ => {
-                let key = Key::Name(self.text(node));
+                let key = Key::Name(self.identifier(node));
                 Property::Value {
                     key,
                     kind: MemberKind::Field,
@@ -329,7 +334,7 @@ pub(super) fn with_holes<'t>(node: Node<'t>) -> Vec<Option<Node<'t>>> {
 }
 
 /// The characters of an escape sequence.
-fn unescape(sequence: &str) -> String {
+pub(super) fn unescape(sequence: &str) -> String {
     let rest = sequence.strip_prefix('\\').unwrap_or(sequence);
 
     match rest.chars().next() {
