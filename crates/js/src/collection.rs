@@ -11,7 +11,7 @@ use crate::entries::live_pairs;
 use crate::function::{call, get_property};
 use crate::iteratee::Iteratee;
 use crate::null::is_null;
-use crate::object::{JsObject, Kind, Properties, array_index, define, new_array, new_object};
+use crate::object::{JsObject, Kind, Properties, array_index, new_array, new_object};
 use crate::{Call, MAX_ARRAY_LENGTH, Result, error, function_object, properties};
 
 /// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
@@ -283,7 +283,7 @@ pub(crate) fn from_entries(ctx: &Call, pairs: &Dynamic) -> Result {
     let mut properties = Properties::default();
     for pair in iterate(ctx, pairs)? {
         let key = to_string(ctx, &member(ctx, &pair, &from_len(0))?)?;
-        define(&mut properties, key, member(ctx, &pair, &from_len(1))?);
+        properties.insert(key, member(ctx, &pair, &from_len(1))?);
     }
     Ok(new_object(properties))
 }

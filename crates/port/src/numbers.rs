@@ -42,5 +42,10 @@ pub(crate) fn rhai(literal: &str) -> Option<String> {
 
 /// Returns the property name that a number literal denotes when it is used as a key.
 pub(crate) fn key(literal: &str) -> String {
-    value(literal).map_or_else(|| literal.to_owned(), |value| format!("{value}"))
+    match value(literal) {
+        Some(value) if value >= 1e21 => format!("{value:e}").replace('e', "e+"),
+        Some(value) if value > 0.0 && value < 1e-6 => format!("{value:e}"),
+        Some(value) => value.to_string(),
+        None => literal.to_owned(),
+    }
 }

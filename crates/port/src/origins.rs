@@ -6,6 +6,7 @@ use std::sync::Arc;
 use agencysh_js::private_members;
 use agencysh_runtime::script::translation::FunctionOrigin;
 
+use crate::operator::BinaryOp;
 use crate::source::Edit;
 use crate::syntax::{
     Body, Class, Expr, ExprKind, Function, Key, MemberKind, Pattern, Program, Property, Span, Stmt, StmtKind,
@@ -146,6 +147,17 @@ impl Visitor for Origins {
     }
 
     fn expr(&mut self, expr: &mut Expr) {
+        if let ExprKind::Compound {
+            operator,
+            target,
+            value,
+        } = &expr.kind
+            && matches!(operator, BinaryOp::And | BinaryOp::Or | BinaryOp::Coalesce)
+            && let Some(name) = target.name()
+        {
+            self.infer_name(value, name);
+        }
+
         let ExprKind::Object(properties) = &expr.kind else {
             return;
         };

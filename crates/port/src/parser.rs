@@ -382,12 +382,11 @@ impl Reader<'_> {
             Some(body) if body.kind() == "statement_block" => Body::Block(self.statements(body), span(body)),
             body => Body::Expr(Box::new(self.optional(body))),
         };
-        let is_async = node.child(0).is_some_and(|first| first.kind() == "async");
-        let unsupported = match node.kind() {
-            "generator_function" | "generator_function_declaration" => Some("a generator"),
-            _ if is_async => Some("an async function"),
+        let unsupported = node.children(&mut node.walk()).find_map(|child| match child.kind() {
+            "*" => Some("a generator"),
+            "async" => Some("an async function"),
             _ => None,
-        };
+        });
         let name = node
             .child_by_field_name("name")
             .filter(|name| name.kind() == "identifier");

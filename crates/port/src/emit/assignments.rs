@@ -53,6 +53,11 @@ impl<'a> Emitter<'a> {
     }
 
     pub(super) fn assign_name(&mut self, name: &Name, value: rhai::Expr) {
+        if let Some(throw) = self.assignment_error(name.span.start) {
+            self.push_effect(value);
+            return self.push(throw);
+        }
+
         match self.scopes.binding_at(name.span.start) {
             Some(id) => self.push_assign(self.variable(id), value),
             None if Path::constant(&name.text).is_some() => self.reject_assignment(name.span),
@@ -203,9 +208,14 @@ impl<'a> Emitter<'a> {
                 _ => truth(place.clone(), target_type),
             };
             let value = self.value(value);
-            self.push_if(test, |this| this.push_assign(place.clone(), value));
+            self.push_if(test, |this| {
+                this.check_assignable(target);
+                this.push_assign(place.clone(), value);
+            });
             return place;
         };
+
+        self.check_assignable(target);
 
         let old = self.old_value(target, &place, value);
         if operator == BinaryOp::Add && self.needs_append(target, value) {
@@ -236,6 +246,13 @@ impl<'a> Emitter<'a> {
 
         let value = js(function, [old, self.operand(value)]);
         self.store(target, place, value)
+    }
+
+    /// Adds a `throw` if the target is a variable that cannot be assigned to.
+    fn check_assignable(&mut self, target: &Expr) {
+        if let Some(throw) = target.name().and_then(|_| self.assignment_error(target.span.start)) {
+            self.push(throw);
+        }
     }
 
     /// `target++;` and `target--;`
@@ -273,6 +290,7 @@ impl<'a> Emitter<'a> {
 
     /// Assigns `old` plus or minus one to the target. Returns the new value.
     fn step(&mut self, target: &Expr, place: rhai::Expr, old: rhai::Expr, by: i8) -> rhai::Expr {
+        self.check_assignable(target);
         if self.types.expr(target).is(Kinds::INT) {
             self.push(StmtKind::Assign {
                 target: place.clone(),

@@ -4,9 +4,9 @@ use agencysh_js::{Builtin, builtin};
 
 use super::Emitter;
 use super::calls::needs_list;
-use super::literals::{member_key, ordered_map};
+use super::literals::{has_kind_prefix, member_key, ordered_map};
 use crate::rhai::{self, Items, js};
-use crate::syntax::{Class, Expr, Key, Member, MemberKind};
+use crate::syntax::{Class, Expr, ExprKind, Key, Member, MemberKind};
 
 impl<'a> Emitter<'a> {
     /// `class A extends B { … }`
@@ -29,6 +29,16 @@ impl<'a> Emitter<'a> {
             return (Some(format!("line {}", self.source.line_of(member.span.start))), stop);
         };
 
+        if has_kind_prefix(name) {
+            let stop = self.unsupported(member.span, &format!("a class member named '{name}'"), "rename it");
+            return (Some(name.clone()), stop);
+        }
+        if name == "constructor" && self.lacks_super_call(member) {
+            let construct = "a constructor of a subclass without super()";
+            let body = self.block(|this| this.push_unsupported(member.span, construct, "call super() first"));
+            return (Some(name.clone()), rhai::Expr::closure(Vec::new(), body));
+        }
+
         let is_initializer =
             member.kind == MemberKind::Field && member.value.as_ref().is_some_and(|value| !value.is_literal());
         // `js::class` reads the kind of a member from the prefix of its key
@@ -43,6 +53,17 @@ impl<'a> Emitter<'a> {
             .as_ref()
             .map_or(rhai::Expr::Unit, |value| self.operand(value));
         (Some(format!("{prefix}{}", member_key(name, member.kind))), value)
+    }
+
+    /// Returns whether the constructor of a subclass neither calls `super` nor returns another object.
+    fn lacks_super_call(&self, constructor: &Member) -> bool {
+        let function = constructor.value.as_ref().and_then(Expr::function);
+        let mut callees = self.scopes.calls_in(constructor.span).filter_map(Expr::callee);
+
+        self.at.parent_class.is_some()
+            && !constructor.is_static
+            && function.is_some_and(|function| self.scopes.info(function).returns.is_empty())
+            && !callees.any(|callee| matches!(callee.kind, ExprKind::Super))
     }
 
     /// Translates a reference to a class. Built-in classes are passed by name.

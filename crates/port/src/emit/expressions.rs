@@ -52,7 +52,8 @@ impl<'a> Emitter<'a> {
             return variable.clone();
         }
         if let Some(path) = self.scopes.path(expr) {
-            return self.path_value(&path, expr.span);
+            let stop = self.changed_prototype(expr, &path);
+            return stop.unwrap_or_else(|| self.path_value(&path, expr.span));
         }
 
         match &expr.kind {
@@ -162,6 +163,13 @@ impl<'a> Emitter<'a> {
         let Some(id) = self.scopes.binding_of(expr) else {
             return self.undeclared(expr, name);
         };
+        if let Some(throw) = self.early_use_error(id, expr.span.start) {
+            return self.block_value(|this| {
+                this.push(throw);
+                rhai::Expr::Unit
+            });
+        }
+
         let variable = self.variable(id);
         if !self.is_variable(id) || !self.needs_copy(expr, id) {
             return variable;

@@ -170,7 +170,15 @@ fn values(properties: &[Property]) -> impl Iterator<Item = (Span, (&Key, MemberK
 /// Returns whether these members fit in a Rhai map: their names are constant and distinct.
 fn is_map(properties: &[Property]) -> bool {
     let mut seen = HashSet::new();
-    values(properties).all(|(_, (key, kind, _))| matches!(key, Key::Name(name) if seen.insert(member_key(name, kind))))
+    values(properties).all(|(_, (key, kind, value))| match key {
+        Key::Name(name) => (value.is_literal() || !has_kind_prefix(name)) && seen.insert(member_key(name, kind)),
+        Key::Computed(_) => false,
+    })
+}
+
+/// Returns whether `js` would take the start of a name for the kind of the member, as in `"get users"`.
+pub(super) fn has_kind_prefix(name: &str) -> bool {
+    matches!(name.split_once(' '), Some(("get" | "set" | "static" | "field", _)))
 }
 
 /// Builds an argument for `js` that keeps the order of the members: a map if they are sorted, or else an object.

@@ -6,6 +6,7 @@
 //! * names defined by JavaScript, arangosh and other files: `modules`, `handles`
 //! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`,
 //!   `stability`
+//! * `misuse`: uses of names that throw, or that would have no effect here
 //! * `rhai_data`: Rhai's arrays and maps in a session
 //! * `comments`: comments, blank lines and line breaks
 
@@ -26,6 +27,7 @@ mod handles;
 mod jumps;
 mod literals;
 mod loops;
+mod misuse;
 mod modules;
 mod operators;
 mod patterns;

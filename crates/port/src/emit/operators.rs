@@ -92,7 +92,8 @@ impl<'a> Emitter<'a> {
             return self.value(left).binary("??", self.value(right));
         }
         // A function call evaluates both operands, so it can be used only if that is harmless.
-        if right.is_inert() && self.scopes.global_name(right).is_none() && !self.order_matters(left, right) {
+        let may_throw = self.scopes.global_name(right).is_some() || self.scopes.early_uses.contains(&right.span.start);
+        if right.is_inert() && !may_throw && !self.order_matters(left, right) {
             let function = if operator == BinaryOp::Or { "or" } else { "and" };
             return self.operator_call(function, left, right);
         }

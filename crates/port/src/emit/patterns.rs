@@ -134,6 +134,11 @@ impl<'a> Emitter<'a> {
         object: &rhai::Expr,
         mode: Mode,
     ) {
+        if entries.is_empty() && rest.is_none() {
+            // Even a pattern that reads nothing throws for `null` and `undefined`.
+            return self.push_effect(js("to_object", [object.clone()]));
+        }
+
         let mut keys = Vec::new();
         for entry in entries {
             let key = match &entry.key {

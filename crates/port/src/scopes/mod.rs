@@ -137,6 +137,8 @@ pub(crate) struct Scopes<'a> {
     by_name: HashMap<String, Vec<BindingId>>,
     /// The uses of names that nothing declares.
     pub(crate) globals: HashMap<String, Vec<Reference<'a>>>,
+    /// The offsets of the names that are certain to be used before their declaration has run.
+    pub(crate) early_uses: HashSet<usize>,
     /// The members that the file assigns to or deletes.
     pub(crate) written_members: Vec<&'a Expr>,
     /// The calls of `require` and `internal.load` that refer to files.

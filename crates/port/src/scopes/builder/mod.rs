@@ -2,7 +2,7 @@
 
 mod declarations;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::{
     Binding, BindingId, BindingKind, FILE, FunctionId, FunctionInfo, Parent, Reference, Scopes, Source, address,
@@ -27,6 +27,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
         function: FILE,
         block: Span::default(),
         assigned: Vec::new(),
+        initialized: HashSet::new(),
     };
 
     walker.scopes.functions.push(FunctionInfo::default());
@@ -79,6 +80,8 @@ struct Walker<'a> {
     block: Span,
     /// The variables that are assigned on every path to the current code.
     assigned: Vec<BindingId>,
+    /// The variables whose declarations have been passed.
+    initialized: HashSet<BindingId>,
 }
 
 impl<'a> Walker<'a> {
@@ -110,6 +113,11 @@ impl<'a> Walker<'a> {
             self.scopes.bindings[id].is_assigned_before_use = false;
         }
 
+        let is_hoisted = matches!(self.scopes.bindings[id].kind, BindingKind::Var | BindingKind::Function);
+        if function == owner && !is_hoisted && !self.initialized.contains(&id) {
+            self.scopes.early_uses.insert(at);
+        }
+
         // all functions between the use and the declaration capture the variable
         let mut inner = function;
         while inner != owner && inner != FILE {
@@ -138,6 +146,9 @@ impl<'a> Walker<'a> {
                     self.reference(&name.text, name.span.start, None)
                 };
                 let Some(id) = id else { return };
+                if usage == PatternUse::Declaration {
+                    self.initialized.insert(id);
+                }
                 match keys {
                     Some([]) => self.source(id, source),
                     Some(keys) if usage == PatternUse::Declaration => {
@@ -283,10 +294,12 @@ impl<'a> Walker<'a> {
             } => {
                 self.expr(right, here);
                 self.open(stmt.span);
-                if kind.is_some_and(|kind| kind != DeclKind::Var) {
-                    for name in left.names() {
-                        self.declare(name, BindingKind::Let);
-                    }
+                for name in left.names() {
+                    match kind {
+                        Some(DeclKind::Const) => self.declare(name, BindingKind::Const),
+                        Some(DeclKind::Let) => self.declare(name, BindingKind::Let),
+                        _ => continue,
+                    };
                 }
                 let source = if *of { Source::Element(right) } else { Source::Key };
                 let usage = if kind.is_some() {
@@ -414,6 +427,9 @@ impl<'a> Walker<'a> {
     fn class(&mut self, class: &'a Class) {
         if let Some(parent) = &class.parent {
             self.expr(parent, Parent::Class);
+        }
+        if let Some(name) = &class.name {
+            self.initialized.extend(self.scopes.binding_at(name.span.start));
         }
         for member in &class.members {
             if let Key::Computed(key) = &member.key {
