@@ -1,4 +1,4 @@
-// Translates programs, runs the translations, and compares them with the originals.
+// Translates programs, runs the translations and the JavaScript itself, and compares both with the originals.
 'use strict';
 
 const { execFile } = require('child_process');
@@ -65,12 +65,12 @@ async function translate(agencysh, root, names) {
   return problems;
 }
 
-/** Runs the translations in the folders `names`. One process runs them all, up to the first that fails. */
-async function runTranslations(agencysh, root, names) {
+/** Runs the file `main` in the folders `names`. One process runs them all, up to the first that fails. */
+async function runBatch(agencysh, root, names, main) {
   const options = ['--server.endpoint', 'none', '--no-warnings', '--max-operations', String(MAX_OPERATIONS)];
   const results = [];
   while (results.length < names.length) {
-    const scripts = names.slice(results.length).flatMap((name) => [`${name}/main.rhai`, 'separator.rhai']);
+    const scripts = names.slice(results.length).flatMap((name) => [`${name}/${main}`, 'separator.rhai']);
     const args = [...options, ...scripts.flatMap((script) => ['--javascript.execute', script])];
     const run = await call(agencysh, args, root);
 
@@ -105,14 +105,30 @@ const hasStopped = (original, actual) =>
   !actual.succeeded && !actual.hasCrashed && MISSING_MEMBER.test(actual.stderr)
   && original.readsMissingMember && (original.stdout.startsWith(actual.stdout) || hasFinally(original));
 
+/** Runs the file `main` of the programs `names`, and returns the results by name. `originals` are by name, too. */
+async function runPrograms(agencysh, root, originals, names, main) {
+  const batch = await runBatch(agencysh, root, names, main);
+  const results = new Map();
+  for (const [index, name] of names.entries()) {
+    // the programs before it in the same process must not be to blame
+    const isInDoubt = names.length > 1 && !agrees(originals.get(name), batch[index]);
+    results.set(name, isInDoubt ? (await runBatch(agencysh, root, [name], main))[0] : batch[index]);
+  }
+  return results;
+}
+
 async function compareIn(agencysh, root, originals) {
   const names = originals.map((_, index) => `program${index}`);
   originals.forEach((original, index) => writeFiles(path.join(root, names[index]), original.files));
   fs.writeFileSync(path.join(root, 'separator.rhai'), `print("${SEPARATOR}");\n`);
 
+  // This comes first, so that `require` cannot find a translation.
+  const byName = new Map(names.map((name, index) => [name, originals[index]]));
+  const unported = await runPrograms(agencysh, root, byName, names, 'main.js');
+
   const problems = await translate(agencysh, root, names);
   const complete = names.filter((name) => !problems.has(name));
-  const results = await runTranslations(agencysh, root, complete);
+  const results = await runPrograms(agencysh, root, byName, complete, 'main.rhai');
 
   const outcomes = [];
   for (const [index, original] of originals.entries()) {
@@ -124,13 +140,11 @@ async function compareIn(agencysh, root, originals) {
     }
 
     // the programs are valid JavaScript, so a refusal is no report but a fault
-    let actual = results[complete.indexOf(name)] ?? { stdout: '', stderr: `port: ${error}`, hasCrashed: true };
-    if (error === undefined && complete.length > 1 && !agrees(original, actual)) {
-      // the programs before it in the same process must not be to blame
-      [actual] = await runTranslations(agencysh, root, [name]);
-    }
-
-    if (agrees(original, actual)) {
+    const actual = results.get(name) ?? { stdout: '', stderr: `port: ${error}`, hasCrashed: true };
+    if (!agrees(original, unported.get(name))) {
+      const reason = `run as JavaScript: ${reasonOf(original, unported.get(name))}`;
+      outcomes.push({ verdict: 'different', reason, scripts: new Map(), actual: unported.get(name) });
+    } else if (agrees(original, actual)) {
       outcomes.push({ verdict: 'same' });
     } else if (hasStopped(original, actual)) {
       const reason = 'a missing member of a string, number or function ends the run';

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The differential test: generated programs must do the same under node and after `agencysh port`.
+// The differential test: generated programs must do the same under node, under agencysh, and after `agencysh port`.
 'use strict';
 
 const path = require('path');

@@ -2,6 +2,7 @@
 'use strict';
 
 const { attempt, binding, block, fragment, list, operand, primary, statement } = require('../tree');
+const { changeThroughAlias } = require('./aliases');
 const { classDeclaration, cyclicObject, objectWithMethods } = require('./classes');
 const { EFFECTS, WILD_EXPRESSIONS } = require('./expressions');
 const { callback, functionDeclaration, functionValue, recursion } = require('./functions');
@@ -293,6 +294,7 @@ const COMPOUND_STATEMENTS = [
   [1.5, whileLoop],
   [1, closuresOfLoop],
   [1.5, forEach],
+  [4, changeThroughAlias],
   [4, tryStatement],
   [2.5, wildCode],
   [6, functionDeclaration],
