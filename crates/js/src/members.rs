@@ -389,7 +389,7 @@ pub mod natives {
     ///
     /// `js::from_entries(pairs: any) -> Object`
     ///
-    /// `pairs` is a list or a `Map`. Functions with keys such as `"get name"` are accessors, as in `js::object`.
+    /// `pairs` is a list or a `Map`.
     /// arangosh equivalent: `Object.fromEntries(pairs)`.
     ///
     /// ```rhai

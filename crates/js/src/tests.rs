@@ -315,7 +315,10 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         }"#,
         r#"[20,{"a":10,"double":20}]"#,
     ),
-    (r#"js::from_entries([["a", 1], ["get next", || this.a + 1]]).next"#, "2"),
+    (
+        r#"js::from_entries([["a", 1], ["get next", || 2]])["get next"].call()"#,
+        "2",
+    ),
     (
         "{ let o = js::object(#{ a: #{ b: [] } }); let p = o.a; p.b.push(1); o.a.b.push(2); p.b.len }",
         "2",

@@ -19,8 +19,9 @@ for server in js::values(health) {
     }
     js::print_line(js::property(server, "Role"));
 }
-for id in js::keys(health) {
-    let Status = health[id].Status;
+for entry in js::entries(health) {
+    let id = entry[0];
+    let Status = entry[1].Status;
     if Status != "GOOD" {
         print(`${id} is ${js::text(Status)}`);
         break;

@@ -10,8 +10,9 @@ print(
             |value| `${js::text(js::property(value, "name"))} ${js::text(js::property(value, 0))} ${js::text(js::property(value, "length"))}`
         ).join()
 );
-for key in js::keys(plan) {
-    let value = plan[key];
+for entry in js::entries(plan) {
+    let key = entry[0];
+    let value = entry[1];
     let name = js::to_object(value).name;
     js::print_line(key, name, js::property(value, "isBuilding"));
 }

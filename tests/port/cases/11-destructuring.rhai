@@ -53,8 +53,9 @@ print(place(js::object(#{ id: 1 }), js::list(["x", "y"])));
 
 // in loops and callbacks
 let counts = js::object(#{ orders: 3, users: 1 });
-for name in js::keys(counts) {
-    let count = counts[name];
+for entry in js::entries(counts) {
+    let name = entry[0];
+    let count = entry[1];
     js::print_line(name, count);
 }
 let moves = js::list([#{ from: "a", to: "b" }, #{ from: "b", to: "c" }]);

@@ -41,3 +41,8 @@ for (const value of [JSON.parse('{"a": 1}'), new Set(['set']), 'text', { forEach
     print(error.name);
   }
 }
+try {
+  for (const shards of plan.load.values()) { print(shards); }
+} catch (error) {
+  print(error.name);
+}

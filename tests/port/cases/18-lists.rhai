@@ -62,7 +62,7 @@ js::print_line(
 // places beyond the end
 let slots = js::list();
 slots[0] = "first";
-js::set_member(slots, slots.length, "second");
+slots[slots.length] = "second";
 js::print_line(slots, slots[7] == (), slots[-1] == ());
 slots.length = 0;
 js::print_line(slots);

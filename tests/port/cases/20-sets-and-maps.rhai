@@ -9,9 +9,7 @@ js::print_line(seen.delete("a"), seen.delete("a"), seen.size);
 for s in seen {
     js::print_line(s);
 }
-for s in seen.values() {
-    print(`each ${js::text(s)}`);
-}
+seen.forEach(|s| { print(`each ${js::text(s)}`); });
 
 const planned = js::set(["s1", "s2", "s3"]);
 const current = js::set(["s2", "s3", "s4"]);

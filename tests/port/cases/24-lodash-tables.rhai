@@ -18,12 +18,12 @@ print(sorted.map(|s| js::add(s.size, s.collection)).join(" "));
 js::print_line(js::sort_by(shards, |s| js::negate(s.size))[0].leader, shards[0].leader);
 
 const byLeader = js::group_by(shards, "leader");
-for leader in js::sort_by(js::keys_of(byLeader)) {
+js::each(js::sort_by(js::keys_of(byLeader)), |leader| {
     let own = byLeader[leader];
     print(
         leader + ": " + js::text(js::property(own, "length")) + " shards, " + js::text(js::sum_by(own, "size")) + " MB"
     );
-}
+});
 js::print_line(js::count_by(shards, "collection"));
 
 let sizes = js::map_values(js::group_by(shards, "collection"), |list| js::sum(js::map(list, "size")));
@@ -46,12 +46,13 @@ js::print_line(empty, js::group_by([], "x"), js::sort_by([3, 1, 2]), js::uniq_by
 
 const moves = js::list();
 js::each(byLeader, |own, leader| {
-    for shard in js::values_of(own) {
+    js::each(own, |shard| {
         if own.length > 1 && js::less(shard.size, 15) {
-            moves.push(js::extend(#{ from: leader, to: "C" }, js::pick(shard, ["collection"])));
-            continue;
+            moves.push(js::assign(#{ from: leader, to: "C" }, js::pick(shard, ["collection"])));
+            return;
         }
         shard.stays = true;
-    }
+    });
+    ()
 });
 js::print_line(moves, js::filter(shards, "stays").length);

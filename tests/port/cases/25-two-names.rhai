@@ -67,12 +67,12 @@ fn put(path, value) {
     let node = global::tree;
     let parts = js::split(path, "/");
     let last = parts.pop();
-    for part in parts {
+    parts.forEach(|part| {
         if !js::truthy(node[part]) {
             node[part] = #{};
         }
         node = node[part];
-    }
+    });
     node[last] = value;
 }
 

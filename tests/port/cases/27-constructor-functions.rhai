@@ -20,9 +20,9 @@ Stack.prototype.isFull = || {
 
 Stack.prototype.each = |action| {
     let self = this;
-    js::apply_method(this.items, "forEach", [|item, i| {
+    this.items.forEach(|item, i| {
         js::invoke(action, js::add(self.name, i), item);
-    }]);
+    });
 };
 
 js::set_member(Stack, "ofTexts", |text| {

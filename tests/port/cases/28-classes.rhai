@@ -51,12 +51,12 @@ let Manager = js::class("Manager", js::object(#{
     },
 
     startAll: || {
-        js::apply_method(this.servers, "forEach", [|server| { server.start(); }]);
+        this.servers.forEach(|server| { server.start(); });
         this
     },
 
     byRole: |role| {
-        js::apply_method(this.servers, "filter", [|s| s.isRole(role)])
+        this.servers.filter(|s| s.isRole(role))
     },
 
     find: |name| {
@@ -76,10 +76,9 @@ let Manager = js::class("Manager", js::object(#{
 
     summary: || {
         let counts = js::object();
-        for server in this.servers.values() {
-            let state = server.state;
-            counts[state] = js::add(js::or(counts[state], 0), 1);
-        }
+        this.servers.forEach(
+            |server| { let state = server.state; counts[state] = js::add(js::or(counts[state], 0), 1); }
+        );
         counts
     },
 }));

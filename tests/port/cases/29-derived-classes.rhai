@@ -61,9 +61,7 @@ let ServerCheck = js::class("ServerCheck", Check, #{
 let checks = js::list([js::construct(VersionCheck, 5), js::construct(ServerCheck)]);
 const tree = js::object(#{ servers: #{ a: "GOOD", b: "BAD", c: "FAILED" }, version: 3 });
 js::print_line(checks.map(|check| check.run(tree)));
-for check in checks {
-    js::print_line(check.toString());
-}
+checks.forEach(|check| { js::print_line(check.toString()); });
 print(`${js::text(checks[0])}`, `${js::text(checks[1])}`);
 js::print_line(Check.count(checks));
 

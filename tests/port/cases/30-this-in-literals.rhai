@@ -9,13 +9,11 @@ let account = js::object(#{
     },
     sum: || {
         let sum = 0;
-        for amount in this.entries.values() {
-            sum += js::appended(sum, amount);
-        }
+        this.entries.forEach(|amount| { sum = js::add(sum, amount); });
         sum
     },
     "get last": || {
-        js::property(this.entries, this.entries.length - 1)
+        this.entries[this.entries.length - 1]
     },
     "set limit": |value| {
         this.most = js::mul(value, 2);
@@ -64,10 +62,7 @@ let copy = js::assign(#{}, js::object(#{ name: "copy", show: account.sum, entrie
 js::print_line(copy.show(), account.sum());
 let table = js::object(#{
     rows: [[1, 2], [3, 4]],
-    map: |f| {
-        let self = this;
-        js::apply_method(this.rows, "map", [|row| row.map(|cell| js::apply_method(f, "call", [self, cell]))])
-    },
+    map: |f| { let self = this; this.rows.map(|row| row.map(|cell| js::apply_method(f, "call", [self, cell]))) },
     factor: 3,
 });
 js::print_line(table.map(|cell| { js::mul(cell, this.factor) }));

@@ -21,9 +21,9 @@ js::print_line(found);
 js::print_line(js::parse(fs::readFileSync(fs::join(js::list([root, "a/b/deep.json"])), "utf8")).deep);
 
 const sizes = js::object();
-for name in found {
+found.forEach(|name| {
     js::set_member(sizes, js::split(name, fs::pathSeparator).pop(), fs::size(fs::join(js::list([root, name]))));
-}
+});
 js::print_line(sizes);
 
 fs::remove(file);

@@ -60,13 +60,11 @@ fn check(task, line) {
         print(`usage: ${js::text(usage(task))}`);
         throw js::error(`${line.length} of ${required} arguments`);
     }
-    for a in task.args.values() {
-        js::delete(a, "value");
-    }
-    for (given, i) in line {
+    task.args.forEach(|a| { js::delete(a, "value"); });
+    line.forEach(|given, i| {
         if i >= task.args.length {
             print(`too much: ${js::text(given)}`);
-            continue;
+            return;
         }
         let toSet = js::property(task.args, i);
         switch js::value(toSet.type) {
@@ -83,7 +81,7 @@ fn check(task, line) {
                 toSet.value = given;
             }
         }
-    }
+    });
     task.args
 }
 

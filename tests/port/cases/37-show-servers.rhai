@@ -29,20 +29,24 @@ exports.run = |extra, args| {
 
     let leads = js::object();
     let follows = js::object();
-    for database in js::values_of(dump.arango.Plan.Collections) {
-        for collection in js::values_of(database) {
-            for servers in js::values_of(collection.shards) {
+    js::each(dump.arango.Plan.Collections, |database| {
+        js::each(database, |collection| {
+            js::each(collection.shards, |servers| {
                 leads[servers[0]] = js::add(js::or(leads[servers[0]], 0), 1);
-                for i in 1..servers.length {
-                    follows[js::property(servers, i)] = js::add(js::or(follows[js::property(servers, i)], 0), 1);
+                let i = 1;
+                while i < servers.length {
+                    follows[servers[i]] = js::add(js::or(follows[servers[i]], 0), 1);
+                    i += 1;
                 }
-            }
-        }
-    }
+            });
+            ()
+        });
+        ()
+    });
 
     let table = js::construct(Table, "Servers");
     table.setHeading("ID", "Short Name", "Status", "Leads", "Follows");
-    for id in js::sort_by(js::keys_of(info.servers)) {
+    js::each(js::sort_by(js::keys_of(info.servers)), |id| {
         let server = info.servers[id];
         let status = js::property(server, "status");
         if js::has(dump.arango.Target.FailedServers, id) {
@@ -52,6 +56,7 @@ exports.run = |extra, args| {
         }
         if !js::truthy(js::property(info.primaries, id)) {
             table.addRow(id, js::property(server, "shortName"), status);
+            ()
         } else {
             table.addRow([
                 id,
@@ -60,8 +65,9 @@ exports.run = |extra, args| {
                 js::or(leads[id], 0),
                 js::or(follows[id], 0),
             ]);
+            ()
         }
-    }
+    });
 
     print();
     js::print_line(table.toString());

@@ -32,7 +32,7 @@ fn extractJobs(info, dump) {
             if !js::truthy(js::property(perDatabase[job.database], state)) {
                 perDatabase[job.database][state] = [];
             }
-            js::apply_method(perDatabase[job.database][state], "push", [job]);
+            perDatabase[job.database][state].push(job);
 
             let from = job.fromServer;
             let to = job.toServer;
@@ -59,13 +59,15 @@ extractJobs(info, helper::readDump());
 if js::keys(info.perDatabase).length > 0 {
     let table = js::construct(Table, "Jobs per database");
     table.setHeading("Database", "State", "Jobs");
-    for name in js::sort_by(js::keys_of(info.perDatabase)) {
+    js::each(js::sort_by(js::keys_of(info.perDatabase)), |name| {
         let states = info.perDatabase[name];
         table.addRow(name);
-        for state in js::sort_by(js::keys_of(states)) {
+        js::each(js::sort_by(js::keys_of(states)), |state| {
             table.addRow("", state, js::property(states[state], "length"));
-        }
-    }
+            ()
+        });
+        ()
+    });
     js::print_line(table.toString());
 }
 

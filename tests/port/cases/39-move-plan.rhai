@@ -11,9 +11,7 @@ helper::extractCollections(info, dump);
 
 const servers = js::keys(info.primaries).filter(|id| js::property(info.primaries[id], "status") == "GOOD").sort();
 const load = js::object();
-for id in servers {
-    load[id] = #{ followers: 0, leaders: 0 };
-}
+servers.forEach(|id| { load[id] = #{ followers: 0, leaders: 0 }; });
 
 const shards = js::list();
 js::each(info.collections, |collection, fullName| {

@@ -17,7 +17,11 @@ fn httpWrapper(method, url, body) {
         let list = js::iterate(entry);
         let operations = list[0];
         let preconditions = list[1];
-        for path in js::keys_in(preconditions) {
+        let object = preconditions;
+        for path in js::keys_in(object) {
+            if !js::in_object(path, js::to_object(object)) {
+                continue;
+            }
             if !js::is_equal(lookUp(path), js::property(preconditions[path], "old")) {
                 return 0;
             }

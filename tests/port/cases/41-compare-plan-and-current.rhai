@@ -35,13 +35,15 @@ fn compare(name, shard, planned, real) {
 
 fn compareAll() {
     global::state.problems = js::list();
-    for name in js::keys(global::info.collections) {
-        let parts = global::info.collections[name];
+    for entry2 in js::entries(global::info.collections) {
+        let name = entry2[0];
+        let parts = entry2[1];
         let cid = parts.cid;
         let database = parts.database;
         let shards = parts.shards;
-        for shard in js::keys(shards) {
-            let planned = shards[shard];
+        for entry3 in js::entries(shards) {
+            let shard = entry3[0];
+            let planned = entry3[1];
             let entry = js::or(js::or(global::current[database], #{})[cid], #{})[shard];
             compare(name, shard, planned, if js::truthy(entry) { js::property(entry, "servers") } else { entry });
         }
@@ -75,8 +77,11 @@ for problem2 in state.problems {
 }
 
 const byName = state.problems.reduce(|groups, problem| {
-    (if js::truthy(groups[problem.name]) { groups[problem.name] } else { js::set_member(groups, problem.name, []) })
-        .push(problem.shard);
+    js::apply_method(
+        if js::truthy(groups[problem.name]) { groups[problem.name] } else { js::set_member(groups, problem.name, []) },
+        "push",
+        [problem.shard]
+    );
     groups
 }, #{});
 for name in js::keys(byName).sort() {

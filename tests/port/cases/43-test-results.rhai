@@ -89,9 +89,7 @@ for name in js::keys(state.failed) {
     let first = list[0];
     let more = list.slice(1);
     print(` * ${name}: ${js::text(first)}`);
-    for line in more.values() {
-        print(`   ${js::trim(line)}`);
-    }
+    more.forEach(|line| { print(`   ${js::trim(line)}`); });
 }
 
 let allGood = js::values(results).reduce(|all, run| {

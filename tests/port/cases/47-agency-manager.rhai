@@ -27,18 +27,13 @@ let AgencyManager = js::class("AgencyManager", js::object(#{
                 return reply;
             }
             let url = reply.headers.location;
-            agent = js::apply_method(this.agents, "filter", [|one| { url.search(one.url) == 0 }])[0];
+            agent = this.agents.filter(|one| { url.search(one.url) == 0 })[0];
             this.redirects = js::increment(this.redirects);
         }
     },
 
     post: |operation, body| {
-        let reply = js::apply_method(this, "askAgent", [
-            this.agents[0],
-            `/_api/agency/${js::text(operation)}`,
-            "POST",
-            body,
-        ]);
+        let reply = this.askAgent(this.agents[0], `/_api/agency/${js::text(operation)}`, "POST", body);
         if !js::identical(reply.code, 200) {
             let error = js::error(`${js::text(operation)}: ${js::text(reply.code)}`);
             error.code = reply.code;
@@ -121,10 +116,8 @@ js::finally(|| {
 });
 print(global::manager.getAt("Case") == (), js::keys(global::manager.getAt("Supervision/Health")).length > 0);
 
-let configs = js::apply_method(
-    global::manager.agents,
-    "map",
-    [|agent| js::parse(global::manager.askAgent(agent, "/_api/agency/config", "GET").body)]
+let configs = global::manager.agents.map(
+    |agent| js::parse(global::manager.askAgent(agent, "/_api/agency/config", "GET").body)
 );
 const leaders = configs.reduce(
     |ids, config| if ids.includes(config.leaderId) { ids } else { js::chain(ids, [config.leaderId]) },

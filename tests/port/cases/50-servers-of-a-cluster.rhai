@@ -25,12 +25,12 @@ fn tear_down() {
 }
 
 fn test_each_answers() {
-    for arangod in IM::get_arangods().values() {
+    IM::get_arangods().forEach(|arangod| {
         arango::reconnect(arangod.endpoint, "_system");
         let reply = arango::GET("/_api/version");
         js::assert_equal("arango", reply.server, arangod.name);
         global::state.visited.push(arangod.instanceRole);
-    }
+    });
     js::assert_equal(IM::get_arangods().length, global::state.visited.length);
     js::assert_true(js::list(["agent", "coordinator", "dbserver"]).every(|role| global::state.visited.includes(role)));
 }

@@ -8,13 +8,13 @@ fn BaseSuite(limit) {
     let refused = ();
 
     let add = js::variadic(0, |jobs| {
-        for job in jobs {
+        jobs.forEach(|job| {
             if queue.length < limit {
                 js::handle(queue).push(job);
             } else {
                 refused = js::add(refused, 1);
             }
-        }
+        });
     });
 
     js::object(#{

@@ -22,18 +22,18 @@ for key in js::keys_in(data.object) {
     let key = key;
     registry.on(|| key);
 }
-for key in js::keys(data.object) {
-    let key = key;
-    let value = data.object[key];
+for entry in js::entries(data.object) {
+    let key = entry[0];
+    let value = entry[1];
     registry.on(|| key + js::text(value));
 }
 for entry in js::list([#{ n: 7 }, #{ n: 8 }]) {
     let n = entry.n;
     registry.on(|| n);
 }
-for key in js::keys(data.object) {
-    let key = key;
-    let value = data.object[key];
+for entry in js::entries(data.object) {
+    let key = entry[0];
+    let value = entry[1];
     registry.on(|| js::text(value) + key);
 }
 for (x, i) in ["p", "q"] {
@@ -57,9 +57,7 @@ print(global::kept.map(|callback| js::invoke(callback)).join());
 let byName = js::map_of([["a", 1], ["b", 2]]);
 
 fn visit(collection) {
-    for value in collection.values() {
-        js::print_line(value);
-    }
+    collection.forEach(|value| { js::print_line(value); });
     collection.forEach(|value, key| { js::print_line(key); });
 }
 

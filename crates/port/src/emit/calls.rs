@@ -28,6 +28,7 @@ impl<'a> Emitter<'a> {
         let is_read_first = self.evaluated(callee).is_some()
             || self.is_accessor(callee)
             || callee.is_private_member()
+            || args.is_empty() && self.may_lack_iterator(callee)
             || self.is_replaced_by_arguments(call, callee);
         if let Some(receiver) = self.receiver_of(callee).filter(|_| is_read_first) {
             return self.call_of_property(call, (receiver, callee), args);
@@ -66,6 +67,16 @@ impl<'a> Emitter<'a> {
                 })
             }
         }
+    }
+
+    /// Returns whether a callee such as `a.values` may be that of a plain object, which has this method only in Rhai.
+    fn may_lack_iterator(&self, callee: &Expr) -> bool {
+        let Some((object, "entries" | "keys" | "values")) = callee.member() else {
+            return false;
+        };
+        self.scopes.session.is_none()
+            && self.scopes.path(object).is_none()
+            && self.types.expr(object).may_be(Kinds::OBJECT)
     }
 
     /// Returns whether the arguments of a call may replace the method being called, as in `a.f(a.f = g)`.

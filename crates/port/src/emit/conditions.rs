@@ -32,6 +32,10 @@ impl<'a> Emitter<'a> {
                 self.comparison(*operator, left, right)
             }
             ExprKind::Binary(BinaryOp::In, key, object) => self.operator_call("in_object", key, object),
+            // `js::instance_of` would take the string for the name of a built-in class.
+            ExprKind::Binary(BinaryOp::Instanceof, _, class) if self.types.expr(class).is(Kinds::STRING) => {
+                self.unsupported(expr.span, "instanceof with a string", "name a class")
+            }
             ExprKind::Binary(BinaryOp::Instanceof, value, class) => {
                 js("instance_of", [self.operand(value), self.class_value(class)])
             }

@@ -4,11 +4,15 @@
 //! exception is the length of an array that is certain to have no second name.
 
 use super::Emitter;
-use super::effects::READING_METHODS;
+use super::effects::{READING_METHODS, is_listed};
 use crate::operator::BinaryOp;
 use crate::scopes::Parent;
 use crate::syntax::{Expr, ExprKind, Span, StmtKind};
 use crate::types::Kinds;
+
+/// Built-in functions that always return a new array.
+const LIST_FUNCTIONS: &str = "Array.from Object.entries Object.keys Object.values lodash.filter lodash.keys \
+    lodash.map lodash.range lodash.sortBy lodash.values";
 
 impl Emitter<'_> {
     /// Returns whether an expression keeps its value while a part of the source runs.
@@ -62,7 +66,10 @@ impl Emitter<'_> {
     /// Returns whether the file has functions that run without a visible call: accessors and conversion methods.
     pub(super) fn has_implicit_calls(&self) -> bool {
         let mut conversions = ["toJSON", "toString", "valueOf"].into_iter();
-        !self.scopes.accessors.is_empty() || conversions.any(|name| self.scopes.methods.contains(name))
+        let mut definitions = ["defineProperties", "defineProperty"].into_iter();
+        !self.scopes.accessors.is_empty()
+            || definitions.any(|name| self.scopes.member_names.contains(name))
+            || conversions.any(|name| self.scopes.methods.contains(name))
     }
 
     /// Returns whether a call only prints or compares its arguments.
@@ -84,10 +91,10 @@ impl Emitter<'_> {
         }
 
         self.is_built_in_method(callee, "concat filter map slice split")
-            || matches!(
-                self.scopes.builtin(callee).as_deref(),
-                Some("Array.from" | "Object.entries" | "Object.keys" | "Object.values")
-            )
+            || self
+                .scopes
+                .builtin(callee)
+                .is_some_and(|path| is_listed(LIST_FUNCTIONS, &path))
     }
 
     /// Returns whether a variable is the only name of its array, and is not used to change it while `span` runs.

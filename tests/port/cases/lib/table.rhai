@@ -29,14 +29,14 @@ Table.prototype.addRow = js::variadic(0, |arguments| {
 
 Table.prototype.widths = || {
     let widths = js::list();
-    for row in this.rows.concat([this.heading]).values() {
+    this.rows.concat([this.heading]).forEach(|row| {
         row.forEach(|cell, i| {
             let length = text(cell).length;
             if widths[i] == () || js::less(widths[i], length) {
                 widths[i] = length;
             }
         });
-    }
+    });
     widths
 };
 
@@ -45,14 +45,13 @@ Table.prototype.toString = || {
     let line = `+${js::handle(widths).map(|w| "-".repeat(js::add(w, 2))).join("+")}+`;
     let show = |row| {
         let out = "|";
-        for i in 0..widths.length {
-            let cell = text(js::property(row, i));
+        let i = 0;
+        while i < widths.length {
+            let cell = text(row[i]);
             out += " "
-                + (if js::typeof(js::property(row, i)) == "number" {
-                    cell.padStart(js::property(widths, i))
-                } else {
-                    cell.padEnd(js::property(widths, i))
-                }) + " |";
+                + (if js::typeof(row[i]) == "number" { cell.padStart(widths[i]) } else { cell.padEnd(widths[i]) })
+                + " |";
+            i += 1;
         }
         out
     };
