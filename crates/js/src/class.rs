@@ -207,7 +207,6 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     }
 
     instance.with(|content| content.prototype = Some(class.prototype()));
-    initialize_fields(ctx, &class, &instance)?;
 
     let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
     // a constructor that returns an object replaces the new one
@@ -218,30 +217,54 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     })
 }
 
-/// Gives a new object its fields, starting with the base class, so that subclasses override inherited fields.
-fn initialize_fields(ctx: &Call, class: &Arc<Class>, instance: &JsObject) -> Result<()> {
-    let ancestors: Vec<_> = class.ancestors().collect();
-    for class in ancestors.iter().rev() {
-        for (name, value) in class.fields.iter() {
-            let value = match value.read_lock::<Initializer>() {
-                Some(field) => call(ctx, &field.0, Some(&instance.clone().into()), Vec::new())?,
-                None => deep::clone_deep(value),
-            };
-            add_member(instance, name.clone(), value);
-        }
+/// Gives a new object the fields that one class declares.
+fn initialize_fields(ctx: &Call, class: &Class, this: &Dynamic) -> Result<()> {
+    let Some(instance) = JsObject::of(this) else {
+        return Ok(());
+    };
+    for (name, value) in class.fields.iter() {
+        let value = match value.read_lock::<Initializer>() {
+            Some(field) => call(ctx, &field.0, Some(this), Vec::new())?,
+            None => deep::clone_deep(value),
+        };
+        add_member(&instance, name.clone(), value);
     }
     Ok(())
 }
 
 /// Runs the constructor of a class, or the nearest inherited one.
+///
+/// The fields of a subclass are added when the constructor of its parent has returned, so they can use its results.
 fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dynamic>) -> Result {
-    if let Some(constructor) = class.ancestors().find_map(|class| class.constructor.clone()) {
-        return call(ctx, &constructor, Some(this), args);
-    }
-    if let (Some(name), Some(instance)) = (class.built_in_parent(), JsObject::of(this)) {
+    let mut result = Dynamic::UNIT;
+    let nearest = class
+        .ancestors()
+        .find_map(|class| Some((class.constructor.clone()?, class)));
+    if let Some((constructor, owner)) = nearest {
+        if owner.parent.is_unit() {
+            initialize_fields(ctx, &owner, this)?;
+        }
+        result = call(ctx, &constructor, Some(this), args)?;
+    } else if let (Some(name), Some(instance)) = (class.built_in_parent(), JsObject::of(this)) {
         initialize_built_in(ctx, &name, &instance, args)?;
     }
-    Ok(Dynamic::UNIT)
+
+    let inheriting: Vec<_> = class
+        .ancestors()
+        .take_while(|class| class.constructor.is_none())
+        .collect();
+    for class in inheriting.iter().rev() {
+        initialize_fields(ctx, class, this)?;
+    }
+    Ok(result)
+}
+
+/// The class of an object that directly extends `parent`, where `None` stands for a built-in class.
+fn subclass_of(this: &Dynamic, parent: Option<&Arc<Class>>) -> Option<Arc<Class>> {
+    let own = class_of(&JsObject::of(this)?.prototype()?.property("constructor")?)?;
+    own.ancestors()
+        .take_while(|class| parent.is_none_or(|parent| !Arc::ptr_eq(class, parent)))
+        .last()
 }
 
 /// Runs the constructor of a built-in class.
@@ -520,17 +543,27 @@ pub mod natives {
         let class = class_of(&parent);
 
         if name == "constructor" {
+            let subclass = subclass_of(&this, class.as_ref());
             match (class, JsObject::of(&this)) {
-                (Some(class), _) => return run_constructor(ctx, &class, &this, args),
+                (Some(class), _) => drop(run_constructor(ctx, &class, &this, args)?),
                 (None, Some(instance)) => {
                     initialize_built_in(ctx, &to_string(ctx, &parent)?, &instance, args)?;
                 }
                 (None, None) => {}
             }
-            return Ok(Dynamic::UNIT);
+            if let Some(subclass) = subclass {
+                initialize_fields(ctx, &subclass, &this)?;
+            }
+            return Ok(this);
         }
 
-        let property = class.and_then(|class| class.prototype().property(&name));
+        // In a static method, `this` is a class.
+        let owner = if is_function(&this) {
+            JsObject::of(&parent)
+        } else {
+            class.map(|class| class.prototype())
+        };
+        let property = owner.and_then(|owner| owner.property(&name));
         let property = property.unwrap_or_default();
         let method = match property.read_lock::<Accessor>() {
             Some(accessor) => accessor.getter.clone().unwrap_or_default(),

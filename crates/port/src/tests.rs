@@ -132,6 +132,12 @@ fn all_files_that_a_root_needs_are_translated_once() {
 #[test]
 fn places_without_a_translation_are_reported_and_end_the_run() {
     for (source, construct) in [
+        ("Array.prototype.last = function () {};", "a change of Array.prototype"),
+        ("Object.assign(String.prototype, {});", "a change of String.prototype"),
+        (
+            "class A { static only = new A(); }",
+            "a static field that uses its class",
+        ),
         ("require('missing');", "the module missing"),
         ("require('fs').noSuchFunction();", "fs.noSuchFunction"),
         ("require('fs').exists('a', 'b');", "argument 2 of fs.exists"),

@@ -11,6 +11,14 @@ use crate::syntax::{Class, Expr, ExprKind, Key, Member, MemberKind};
 impl<'a> Emitter<'a> {
     /// `class A extends B { … }`
     pub(super) fn class(&mut self, class: &'a Class) -> rhai::Expr {
+        if self.is_used_by_static_field(class) {
+            return self.unsupported(
+                class.span,
+                "a static field that uses its class",
+                "assign it after the class",
+            );
+        }
+
         let name = rhai::Expr::string(class.name.as_ref().map_or("", |name| &name.text));
         let parent = class.parent.as_deref().map(|parent| self.class_value(parent));
 
@@ -21,6 +29,21 @@ impl<'a> Emitter<'a> {
 
         let args: Items = [name].into_iter().chain(parent).chain([body]).collect();
         self.with_origin(class.span, false, js("class", args))
+    }
+
+    /// Returns whether a static field needs the class, which here exists only after all of them have been evaluated.
+    fn is_used_by_static_field(&self, class: &Class) -> bool {
+        let id = class
+            .name
+            .as_ref()
+            .and_then(|name| self.scopes.binding_at(name.span.start));
+        let references = id.iter().flat_map(|id| &self.scopes.bindings[*id].references);
+        let names = references.map(|usage| (usage.function, usage.at));
+
+        let mut uses = names.chain(self.scopes.this_uses.iter().copied());
+        uses.any(|(function, at)| {
+            function == self.at.function && class.members.iter().any(|member| member.span.contains(at))
+        })
     }
 
     fn class_member(&mut self, member: &'a Member) -> (Option<String>, rhai::Expr) {

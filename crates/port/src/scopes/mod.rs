@@ -161,6 +161,8 @@ pub(crate) struct Scopes<'a> {
     pub(crate) blocks: HashSet<Span>,
     /// The blocks of `try` that have a `catch`.
     pub(crate) tried: Vec<Span>,
+    /// The function and the offset of each `this` and `super`.
+    pub(crate) this_uses: Vec<(FunctionId, usize)>,
     /// The operands of `throw`.
     pub(crate) thrown: Vec<&'a Expr>,
     /// The statements of the file itself.

@@ -491,7 +491,10 @@ impl<'a> Walker<'a> {
                 }
                 self.reference(name, expr.span.start, Some(expr));
             }
-            ExprKind::This | ExprKind::Super => self.this(),
+            ExprKind::This | ExprKind::Super => {
+                self.scopes.this_uses.push((self.function, expr.span.start));
+                self.this();
+            }
             ExprKind::Template(parts) => {
                 for part in parts {
                     if let Part::Value(value) = part {
