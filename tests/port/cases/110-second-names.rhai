@@ -76,3 +76,11 @@ for value in js::list([js::parse("{\"a\": 1}"), js::set(["set"]), "text", #{ for
         js::print_line(error.name);
     }
 }
+try {
+    for shards in ({ let value2 = plan.load; js::apply(js::property(value2, "values"), value2, []) }) {
+        js::print_line(shards);
+    }
+} catch (error) {
+    let error = js::caught(error);
+    js::print_line(error.name);
+}

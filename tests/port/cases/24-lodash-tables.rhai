@@ -18,12 +18,12 @@ print(sorted.map(|s| js::add(s.size, s.collection)).join(" "));
 js::print_line(js::sort_by(shards, |s| js::negate(s.size))[0].leader, shards[0].leader);
 
 const byLeader = js::group_by(shards, "leader");
-js::each(js::sort_by(js::keys_of(byLeader)), |leader| {
+for leader in js::sort_by(js::keys_of(byLeader)) {
     let own = byLeader[leader];
     print(
         leader + ": " + js::text(js::property(own, "length")) + " shards, " + js::text(js::sum_by(own, "size")) + " MB"
     );
-});
+}
 js::print_line(js::count_by(shards, "collection"));
 
 let sizes = js::map_values(js::group_by(shards, "collection"), |list| js::sum(js::map(list, "size")));

@@ -46,7 +46,7 @@ exports.run = |extra, args| {
 
     let table = js::construct(Table, "Servers");
     table.setHeading("ID", "Short Name", "Status", "Leads", "Follows");
-    js::each(js::sort_by(js::keys_of(info.servers)), |id| {
+    for id in js::sort_by(js::keys_of(info.servers)) {
         let server = info.servers[id];
         let status = js::property(server, "status");
         if js::has(dump.arango.Target.FailedServers, id) {
@@ -56,7 +56,6 @@ exports.run = |extra, args| {
         }
         if !js::truthy(js::property(info.primaries, id)) {
             table.addRow(id, js::property(server, "shortName"), status);
-            ()
         } else {
             table.addRow([
                 id,
@@ -65,9 +64,8 @@ exports.run = |extra, args| {
                 js::or(leads[id], 0),
                 js::or(follows[id], 0),
             ]);
-            ()
         }
-    });
+    }
 
     print();
     js::print_line(table.toString());

@@ -59,15 +59,13 @@ extractJobs(info, helper::readDump());
 if js::keys(info.perDatabase).length > 0 {
     let table = js::construct(Table, "Jobs per database");
     table.setHeading("Database", "State", "Jobs");
-    js::each(js::sort_by(js::keys_of(info.perDatabase)), |name| {
+    for name in js::sort_by(js::keys_of(info.perDatabase)) {
         let states = info.perDatabase[name];
         table.addRow(name);
-        js::each(js::sort_by(js::keys_of(states)), |state| {
+        for state in js::sort_by(js::keys_of(states)) {
             table.addRow("", state, js::property(states[state], "length"));
-            ()
-        });
-        ()
-    });
+        }
+    }
     js::print_line(table.toString());
 }
 

@@ -42,11 +42,17 @@ fn baseSuite(open) {
             js::handle(store).set("count", 5);
             js::assert_equal("users", js::handle(store).get("name"));
             js::assert_equal(5, js::handle(store).get("count"));
-            js::assert_equal(["count", "name"], js::handle(store).keys());
+            js::assert_equal(
+                ["count", "name"],
+                { let value = js::handle(store); js::apply(js::property(value, "keys"), value, []) }
+            );
         },
 
         testStartsAnew: || {
-            js::assert_equal(["name"], js::handle(store).keys());
+            js::assert_equal(
+                ["name"],
+                { let value = js::handle(store); js::apply(js::property(value, "keys"), value, []) }
+            );
         },
     })
 }
