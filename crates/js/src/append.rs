@@ -12,7 +12,7 @@ use crate::coercion::to_string;
 use crate::modules::ArangoshModule;
 use crate::object::JsObject;
 use crate::operators::{add, to_summand};
-use crate::{Call, Result, error, function_object, properties};
+use crate::{Call, Result, error, function_object, private_members, properties};
 
 /// The result of `+`. All conversions have been done, so finishing it runs no script and cannot fail.
 #[derive(Clone)]
@@ -79,10 +79,11 @@ fn stores_string(object: &JsObject, key: &Dynamic) -> bool {
         Some(index) => object
             .element(index)
             .or_else(|| object.own_property(&index.to_string())),
-        None => key
-            .as_immutable_string_ref()
-            .ok()
-            .and_then(|name| object.own_property(&name)),
+        None => key.as_immutable_string_ref().ok().and_then(|name| {
+            object
+                .own_property(&name)
+                .or_else(|| private_members::stored(object, &name))
+        }),
     };
     stored.is_some_and(|value| value.is_string()) && ArangoshModule::of(object).is_none()
 }

@@ -82,6 +82,10 @@ impl Class {
             ..Content::default()
         });
         for (key, value) in statics.into_entries() {
+            // Methods and accessors are not enumerable.
+            if is_function(&value) || value.is::<Accessor>() {
+                class.with(|content| content.hidden.insert(key.clone()));
+            }
             add_member(&class, key, value);
         }
         prototype.insert_hidden("constructor", class.clone().into());

@@ -75,6 +75,7 @@ impl<'a> Emitter<'a> {
         }
 
         let place = self.place(read, Some(sum))?;
+        self.check_assignable(read);
         let old = if std::ptr::eq(read, first) {
             self.old_value(read, &place, sum)
         } else {

@@ -249,7 +249,7 @@ impl<'a> Emitter<'a> {
     }
 
     /// Adds a `throw` if the target is a variable that cannot be assigned to.
-    fn check_assignable(&mut self, target: &Expr) {
+    pub(super) fn check_assignable(&mut self, target: &Expr) {
         if let Some(throw) = target.name().and_then(|_| self.assignment_error(target.span.start)) {
             self.push(throw);
         }

@@ -38,12 +38,22 @@ impl<'a> Emitter<'a> {
             .as_ref()
             .and_then(|name| self.scopes.binding_at(name.span.start));
         let references = id.iter().flat_map(|id| &self.scopes.bindings[*id].references);
-        let names = references.map(|usage| (usage.function, usage.at));
+        let names = references
+            .filter(|usage| usage.function == self.at.function)
+            .map(|usage| usage.at);
 
-        let mut uses = names.chain(self.scopes.this_uses.iter().copied());
-        uses.any(|(function, at)| {
-            function == self.at.function && class.members.iter().any(|member| member.span.contains(at))
-        })
+        // An arrow function in a static field has the class as its `this`, too.
+        let this_uses = self.scopes.this_uses.iter().filter(|(inner, _)| {
+            let mut functions = self.scopes.functions_between(*inner, self.at.function);
+            functions.all(|id| {
+                self.scopes.functions[id]
+                    .function
+                    .is_some_and(|function| function.arrow)
+            })
+        });
+
+        let mut offsets = names.chain(this_uses.map(|(_, at)| *at));
+        offsets.any(|at| class.members.iter().any(|member| member.span.contains(at)))
     }
 
     fn class_member(&mut self, member: &'a Member) -> (Option<String>, rhai::Expr) {
