@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use agencysh_agency::vpack::{self, VpackError};
+use agencysh_agency::vpack::{self, VpackError, VpackProblem};
 use agencysh_agency::{Value, json};
 use serde_json::Value as Json;
 
@@ -13,6 +13,9 @@ use crate::http::{HttpError, Response};
 
 const JSON: &str = "application/json";
 const VELOCYPACK: &str = "application/x-velocypack";
+
+/// The VelocyPack for "no value", with which ArangoDB answers `POST /_admin/log`.
+const VELOCYPACK_NONE: [u8; 1] = [0];
 
 /// Body of a request.
 #[derive(Debug, Clone, Default)]
@@ -149,8 +152,17 @@ impl ServerResponse {
                 let parsed = parsed.map_err(|error| invalid(format!("{error} in {}", excerpt(&bytes))))?;
                 (text(bytes), Some(parsed.into()))
             }
+            VELOCYPACK if bytes == VELOCYPACK_NONE => (ResponseContent::Empty, None),
             VELOCYPACK => match vpack::decode_lenient(&bytes) {
                 Err(VpackError::TooManyValues) => return Err(too_many().into()),
+                // A dump or the write-ahead log is a sequence of values, and may have ArangoDB's own types.
+                Err(
+                    VpackError::Trailing { .. }
+                    | VpackError::Invalid {
+                        problem: VpackProblem::NoJsonForm,
+                        ..
+                    },
+                ) => (ResponseContent::Bytes(bytes), None),
                 Err(error) => return Err(invalid(error.to_string())),
                 Ok(decoded) => (ResponseContent::Bytes(bytes), Some(decoded)),
             },
