@@ -413,7 +413,7 @@ impl HostBuilder {
             interpreter.engine.register_static_module(name, module);
         }
 
-        let interpreter = Arc::new(interpreter);
+        let interpreter = interpreter.into_shared();
         let services = HostTestServices::new(&builder, &interpreter);
         context.extension::<TestRegistry>().set_services(Box::new(services));
 

@@ -7,6 +7,7 @@ use crate::buffer::from_byte;
 use crate::characters::{Characters, char_count};
 use crate::coercion::{primitive_to_string, to_string, truthy, type_of};
 use crate::convert::{from_len, to_js, to_object};
+use crate::cursor::JsCursor;
 use crate::entries::live_pairs;
 use crate::function::{call, get_property};
 use crate::iteratee::Iteratee;
@@ -63,6 +64,10 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
         return Ok(elements);
     }
 
+    if let Some(cursor) = JsCursor::of(value) {
+        return cursor.rows(ctx, usize::MAX);
+    }
+
     let length = match &object {
         Some(object) => properties::to_index(&get_property(ctx, object, "length")?),
         None => None,
@@ -89,6 +94,12 @@ pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
         let is_map = object.class_name() == "Map";
         let element = move |[key, value]: [Dynamic; 2]| if is_map { new_array(vec![key, value]) } else { key };
         return Box::new(live_pairs(object).map(element).map(Ok));
+    }
+
+    if let Some(cursor) = JsCursor::of(value) {
+        // Rhai ignores errors in a loop with an empty body, so the first error has to end the iteration.
+        let mut has_failed = false;
+        return Box::new(cursor.take_while(move |row| !std::mem::replace(&mut has_failed, row.is_err())));
     }
 
     let message = if is_null(value) {

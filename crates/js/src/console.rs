@@ -5,33 +5,26 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_macros::natives;
 use agencysh_runtime::log::{GENERAL_TOPIC, LogLevel, LogLevels, log};
-use agencysh_runtime::printing::format_printed;
 use agencysh_runtime::{OutputSink, lock};
 use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::{to_number, to_string, truthy};
-use crate::convert::{printable, to_js};
 use crate::number::{number_to_string, parse_float, parse_int};
+use crate::printing::{PrintStyle, printed};
 use crate::{Call, Optional, Rest, Result, date, error, json, run_of};
 
-/// A value as `print` shows it.
-fn printed(ctx: &Call, value: &Dynamic) -> Result<String> {
-    let text = format_printed(&*run_of(ctx)?, &[&mut printable(to_js(value.clone()))]);
-    text.map_err(|problem| problem.into_engine_error(ctx.call_position()))
-}
-
-fn words(ctx: &Call, values: &[Dynamic]) -> Result<Vec<String>> {
-    values.iter().map(|value| printed(ctx, value)).collect()
+fn words(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<Vec<String>> {
+    values.iter().map(|value| printed(ctx, value, style)).collect()
 }
 
 /// Formats a value for a placeholder such as `%d`. Returns `None` if `letter` is not a known placeholder.
 fn placeholder(ctx: &Call, letter: char, value: &Dynamic) -> Result<Option<String>> {
     Ok(Some(match letter {
-        's' | 'o' | 'O' => printed(ctx, value)?,
+        's' | 'o' | 'O' => printed(ctx, value, PrintStyle::Console)?,
         'd' => number_to_string(to_number(ctx, value)?),
         'i' => number_to_string(parse_int(&to_string(ctx, value)?, 0.0)),
         'f' => number_to_string(parse_float(&to_string(ctx, value)?)),
-        'j' => printed(ctx, &json::stringify(ctx, value, &Dynamic::UNIT, Dynamic::UNIT)?)?,
+        'j' => to_string(ctx, &json::stringify(ctx, value, &Dynamic::UNIT, Dynamic::UNIT)?)?.into(),
         _ => return Ok(None),
     }))
 }
@@ -40,7 +33,7 @@ fn placeholder(ctx: &Call, letter: char, value: &Dynamic) -> Result<Option<Strin
 fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
     let (template, mut values) = match values {
         [template, values @ ..] if template.is_string() && !values.is_empty() => (to_string(ctx, template)?, values),
-        _ => return Ok(words(ctx, values)?.join(" ")),
+        _ => return Ok(words(ctx, values, PrintStyle::Console)?.join(" ")),
     };
 
     let mut line = String::new();
@@ -60,7 +53,9 @@ fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
         }
     }
 
-    Ok([vec![line], words(ctx, values)?].concat().join(" "))
+    Ok([vec![line], words(ctx, values, PrintStyle::Console)?]
+        .concat()
+        .join(" "))
 }
 
 fn write_line(ctx: &Call, line: &str) -> Result<()> {
@@ -95,13 +90,15 @@ pub mod natives {
     ///
     /// `js::print_line(value…: any) -> ()`
     ///
+    /// An object with a method `_PRINT(context)` is shown as the text that this appends to `context.output`, and one
+    /// with a `toString` of its own as the result of that.
     /// arangosh equivalent: `print(value)`.
     ///
     /// ```rhai
     /// assert::equal(term::capture(|| js::print_line(4.0, "a", (), js::NULL)), "4 a undefined null\n");
     /// ```
     fn print_line(ctx: &Call, values: Rest) -> Result<()> {
-        write_line(ctx, &words(ctx, &values.0)?.join(" "))
+        write_line(ctx, &words(ctx, &values.0, PrintStyle::Print)?.join(" "))
     }
 
     /// Prints values on one line; the first one can have placeholders for the others.

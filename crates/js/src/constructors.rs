@@ -8,6 +8,7 @@ use rhai::{Array, Dynamic, ImmutableString, Map};
 
 use crate::coercion::{to_number, to_string};
 use crate::convert::{from_len, to_js};
+use crate::cursor::JsCursor;
 use crate::function::call;
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, Properties, define, new_array, new_object};
@@ -85,7 +86,8 @@ pub mod natives {
     ///
     /// `js::list(elements?: any) -> List`
     ///
-    /// `elements` is an iterable value: an array, a list, a string, a `Set`, a `Map`, or an object with `length`.
+    /// `elements` is an iterable value: an array, a list, a string, a `Set`, a `Map`, a cursor, or an object with
+    /// `length`.
     /// Errors: `TypeError` for other values.
     /// arangosh equivalent: `[ … ]`.
     ///
@@ -117,6 +119,7 @@ pub mod natives {
     fn list_from(ctx: &Call, elements: Dynamic, callback: Optional) -> Result {
         let source = to_js(elements);
         let is_iterable = JsObject::of(&source).is_some_and(|object| matches!(object.class_name(), "Set" | "Map"))
+            || JsCursor::of(&source).is_some()
             || !collection::member(ctx, &source, &"length".into())?.is_unit();
         // `iterate` throws the `TypeError` for `null` and `undefined`
         let elements = if is_iterable || is_nil(&source) {
@@ -162,8 +165,9 @@ pub mod natives {
 
     /// Returns the elements of a string, `Set` or `Map` as a list; a list is returned unchanged.
     ///
-    /// `js::iterate(value: any) -> List`
+    /// `js::iterate(value: any, count?: integer) -> any`
     ///
+    /// For a cursor, the result is a list of its next `count` rows, or without `count` the cursor itself.
     /// A `for` loop over the result also gets the elements that are added to the value meanwhile.
     /// Errors: `TypeError` for other values.
     /// arangosh equivalent: `for (element of value)`, `[a, b] = value`.
@@ -172,8 +176,29 @@ pub mod natives {
     /// assert::equal(js::iterate("ab"), ["a", "b"]);
     /// assert::equal(js::iterate(js::map_of([["a", 1]]))[0][1], 1);
     /// ```
-    fn iterate(ctx: &Call, value: Dynamic) -> Result {
-        collection::iterable(ctx, value)
+    fn iterate(ctx: &Call, value: Dynamic, count: Optional) -> Result {
+        match (JsCursor::of(&value), count.as_ref().and_then(properties::to_index)) {
+            (Some(cursor), Some(count)) => cursor.rows(ctx, count).map(new_array),
+            (Some(_), None) => Ok(value),
+            (None, _) => collection::iterable(ctx, value),
+        }
+    }
+
+    /// Makes an object with the methods `hasNext` and `next` iterable, and returns it.
+    ///
+    /// `js::cursor(object: Object) -> Object`
+    ///
+    /// A `for` loop reads one row in each round, so the cursor keeps the other rows after a `break`.
+    /// Errors: `TypeError` if `object` is not an object.
+    ///
+    /// ```rhai
+    /// let queue = js::object(#{ jobs: [1, 2], hasNext: || this.jobs.length > 0, next: || this.jobs.shift() });
+    /// assert::equal(js::list(js::cursor(queue)), [1, 2]);
+    /// ```
+    fn cursor(ctx: &Call, object: Dynamic) -> Result {
+        let object = collection::target_object(ctx, &object)?;
+        JsCursor::attach(ctx, &object)?;
+        Ok(object.into())
     }
 
     /// Creates a list of the elements of several iterable values.

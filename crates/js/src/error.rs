@@ -18,6 +18,9 @@ use crate::{Call, Optional, Result, collection, function_object, run_of};
 /// Maximum number of frames in the `stack` of an error.
 const MAX_STACK_FRAMES: usize = 32;
 
+/// The property by which scripts recognize an `ArangoError`.
+const IS_ARANGO_ERROR: &str = "isArangoError";
+
 /// The kind of the error at a place without a translation.
 pub(crate) const UNSUPPORTED: &str = "port.unsupported";
 
@@ -83,8 +86,18 @@ pub(crate) fn initialize_arango_error(ctx: &Call, error: &JsObject, options: &Dy
     let internal_error = Dynamic::from_int(ErrorCode::Internal.into());
     error.insert("errorNum", option_or(ctx, options, "errorNum", internal_error)?);
     error.insert("errorMessage", message.into());
-    error.insert("code", option_or(ctx, options, "code", Dynamic::from_int(500))?);
+    error.insert("code", option_or(ctx, options, "code", Dynamic::UNIT)?);
+
+    error.insert_hidden(IS_ARANGO_ERROR, true.into());
+    if coercion::truthy(&option_or(ctx, options, "error", Dynamic::UNIT)?) {
+        error.insert("original", to_js(options.clone()));
+    }
     Ok(())
+}
+
+/// Returns whether an object is an `ArangoError`.
+pub(crate) fn is_arango_error(object: &JsObject) -> bool {
+    object.class_name() == "Error" && object.property(IS_ARANGO_ERROR).is_some()
 }
 
 /// An error that scripts can catch.
@@ -178,7 +191,7 @@ pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
         map.insert(key.into(), properties.remove(key).unwrap_or_default());
     }
 
-    for redundant in ["errorMessage", "stack", "error"] {
+    for redundant in ["errorMessage", "stack", "error", "original"] {
         properties.remove(redundant);
     }
     map.insert("context".into(), properties.into());
@@ -214,7 +227,8 @@ pub mod natives {
     ///
     /// `js::arango_error(options?: any) -> Error`
     ///
-    /// Options: `errorNum`, `errorMessage`, `code` (the HTTP status).
+    /// Options: `errorNum`, `errorMessage`, `code` (the HTTP status). If `error` is true, as in the response of a
+    /// server, the error keeps all options in its member `original`.
     /// arangosh equivalent: `new ArangoError(options)`.
     ///
     /// ```rhai
@@ -312,6 +326,9 @@ pub mod natives {
         if let Some(number) = present("error_num") {
             converted.insert("errorNum", number);
             converted.insert("errorMessage", message.into());
+        }
+        if name.as_deref() == Some("ArangoError") {
+            converted.insert_hidden(IS_ARANGO_ERROR, true.into());
         }
         for key in ["code", "kind", "context"] {
             if let Some(value) = present(key) {

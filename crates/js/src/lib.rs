@@ -16,6 +16,8 @@
 //! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
 //! * `append`: `+=` that extends a string in place
 //! * `inspection`: an object as the REPL sees it
+//! * `cursor`: iteration over the result of a query
+//! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
 //! * all other modules: functions of the namespace
 //!
 //! Start with `object`. The modules call each other as JavaScript's operations do: a conversion calls `toString`, which
@@ -37,6 +39,7 @@ mod collection;
 pub mod console;
 pub mod constructors;
 mod convert;
+mod cursor;
 pub mod date;
 mod deep;
 mod entries;
@@ -64,6 +67,7 @@ mod ordered_map;
 mod path;
 pub mod predicates;
 mod primitive_members;
+mod printing;
 pub mod private_members;
 mod properties;
 mod prototypes;

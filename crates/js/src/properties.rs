@@ -243,6 +243,11 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
         return Ok(());
     }
 
+    // Scripts fill in an empty `ArangoError`, whose `message` follows its `errorMessage`.
+    if name == "errorMessage" && error::is_arango_error(object) {
+        object.insert("message", value.clone());
+    }
+
     set_property(ctx, object, name, value)?;
     check_size(ctx, object)
 }

@@ -53,9 +53,18 @@ pub struct OutputStyle {
 
 /// Formats the arguments of `print`: strings as they are, other values as `term::compact` or `term::pretty` do.
 pub fn format_printed(run: &Run, values: &[&mut Dynamic]) -> Result<String> {
+    format_printed_with(run, values, &|_, _| None)
+}
+
+/// Gets a value and its depth, and returns the text to print in its place, or `None` for the usual form.
+pub type CustomFormat<'a> = &'a dyn Fn(&Dynamic, usize) -> Option<ImmutableString>;
+
+/// Like [`format_printed`], but asks `custom` first for each value and each of its parts.
+pub fn format_printed_with(run: &Run, values: &[&mut Dynamic], custom: CustomFormat<'_>) -> Result<String> {
     let over_lines = lock(&run.extension::<OutputStyle>().pretty).unwrap_or(run.pretty);
     let printer = Printer {
         max_string_chars: Some(MAX_STRING_CHARS),
+        custom: Some(custom),
         ..Printer::of_run(run, over_lines)
     };
     let words = values.iter().map(|value| match value.read_lock::<ImmutableString>() {
@@ -73,6 +82,7 @@ struct Printer<'d> {
     /// Indentation per level; `None` prints one line.
     indent: Option<&'static str>,
     max_string_chars: Option<usize>,
+    custom: Option<CustomFormat<'d>>,
     /// Checked while printing, since values can be very large.
     control: Option<&'d RunControl>,
     /// The handles that enclose the value being written, to detect cycles.
@@ -104,6 +114,8 @@ impl<'d> Printer<'d> {
     fn write(&self, value: &Dynamic, depth: usize, out: &mut String) {
         if depth > MAX_DEPTH {
             out.push_str("...");
+        } else if let Some(text) = self.custom.and_then(|custom| custom(value, depth)) {
+            out.push_str(&text);
         } else if value.is_unit() {
             out.push_str("null");
         } else if let Some(text) = value.read_lock::<ImmutableString>() {

@@ -4,7 +4,7 @@ let id = server.id;
 let status = server.status;
 let address = server.endpoint;
 let shortName = server.shortName ?? "none";
-let list2 = js::iterate(server.shards);
+let list2 = js::list(js::iterate(server.shards));
 let firstShard = list2[0];
 let otherShards = list2.slice(1);
 js::print_line(id, status, address, shortName);
@@ -42,7 +42,7 @@ fn place(options, entry) {
     let parts = options.position ?? js::object(#{ row: 0, column: 0 });
     let row = parts.row;
     let column = parts.column;
-    let list = js::iterate(entry);
+    let list = js::iterate(entry, 2);
     let a = list[0];
     let b = list[1] ?? "b";
     js::list([id, row, column, a, b]).join()
@@ -68,7 +68,7 @@ js::print_line(
     js::entries(counts)
         .map(
             |entry| {
-                let list = js::iterate(entry);
+                let list = js::iterate(entry, 2);
                 let name = list[0];
                 let count = list[1];
                 name.toUpperCase() + js::text(count)

@@ -45,7 +45,7 @@ js::print_line(shards);
 let words = ["Plan", "Current"];
 let any = js::regex(`^/(${words.join("|")})/`, "i");
 print(any.test("/plan/x"), any.test("/Target/x"), any.test("x/Plan/"));
-let list = js::iterate(js::regex(#"(\d+)-(\d+)"#).exec(line));
+let list = js::iterate(js::regex(#"(\d+)-(\d+)"#).exec(line), 3);
 let year = list[1];
 let month = list[2];
 js::print_line(year, month);

@@ -54,7 +54,7 @@ let matrix = js::list(["A", "B", "C"])
                         + js::values(c.shards)
                             .filter(
                                 |entry| {
-                                    let list = js::iterate(entry);
+                                    let list = js::iterate(entry, 2);
                                     let l = list[0];
                                     let f = list[1];
                                     l == from && f == to

@@ -26,7 +26,7 @@ let endpoints = js::map_of();
 endpoints.set("PRMR-2", "tcp://b").set("PRMR-1", "tcp://a");
 js::print_line(endpoints.size, endpoints.get("PRMR-1"), endpoints.get("PRMR-9") == ());
 for endpoint2 in endpoints {
-    let list2 = js::iterate(endpoint2);
+    let list2 = js::iterate(endpoint2, 2);
     let id = list2[0];
     let endpoint = list2[1];
     print(`${js::text(id)} at ${js::text(endpoint)}`);
@@ -46,7 +46,7 @@ js::print_line(byPort.get(8529).name);
 // lists by role
 const byRole = js::map_of();
 for entry in js::list([["agent", 1], ["dbserver", 2], ["agent", 3]]) {
-    let list2 = js::iterate(entry);
+    let list2 = js::iterate(entry, 2);
     let role = list2[0];
     let id = list2[1];
     if !byRole.has(role) {

@@ -42,7 +42,7 @@ fn age(seconds) {
     let units = js::list([["d", 86400], ["h", 3600], ["min", 60], ["s", 1]]);
     let text = [];
     for unit2 in units {
-        let list = js::iterate(unit2);
+        let list = js::iterate(unit2, 2);
         let unit = list[0];
         let size = list[1];
         let n = js::floor(js::div(seconds, size));

@@ -86,6 +86,6 @@ const cluster = js::object(#{ members: [], name: "one" });
 for id in ["a", "b"] {
     cluster.members.push(#{ cluster: cluster, id: id });
 }
-let member = js::iterate(cluster.members)[1];
+let member = js::iterate(cluster.members, 2)[1];
 member.cluster.name = "two";
 js::print_line(cluster.name, member.cluster.members[0].id, js::identical(member.cluster.members[1], member));

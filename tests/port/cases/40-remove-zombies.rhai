@@ -14,7 +14,7 @@ fn lookUp(path) {
 
 fn httpWrapper(method, url, body) {
     let results = body.map(|entry| {
-        let list = js::iterate(entry);
+        let list = js::iterate(entry, 2);
         let operations = list[0];
         let preconditions = list[1];
         let object = preconditions;

@@ -24,7 +24,7 @@ fn parse(line) {
     if m == js::NULL {
         return js::NULL;
     }
-    let list = js::iterate(m);
+    let list = js::iterate(m, 6);
     let time = list[1];
     let pid = list[2];
     let level = list[3];

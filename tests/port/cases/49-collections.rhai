@@ -48,7 +48,7 @@ fn test_distribution() {
     let shards = arango::GET(`/_api/collection/${global::cn}/shards?details=true`).shards;
     js::assert_equal(4, js::keys(shards).length);
     for shard in js::keys(shards) {
-        let list = js::iterate(shards[shard]);
+        let list = js::list(js::iterate(shards[shard]));
         let leader = list[0];
         let followers = list.slice(1);
         js::assert_equal(1, followers.length);

@@ -18,7 +18,7 @@ let pairs = js::list([
     [js::mul(data.half, 2), 1], [data.list, data.list], [data.list, [3]],
 ]);
 for pair in pairs {
-    let list = js::iterate(pair);
+    let list = js::iterate(pair, 2);
     let a = list[0];
     let b = list[1];
     print(order(a, b), equality(a, b));

@@ -107,7 +107,12 @@ impl<'a> Emitter<'a> {
                 self.destructure_object(entries, rest.as_deref(), &object, mode);
             }
             Pattern::Array { items, rest } => {
-                let list = self.holder(pattern, "list", js("iterate", [from]), false);
+                // A cursor keeps the rows that the pattern does not take.
+                let elements = match rest {
+                    Some(_) => js("list", [js("iterate", [from])]),
+                    None => js("iterate", [from, rhai::Expr::position(items.len())]),
+                };
+                let list = self.holder(pattern, "list", elements, false);
                 self.destructure_list(items, rest.as_deref(), &list, mode);
             }
         }

@@ -1,6 +1,6 @@
 //! Compiles scripts.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 
 use rhai::{AST, ASTFlags, Engine, EvalAltResult, Expr, ParseError, Scope, Stmt};
 
@@ -27,6 +27,10 @@ pub struct Interpreter {
     pub resolver: Arc<Resolver>,
 }
 
+/// Leads from a context back to the interpreter that owns it.
+#[derive(Default)]
+struct ContextOwner(OnceLock<Weak<Interpreter>>);
+
 impl Interpreter {
     /// Creates the engine for the runs of `context`. The caller registers the built-in functions with it.
     pub fn new(context: Arc<NativeContext>, search: ModuleSearch) -> Self {
@@ -43,6 +47,19 @@ impl Interpreter {
             repl_input,
             resolver,
         }
+    }
+
+    /// Shares the finished interpreter, so that [`Self::of`] finds it.
+    pub fn into_shared(self) -> Arc<Self> {
+        let shared = Arc::new(self);
+        let owner = shared.context.extension::<ContextOwner>();
+        owner.0.get_or_init(|| Arc::downgrade(&shared));
+        shared
+    }
+
+    /// The interpreter of a context, for code to which Rhai passes no engine, such as the iterator of a `for` loop.
+    pub fn of(context: &NativeContext) -> Weak<Self> {
+        context.extension::<ContextOwner>().0.get().cloned().unwrap_or_default()
     }
 
     /// Compiles a script and stores its source and functions for error reports.
