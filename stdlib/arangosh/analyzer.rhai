@@ -24,3 +24,8 @@ fn properties() { this._data.properties }
 ///
 /// `analyzer.features() -> List`
 fn features() { this._data.features }
+
+/// Appends the text that `print` shows to `context.output`.
+///
+/// `analyzer._PRINT(context: Object) -> ()`
+fn _PRINT(context) { context.output += `[ArangoAnalyzer "${this._data.name}" (type ${this._data.type})]`; }

@@ -231,3 +231,11 @@ fn forceJson(on) { arango::set_force_json(js::truthy(on)); }
 ///
 /// `arango::compressTransfer(on: boolean) -> ()`
 fn compressTransfer(on) { arango::set_compress(js::truthy(on)); }
+
+/// Returns the text that `print` shows, which ends with `,connected]` if the server responds.
+///
+/// `arango::toString() -> string`
+fn toString() {
+    let state = if isConnected() { `${getVersion()},connected` } else { "unconnected" };
+    `[object ArangoConnection:${getEndpoint()},${state}]`
+}

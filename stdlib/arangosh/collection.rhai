@@ -12,6 +12,7 @@
 //! ```
 
 import "arangosh/support/api" as api;
+import "arangosh/support/data_sources" as data_sources;
 import "arangosh/support/documents" as documents;
 import "arangosh/support/queries" as queries;
 import "arangosh/support/values" as values;
@@ -59,14 +60,6 @@ fn type() { this._type ?? send(this, "GET", "", #{}).type }
 ///
 /// `collection.status() -> integer`
 fn status() { this._status ?? send(this, "GET", "", #{}).status }
-
-/// Describes the collection.
-///
-/// `collection.toString() -> string`
-fn toString() {
-    let kind = if this._type == global::EDGE_TYPE { "edge" } else { "document" };
-    `[ArangoCollection ${this._id}, "${this._name}" (type ${kind}, status loaded)]`
-}
 
 /// Returns the properties, after applying any `changes`.
 ///
@@ -138,7 +131,7 @@ fn truncate(options) {
 /// `collection.rename(name: string) -> ()`
 fn rename(name) {
     send(this, "PUT", "/rename", #{ fields: #{ name: name } });
-    this._name = name;
+    data_sources::rename("collection", this, name);
 }
 
 /// Asks the server to load the collection.
@@ -167,6 +160,7 @@ fn compact() { send(this, "PUT", "/compact", #{}); () }
 fn drop(options) {
     let query = js::pick(options_or(options, #{ isSystem: options }), ["isSystem"]);
     send(this, "DELETE", "", #{ query: query, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] });
+    data_sources::forget("collection", this);
     this._status = global::STATUS_DELETED;
 }
 
@@ -227,6 +221,7 @@ fn exists(selector, options) {
 ///
 /// In place of `options`, the older arguments `overwrite, waitForSync` are accepted.
 fn replace(selector, data, options, waitForSync) {
+    check_last_argument(options, waitForSync);
     let options = options_or(options, #{ overwrite: options, waitForSync: waitForSync });
     documents::change(this, "PUT", selector, data, options)
 }
@@ -237,6 +232,7 @@ fn replace(selector, data, options, waitForSync) {
 ///
 /// In place of `options`, the older arguments `overwrite, keepNull, waitForSync` are accepted.
 fn update(selector, patch, options, keepNull, waitForSync) {
+    check_last_argument(options, keepNull);
     let options = options_or(options, #{ overwrite: options, keepNull: keepNull, waitForSync: waitForSync });
     documents::change(this, "PATCH", selector, patch, options)
 }
@@ -247,6 +243,7 @@ fn update(selector, patch, options, keepNull, waitForSync) {
 ///
 /// In place of `options`, the older arguments `overwrite, waitForSync` are accepted.
 fn remove(selector, options, waitForSync) {
+    check_last_argument(options, waitForSync);
     let options = options_or(options, #{ overwrite: options, waitForSync: waitForSync });
     documents::change(this, "DELETE", selector, (), options)
 }
@@ -321,7 +318,14 @@ fn outEdges(vertices) { edges_of(this, vertices, "out") }
 /// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
 ///
 /// `collection.ensureIndex(description: Object) -> Object`
-fn ensureIndex(description) { api::send(this, "POST /_api/index?collection={_name}", #{ body: description }) }
+///
+/// Errors: a string, as in arangosh, if `description` is not an object.
+fn ensureIndex(description) {
+    if js::typeof(description) != "object" || js::is_list(description) {
+        throw "an index needs a description with its type and fields";
+    }
+    api::send(this, "POST /_api/index?collection={_name}", #{ body: description })
+}
 
 /// Like `ensureIndex`, for an index on `_from` or `_to` and further fields.
 ///
@@ -397,6 +401,20 @@ fn _revisionTreeRebuild() {
 /// `collection._CollectionRevisionTreeCorrupt(count: integer, hash: integer) -> any`
 fn _CollectionRevisionTreeCorrupt(count, hash) { revision_tree(this, "PUT", #{ count: count, hash: hash }) }
 
+/// Returns `[ArangoCollection: ID]`.
+///
+/// `collection.toString() -> string`
+fn toString() { `[ArangoCollection: ${this._id}]` }
+
+/// Appends the text that `print` shows to `context.output`.
+///
+/// `collection._PRINT(context: Object) -> ()`
+fn _PRINT(context) {
+    let kind = if this._type == global::EDGE_TYPE { "edge" } else { "document" };
+    let status = if this._status == global::STATUS_DELETED { "deleted" } else { "loaded" };
+    context.output += `[ArangoCollection ${this._id}, "${this._name}" (type ${kind}, status ${status})]`;
+}
+
 private fn revision_tree(collection, method, query) {
     query.collection = collection._name;
     api::send(collection, method + " /_api/replication/revisions/tree", #{ query: query, verbatim: true })
@@ -417,10 +435,17 @@ private fn flags(arguments) { #{ query: values::members(js::map_values(js::pick_
 /// Many methods take either an object of options, or some of these as single arguments.
 private fn options_or(options, positional) { if js::is_object(options) { options } else { positional } }
 
+/// An object of options must be the last argument. arangosh throws a string otherwise.
+private fn check_last_argument(options, next) {
+    if js::is_object(options) && !js::is_undefined(next) {
+        throw "too many arguments";
+    }
+}
+
 private fn vertex_id(vertex) { if js::is_object(vertex) { vertex._id } else { vertex } }
 
 private fn matching(collection, example) {
-    api::handle("example_cursor", #{ _collection: collection, _example: example, _skip: 0 })
+    js::cursor(api::handle("example_cursor", #{ _collection: collection, _example: example, _skip: 0 }))
 }
 
 private fn first_row(collection, example, ending) {

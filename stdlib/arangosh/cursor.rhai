@@ -1,4 +1,5 @@
 //! The methods of the cursor that a query returns. It requests further batches as its rows are read.
+//! A cursor is iterable.
 //!
 //! ```rhai
 //! import "arangosh/db" as db;
@@ -13,6 +14,8 @@ export const data = ();
 export const planCacheKey = ();
 export const _cached = ();
 export const _stream = ();
+
+const PAGE_ROWS = 10;
 
 /// Returns the rows that have not been read yet.
 ///
@@ -32,7 +35,8 @@ fn toArray() {
 fn hasNext() {
     // a batch of a streaming query may be empty
     while this._position >= this.data.result.len && this.data.hasMore == true {
-        this.data = api::send(this, "POST /_api/cursor/{_id}");
+        this._printed = max((this._printed ?? 0) - this.data.result.len, 0);
+        this.data = next_batch(this);
         this._position = 0;
     }
     this._position < this.data.result.len
@@ -90,4 +94,62 @@ fn dispose() {
         this.data.hasMore = false;
         this._disposed = true;
     }
+}
+
+/// Prints the cursor as `print` does, and returns an empty string, as in arangosh.
+///
+/// `cursor.toString() -> string`
+fn toString() {
+    term::write(next_page(this));
+    ""
+}
+
+/// Appends a summary and the next ten rows that have not been printed to `context.output`. No row counts as read.
+///
+/// `cursor._PRINT(context: Object) -> ()`
+///
+/// If there are further rows, the cursor becomes the global variable `more`.
+fn _PRINT(context) { context.output += next_page(this); }
+
+private fn next_batch(cursor) { api::send(cursor, "POST /_api/cursor/{_id}") }
+
+private fn next_page(cursor) {
+    let start = max(cursor._printed ?? 0, cursor._position);
+    let end = start + global::PAGE_ROWS;
+    while cursor.data.result.len < end && cursor.data.hasMore == true {
+        // The script has yet to read the rows of the earlier batches.
+        let batch = next_batch(cursor);
+        batch.result = cursor.data.result.concat(batch.result);
+        cursor.data = batch;
+    }
+
+    let rows = cursor.data.result.slice(start, end);
+    let has_more = end < cursor.data.result.len || cursor.data.hasMore == true;
+    cursor._printed = start + rows.len;
+
+    let text = summary(cursor, has_more) + "\n";
+    if rows.len > 0 {
+        text += "\n" + term::capture(|| js::print_line(rows));
+    }
+    if has_more {
+        js::set_member(js::globals(), "more", cursor);
+        text += "\ntype 'more' to show more documents\n";
+    }
+    text + "\n"
+}
+
+private fn summary(cursor, has_more) {
+    let parts = [if cursor.data.id == () { "ArangoQueryCursor" } else { `ArangoQueryCursor ${cursor.data.id}` }];
+    if cursor.planCacheKey != () {
+        parts.push(`plan cache key: "${cursor.planCacheKey}"`);
+    }
+    parts.push(if cursor._stream { "stream: true" } else { `count: ${cursor.data.result.len}` });
+    parts += [`results cached: ${cursor._cached}`, `hasMore: ${has_more}`];
+
+    let warnings = js::plain(cursor.data.extra?.warnings) ?? [];
+    warnings.dedup(|first, second| first.code == second.code);
+    if !warnings.is_empty() {
+        parts.push("warning(s): " + warnings.map(|warning| `"${warning.code} ${warning.message}"`).join(", "));
+    }
+    `[object ${parts.join(", ")}]`
 }

@@ -10,6 +10,7 @@
 //! ```
 
 import "arangosh/support/api" as api;
+import "arangosh/support/data_sources" as data_sources;
 import "arangosh/support/documents" as documents;
 import "arangosh/support/queries" as queries;
 import "arangosh/support/requests" as requests;
@@ -30,6 +31,11 @@ const MAY_BE_MISSING = #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] };
 /// `db::_name() -> string`
 fn _name() { requests::if_connected(|| arango::database()) ?? "_system" }
 
+/// Returns `[object ArangoDatabase "NAME"]`, which is also what `print` shows.
+///
+/// `db::toString() -> string`
+fn toString() { `[object ArangoDatabase "${_name()}"]` }
+
 /// Changes the current database.
 ///
 /// `db::_useDatabase(database: string) -> boolean`
@@ -37,6 +43,9 @@ fn _name() { requests::if_connected(|| arango::database()) ?? "_system" }
 /// Errors: 1228 if it does not exist; nothing has changed then.
 fn _useDatabase(name) {
     api::send(#{ _dbName: js::text(name) }, "GET /_api/database/current");
+    if name != _name() {
+        _flushCache();
+    }
     arango::set_database(name)
 }
 
@@ -117,10 +126,10 @@ fn _getLicense() { api::send(#{}, "GET /_admin/license") }
 fn _compact() { _compact(()) }
 fn _compact(options) { api::send(#{}, "PUT /_admin/compact", #{ body: values::given_or(options, #{}) }) }
 
-/// Does nothing: no state is cached here, so later calls always see the server's current state.
+/// Makes later calls return new handles for collections and views. They see the server's current state in any case.
 ///
 /// `db::_flushCache() -> ()`
-fn _flushCache() { () }
+fn _flushCache() { data_sources::forget_all() }
 
 /// Creates a collection.
 ///
@@ -144,7 +153,7 @@ fn _create(name, properties, type, options) {
     for flag in flags.keys() {
         flags[flag] = if js::truthy(flags[flag]) { 1 } else { 0 };
     }
-    collection_handle(api::send(#{}, "POST /_api/collection", #{ query: flags, body: body }))
+    data_sources::handle_of("collection", api::send(#{}, "POST /_api/collection", #{ query: flags, body: body }))
 }
 
 /// Creates a document collection.
@@ -164,23 +173,20 @@ fn _createEdgeCollection(name, properties) { _create(name, properties, global::E
 /// `db::_collection(collection: string) -> collection`
 fn _collection(name) {
     let description = api::send(#{ name: name_of(name) }, "GET /_api/collection/{name}", global::MAY_BE_MISSING);
-    if description == () { js::NULL } else { collection_handle(description) }
+    if description == () { js::NULL } else { data_sources::handle_of("collection", description) }
 }
 
 /// Returns the collection or view `db.NAME`; undefined if there is none.
 ///
 /// `db::member(name: string) -> collection`
-fn member(name) {
-    js::defined(_collection(name))
-        ?? view_handle(api::send(#{ name: name }, "GET /_api/view/{name}", global::MAY_BE_MISSING))
-}
+fn member(name) { js::defined(_collection(name)) ?? js::defined(_view(name)) }
 
 /// Lists the collections of the current database, sorted by name.
 ///
 /// `db::_collections() -> [collection]`
 fn _collections() {
     let descriptions = api::send(#{}, "GET /_api/collection").result;
-    js::map(by_name(descriptions), |description| collection_handle(description))
+    js::map(by_name(descriptions), |description| data_sources::handle_of("collection", description))
 }
 
 /// Drops a collection, given by name, id or handle; a missing one is no error.
@@ -210,17 +216,17 @@ fn _exists(id) {
 /// Replaces the document with an id; the other arguments are those of a collection's `replace`.
 ///
 /// `db::_replace(id: any, rest: List) -> Object`
-fn _replace(id, rest) { js::apply_method(collection_of(id), "replace", js::chain([id], rest)) }
+fn _replace(id, rest) { change_document("replace", id, rest) }
 
 /// Updates the document with an id; the other arguments are those of a collection's `update`.
 ///
 /// `db::_update(id: any, rest: List) -> Object`
-fn _update(id, rest) { js::apply_method(collection_of(id), "update", js::chain([id], rest)) }
+fn _update(id, rest) { change_document("update", id, rest) }
 
 /// Removes the document with an id; the other arguments are those of a collection's `remove`.
 ///
 /// `db::_remove(id: any, rest: List) -> Object`
-fn _remove(id, rest) { js::apply_method(collection_of(id), "remove", js::chain([id], rest)) }
+fn _remove(id, rest) { change_document("remove", id, rest) }
 
 /// Describes an index, given as `NAME/ID` or as an object with such an `id`.
 ///
@@ -255,9 +261,7 @@ fn _createStatement(query, bindVars, options) { _createStatement(query) }
 fn _createStatement(query, bindVars) { _createStatement(query) }
 fn _createStatement(query) {
     let body = queries::body_of(query, (), (), ());
-    if js::is_nil(body.query) || body.query == "" {
-        throw "a statement needs the text of a query, or an object with 'query'";
-    }
+    queries::check_text(body);
 
     let statement = api::handle("statement", #{
         _query: body.query,
@@ -348,7 +352,7 @@ fn _executeTransaction(spec) {
     if js::is_function(body.action) {
         body.action = js::text(body.action);
     }
-    if !js::is_string(body.action) {
+    if !js::is_string(body.action) || body.action == "" {
         throw api::error(errors::BAD_PARAMETER, "a transaction needs an 'action'");
     }
     api::send(#{}, "POST /_api/transaction", #{ body: body }).result
@@ -360,23 +364,29 @@ fn _executeTransaction(spec) {
 fn _createView(name, type) { _createView(name, type, ()) }
 fn _createView(name, type, properties) {
     let body = js::assign(js::object(#{}), properties, #{ name: name, type: type });
-    view_handle(api::send(#{}, "POST /_api/view", #{ body: body }))
+    data_sources::handle_of("view", api::send(#{}, "POST /_api/view", #{ body: body }))
 }
 
 /// Returns the view with a name or an id; null if there is none.
 ///
 /// `db::_view(name: string) -> view`
-fn _view(name) { view_handle(api::send(#{ name: name }, "GET /_api/view/{name}", global::MAY_BE_MISSING)) ?? js::NULL }
+fn _view(name) {
+    let description = api::send(#{ name: name }, "GET /_api/view/{name}", global::MAY_BE_MISSING);
+    if description == () { js::NULL } else { data_sources::handle_of("view", description) }
+}
 
 /// Lists the views of the current database, sorted by name.
 ///
 /// `db::_views() -> [view]`
-fn _views() { js::map(by_name(api::send(#{}, "GET /_api/view").result), |description| view_handle(description)) }
+fn _views() {
+    let descriptions = api::send(#{}, "GET /_api/view").result;
+    js::map(by_name(descriptions), |description| data_sources::handle_of("view", description))
+}
 
 /// Drops a view, given by name, id or handle; a missing one is no error.
 ///
 /// `db::_dropView(view: any) -> ()`
-fn _dropView(view) { js::apply_method(view_handle(#{ name: name_of(view) }), "drop", []) }
+fn _dropView(view) { js::apply_method(api::handle("view", #{ _name: name_of(view) }), "drop", []) }
 
 /// Returns the replicated log with an id; null if there is none.
 ///
@@ -405,21 +415,24 @@ private fn name_of(source) { if js::is_object(source) { source._name } else { so
 
 private fn by_name(sources) { js::sort_by(sources, |source| source.name.to_lower()) }
 
-private fn collection_handle(description) {
-    api::handle("collection", #{
-        _id: description.id,
-        _name: description.name,
-        _status: description.status,
-        _type: description.type,
-    })
-}
-
 /// A handle for a collection that need not exist.
 private fn handle_for(collection) {
-    if js::is_object(collection) { collection } else { collection_handle(#{ name: collection }) }
+    if js::is_object(collection) {
+        return collection;
+    }
+    data_sources::find("collection", collection) ?? api::handle("collection", #{ _name: collection })
 }
 
 private fn collection_of(id) { handle_for(documents::collection_name(id)) }
+
+private fn change_document(method, id, arguments) {
+    if js::is_list(id) {
+        let is_removal = method == "remove";
+        let number = if is_removal { errors::ARANGO_DOCUMENT_HANDLE_BAD } else { errors::ARANGO_DOCUMENT_TYPE_INVALID };
+        throw api::error(number, errors::message_of(number), number);
+    }
+    js::apply_method(collection_of(id), method, js::chain([id], arguments))
+}
 
 private fn collection_of_index(index) {
     let id = js::text(if js::is_object(index) { index.id } else { index });
@@ -427,13 +440,6 @@ private fn collection_of_index(index) {
         throw api::error(errors::ARANGO_INDEX_HANDLE_BAD);
     }
     handle_for(id.split("/")[0])
-}
-
-private fn view_handle(description) {
-    if description == () {
-        return;
-    }
-    api::handle("view", #{ _id: description.id, _name: description.name, _type: description.type })
 }
 
 private fn log_handle(id) { api::handle("replicated_log", #{ _id: id }) }

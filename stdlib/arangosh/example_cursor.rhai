@@ -56,6 +56,16 @@ fn dispose() {
     }
 }
 
+/// Appends the text that `print` shows to `context.output`.
+///
+/// `example_cursor._PRINT(context: Object) -> ()`
+fn _PRINT(context) {
+    let kind = if js::is_empty(this._example) { "All" } else { "ByExample" };
+    let skip = if this._skip == 0 { "" } else { `.skip(${this._skip})` };
+    let limit = if this._limit == () { "" } else { `.limit(${this._limit})` };
+    context.output += `SimpleQuery${kind}(${this._collection._name})${skip}${limit}`;
+}
+
 private fn checked(count) {
     if !js::is_integer(count) || count < 0 {
         throw api::error(errors::BAD_PARAMETER, "limit and skip must be integers that are not negative");
@@ -65,7 +75,7 @@ private fn checked(count) {
 
 private fn narrowed(cursor, skip, limit) {
     let members = #{ _collection: cursor._collection, _example: cursor._example, _skip: skip, _limit: limit };
-    api::handle("example_cursor", members)
+    js::cursor(api::handle("example_cursor", members))
 }
 
 /// Calls a method of the underlying cursor; the first call runs the query.

@@ -96,6 +96,11 @@ fn compact() { post(this, "/compact", #{}) }
 /// `replicated_log.drop() -> ()`
 fn drop() { requests::send("DELETE", path_of(this)); }
 
+/// Returns the text that `print` shows.
+///
+/// `replicated_log.toString() -> string`
+fn toString() { `[object ArangoReplicatedLog ${this._id}]` }
+
 private fn path_of(log) { `${requests::database_path(log._dbName)}/_api/log/${values::encoded(log._id)}` }
 
 private fn get(log, path, query) { requests::send("GET", path_of(log) + path + values::query(query)).result }

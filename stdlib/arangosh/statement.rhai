@@ -124,3 +124,8 @@ fn getOptions() { this._options }
 ///
 /// `statement.setOptions(options: Object) -> ()`
 fn setOptions(options) { this._options = options; }
+
+/// Returns the text that `print` shows.
+///
+/// `statement.toString() -> string`
+fn toString() { "[object ArangoStatement]" }

@@ -54,6 +54,11 @@ fn collection(collection) {
     js::assign(api::handle("collection", #{}), members, scope_of(this))
 }
 
+/// Appends the text that `print` shows to `context.output`.
+///
+/// `transaction._PRINT(context: Object) -> ()`
+fn _PRINT(context) { context.output += `[ArangoTransaction ${this._id}]`; }
+
 private fn scope_of(transaction) { #{ _dbName: transaction._dbName, _transaction: transaction } }
 
 private fn ended(transaction, result) {

@@ -6,6 +6,7 @@
 //! ```
 
 import "arangosh/support/api" as api;
+import "arangosh/support/data_sources" as data_sources;
 
 export const isArangoView = true;
 
@@ -37,10 +38,18 @@ fn properties(changes, partial) {
 /// `view.rename(name: string) -> ()`
 fn rename(name) {
     api::send(this, "PUT /_api/view/{_name}/rename", #{ fields: #{ name: name } });
-    this._name = name;
+    data_sources::rename("view", this, name);
 }
 
 /// Drops the view, which may be gone already.
 ///
 /// `view.drop() -> ()`
-fn drop() { api::send(this, "DELETE /_api/view/{_name}", #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] }); () }
+fn drop() {
+    api::send(this, "DELETE /_api/view/{_name}", #{ unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] });
+    data_sources::forget("view", this);
+}
+
+/// Appends the text that `print` shows to `context.output`.
+///
+/// `view._PRINT(context: Object) -> ()`
+fn _PRINT(context) { context.output += `[ArangoView ${this._id}, "${this._name}" (type ${this._type})]`; }

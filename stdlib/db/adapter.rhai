@@ -32,6 +32,10 @@ fn handle(object, method, arguments) {
     try {
         return js::defined(js::apply_method(object, method, js::value(take(arguments))));
     } catch (error) {
+        // arangosh refuses some arguments with a plain string.
+        if type_of(error) == "string" {
+            throw errors::of_kind("argument.invalid", error);
+        }
         throw if type_of(error) == "Object" && error.errorNum != () { arango_error(error) } else { error };
     }
 }

@@ -107,7 +107,7 @@ fn test_raw_verbs_need_no_body() {
 
 fn test_a_collection_as_text() {
     let orders = db::_create("stock");
-    same(`${orders}`, `[ArangoCollection ${orders._id}, "stock" (type document, status loaded)]`);
+    same(`${orders}`, `[ArangoCollection: ${orders._id}]`);
     orders.drop();
 }
 

@@ -9,6 +9,8 @@
 import "arangosh/support/requests" as requests;
 import "arangosh/support/values" as values;
 
+const VELOCYPACK = "application/x-velocypack";
+
 /// Sends a request to the current server, and returns the body of the response without its member `error`.
 ///
 /// `api::send(target: any, route: string, parts?: map) -> any`
@@ -37,6 +39,10 @@ fn send(target, route, parts) {
         }
         requests::checked(response);
     }
+    // A caller would read missing members from the bytes. Decoding them throws an error that names the reason.
+    if response.parsedBody == () && response.body != () && response.headers["content-type"] == global::VELOCYPACK {
+        js::parse_vpack(response.body);
+    }
     if parts.verbatim == true { requests::body_of(response) } else { requests::checked(requests::body_of(response)) }
 }
 
@@ -60,9 +66,14 @@ fn class_of(name, kind, create) {
 
 /// Creates the ArangoError for a mistake that needs no request; the message is the standard one by default.
 ///
-/// `api::error(number: integer, message?: string) -> Error`
+/// `api::error(number: integer, message?: string, code?: integer) -> Error`
+///
+/// `code` is 400 by default. In a few places, arangosh repeats the number there.
 fn error(number) { error(number, errors::message_of(number)) }
-fn error(number, message) { js::arango_error(#{ errorNum: number, errorMessage: message }) }
+fn error(number, message) { error(number, message, errors::HTTP_BAD_PARAMETER) }
+fn error(number, message, code) {
+    js::arango_error(#{ error: true, code: code, errorNum: number, errorMessage: message })
+}
 
 /// Replaces each `{name}` in a path by that member of `target`, and prefixes the database.
 private fn path_of(target, template) {
@@ -81,7 +92,8 @@ private fn transaction_header(transaction) {
         return #{};
     }
     if transaction._done {
-        throw error(errors::TRANSACTION_INTERNAL, `transaction ${transaction._id} has ended`);
+        let number = errors::TRANSACTION_INTERNAL;
+        throw error(number, `transaction ${transaction._id} has ended`, number);
     }
     #{ "x-arango-trx-id": transaction._id }
 }

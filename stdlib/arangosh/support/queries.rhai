@@ -23,10 +23,23 @@ fn body_of(query, bind_vars, cursor_options, options) {
     with_options(js::object(#{ query: query, bindVars: js::defined(bind_vars) }), cursor_options, options)
 }
 
+/// Checks that a result of `body_of` has a query.
+///
+/// `queries::check_text(body: Object) -> ()`
+///
+/// Errors: a string, as in arangosh.
+fn check_text(body) {
+    if js::is_nil(body.query) || body.query == "" {
+        throw "a statement needs the text of a query, or an object with 'query'";
+    }
+}
+
 /// Runs a query in the database and the transaction of a handle.
 ///
 /// `queries::execute(owner: any, body: Object) -> cursor`
 fn execute(owner, body) {
+    check_text(body);
+
     let allows_dirty_reads = if js::truthy(js::get(body, "options.allowDirtyReads")) { true } else { () };
     let parts = #{ body: body, headers: #{ "x-arango-allow-dirty-read": allows_dirty_reads } };
     let response = api::send(owner, "POST /_api/cursor", parts);
@@ -41,7 +54,7 @@ fn execute(owner, body) {
         _stream: js::truthy(body.stream) || js::truthy(js::get(body, "options.stream")),
         _retriable: js::truthy(js::get(body, "options.allowRetry")),
     });
-    js::assign(cursor, js::pick(response, ["planCacheKey"]))
+    js::cursor(js::assign(cursor, js::pick(response, ["planCacheKey"])))
 }
 
 /// Returns the text of an object with the method `toAQL`, and any other query as it is.

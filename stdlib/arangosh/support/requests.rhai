@@ -39,6 +39,12 @@ fn raw(method, path, body, headers) {
         arango::check(response);
     }
 
+    // arangosh's connection reports the media types that it knows without their parameters.
+    let media_type = response.headers["content-type"]?.split(";")?[0];
+    if media_type in ["application/json", "text/plain"] {
+        response.headers["content-type"] = media_type;
+    }
+
     response.headers["http/1.1"] = `${response.code} ${response.message}`;
     let result = js::object(#{ code: response.code, error: response.error, headers: response.headers });
     if response.error {
@@ -68,7 +74,8 @@ fn body_of(response) { response.parsedBody ?? response.body ?? js::omit(response
 /// Errors: an ArangoError if `error` is true, or if there is no result.
 fn checked(result) {
     if js::is_nil(result) {
-        throw js::arango_error(#{ errorNum: errors::INTERNAL, errorMessage: "the request has no result" });
+        let message = "the request has no result";
+        throw js::arango_error(#{ error: true, code: 500, errorNum: errors::INTERNAL, errorMessage: message });
     }
 
     let result = js::value(result);
