@@ -15,7 +15,6 @@
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
 //! * `append`: `+=` that extends a string in place
-//! * `inspection`: an object as the REPL sees it
 //! * `cursor`: iteration over the result of a query
 //! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
 //! * all other modules: functions of the namespace
