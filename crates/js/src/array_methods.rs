@@ -10,6 +10,7 @@ use crate::equality::{is_strictly_equal, same_value_zero};
 use crate::function::{Function, call as call_function};
 use crate::iteratee::Iteratee;
 use crate::object::{JsObject, Kind, new_array};
+use crate::recursion::Level;
 use crate::{Call, MethodResult, Result, arg, error};
 
 pub(crate) fn is_mutating(name: &str) -> bool {
@@ -165,15 +166,8 @@ fn position(
     })
 }
 
-/// Maximum depth of `flat`.
-const MAX_FLAT_DEPTH: f64 = 250.0;
-
 fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
-    if depth.is_finite() && depth > MAX_FLAT_DEPTH {
-        return Err(error::range_error(ctx, "the maximum depth is 250"));
-    }
-
-    let depth = depth.min(MAX_FLAT_DEPTH);
+    let _level = Level::enter(ctx)?;
     let mut flat = Vec::new();
     for element in array.elements().unwrap_or_default() {
         let inner = JsObject::of(&element);

@@ -9,6 +9,7 @@ use crate::function::invoke;
 use crate::null::{is_nil, is_null};
 use crate::number::{number_to_string, parse_number};
 use crate::object::{JsObject, Kind};
+use crate::recursion::Level;
 use crate::{Call, Result, date, error, function_object};
 
 /// Returns whether a value counts as true in a condition.
@@ -123,10 +124,21 @@ pub(crate) fn to_primitive(ctx: &Call, value: &Dynamic) -> Result {
         return Ok(from_number(time));
     }
 
-    match invoke(ctx, &object, "valueOf", &[])? {
-        Some(value) if to_object(&value).is_none() => Ok(value),
-        _ => to_string(ctx, value).map(Into::into),
+    let converted = match invoke(ctx, &object, "valueOf", &[])?.filter(is_primitive) {
+        None => invoke(ctx, &object, "toString", &[])?,
+        converted => converted,
+    };
+    match converted {
+        Some(converted) if is_primitive(&converted) => Ok(converted),
+        Some(_) => Err(error::type_error(ctx, NO_PRIMITIVE)),
+        None => to_string(ctx, value).map(Into::into),
     }
+}
+
+const NO_PRIMITIVE: &str = "Cannot convert object to primitive value";
+
+pub(crate) fn is_primitive(value: &Dynamic) -> bool {
+    is_null(value) || !matches!(type_of(value), "object" | "function")
 }
 
 /// `String(value)`
@@ -150,19 +162,30 @@ fn to_string_within(ctx: &Call, value: &Dynamic, enclosing: &mut Vec<JsObject>) 
     };
 
     if let Some(text) = invoke(ctx, &object, "toString", &[])? {
-        if JsObject::of(&text).is_some() {
-            return Err(error::type_error(ctx, "an object cannot be converted to a string"));
-        }
-        return Ok(primitive_to_string(&text));
+        let text = if is_primitive(&text) {
+            Some(text)
+        } else {
+            invoke(ctx, &object, "valueOf", &[])?
+        };
+        return match text.filter(is_primitive) {
+            Some(text) => Ok(primitive_to_string(&text)),
+            None => Err(error::type_error(ctx, NO_PRIMITIVE)),
+        };
     }
 
     if object.is_array() {
         return join_within(ctx, &object, ",", enclosing);
     }
-    if object.function().is_some() {
-        return function_object::source_text(ctx, value);
+    built_in_string(ctx, &object)
+}
+
+/// The result of the `toString` that JavaScript gives to an object, even if the script has overridden it.
+pub(crate) fn built_in_string(ctx: &Call, object: &JsObject) -> Result<ImmutableString> {
+    match object.class_name() {
+        "Array" => join(ctx, object, ","),
+        "Function" => function_object::source_text(ctx, &object.clone().into()),
+        _ => Ok(non_array_to_string(object)),
     }
-    Ok(non_array_to_string(&object))
 }
 
 /// Converts a primitive value to a string.
@@ -214,8 +237,6 @@ pub(crate) fn join(ctx: &Call, array: &JsObject, separator: &str) -> Result<Immu
     join_within(ctx, array, separator, &mut Vec::new())
 }
 
-const MAX_JOIN_DEPTH: usize = 500;
-
 /// Joins the elements. `null`, `undefined` and cyclic references become empty strings.
 fn join_within(
     ctx: &Call,
@@ -226,9 +247,7 @@ fn join_within(
     if enclosing.contains(array) {
         return Ok(ImmutableString::default());
     }
-    if enclosing.len() > MAX_JOIN_DEPTH {
-        return Err(error::range_error(ctx, "arrays are nested too deeply"));
-    }
+    let _level = Level::enter(ctx)?;
 
     enclosing.push(array.clone());
     let mut text = String::new();

@@ -79,12 +79,6 @@ impl Entries {
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&Dynamic, &Dynamic)> {
         self.map.iter().map(|(key, (_, value))| (&key.0, value))
     }
-
-    pub(crate) fn take(&mut self) -> impl Iterator<Item = (Dynamic, Dynamic)> + use<> {
-        std::mem::take(&mut self.map)
-            .into_entries()
-            .map(|(key, (_, value))| (key.0, value))
-    }
 }
 
 impl FromIterator<(Dynamic, Dynamic)> for Entries {

@@ -17,6 +17,7 @@ use crate::native::Native;
 use crate::null::is_nil;
 use crate::object::{Accessor, JsObject, Kind};
 use crate::prototypes::Method;
+use crate::recursion::Level;
 use crate::{Call, MethodResult, Rest, Result, error, properties};
 
 /// A function that is not a function pointer of the script.
@@ -70,6 +71,7 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
         return call_pointer(ctx, &pointer, this, arguments);
     }
 
+    let _level = Level::enter(ctx)?;
     match JsObject::of(function).and_then(|object| object.function()).as_deref() {
         Some(Function::Bound {
             function,
@@ -179,6 +181,8 @@ pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
         };
     }
 
+    // An error here has already asked the run to end.
+    let _level = Level::enter(ctx).ok()?;
     match &*JsObject::of(function)?.function()? {
         Function::Bound {
             function, arguments, ..

@@ -19,19 +19,32 @@ use crate::equality::is_same_function;
 use crate::function::{Function, function_length, get_property};
 use crate::modules::FileObjects;
 use crate::object::JsObject;
+use crate::recursion::release;
 use crate::{Call, Result, error, properties};
 
 /// Distinguishes the closures that the evaluations of one function expression create.
 pub(crate) struct ClosureIdentity {
     pub(crate) origin: Arc<FunctionOrigin>,
     object: OnceLock<JsObject>,
+    /// The closure drops its identity last, so these references are the ones that free the captured variables.
+    captured: Vec<Dynamic>,
+}
+
+impl Drop for ClosureIdentity {
+    fn drop(&mut self) {
+        release(std::mem::take(&mut self.captured));
+    }
 }
 
 impl ClosureIdentity {
     /// Gives a closure a new identity, which takes the place of its first parameter.
     pub(crate) fn attach(closure: &mut FnPtr, origin: Arc<FunctionOrigin>) {
-        let object = OnceLock::new();
-        closure.add_curry(Dynamic::from(Arc::new(Self { origin, object })));
+        let (object, captured) = (OnceLock::new(), closure.curry().to_vec());
+        closure.add_curry(Dynamic::from(Arc::new(Self {
+            origin,
+            object,
+            captured,
+        })));
     }
 
     pub(crate) fn of(pointer: &FnPtr) -> Option<Arc<Self>> {

@@ -14,6 +14,7 @@ use crate::function::{call, get_property, invoke};
 use crate::null::null;
 use crate::number::number_to_string;
 use crate::object::{JsObject, Kind, new_array, new_object};
+use crate::recursion::Level;
 use crate::{Call, Optional, Result, buffer, collection, date, error, properties};
 
 /// Converts parsed JSON; objects keep the order of their properties.
@@ -29,8 +30,9 @@ pub(crate) fn from_json(value: Value) -> Dynamic {
     }
 }
 
-/// Applies the reviver of `JSON.parse` to a value, members first. The parser has already limited the depth.
+/// Applies the reviver of `JSON.parse` to a value, members first.
 fn revive(ctx: &Call, reviver: &Dynamic, holder: &Dynamic, key: Dynamic, value: Dynamic) -> Result {
+    let _level = Level::enter(ctx)?;
     if let Some(object) = JsObject::of(&value) {
         for (name, member) in collection::own_entries(ctx, &value)? {
             match revive(ctx, reviver, &value, name.clone().into(), member)? {
@@ -46,8 +48,6 @@ fn revive(ctx: &Call, reviver: &Dynamic, holder: &Dynamic, key: Dynamic, value: 
 fn holder_of(value: &Dynamic) -> Dynamic {
     new_object([("".into(), value.clone())].into_iter().collect())
 }
-
-const MAX_DEPTH: usize = 500;
 
 /// Maximum width of the indentation of one level.
 const MAX_INDENT: usize = 10;
@@ -106,9 +106,7 @@ impl Writer<'_> {
         if self.enclosing.contains(&object) {
             return Err(error::type_error(self.ctx, "converting a circular structure to JSON"));
         }
-        if self.enclosing.len() > MAX_DEPTH {
-            return Err(error::range_error(self.ctx, "the value is nested too deeply for JSON"));
-        }
+        let _level = Level::enter(self.ctx)?;
 
         let [open, close] = if object.is_array() { ['[', ']'] } else { ['{', '}'] };
         self.text.push(open);

@@ -17,6 +17,7 @@
 //! * `append`: `+=` that extends a string in place
 //! * `cursor`: iteration over the result of a query
 //! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
+//! * `recursion`: keeps deep values and calls from overflowing the stack
 //! * all other modules: functions of the namespace
 //!
 //! Start with `object`. The modules call each other as JavaScript's operations do: a conversion calls `toString`, which
@@ -70,6 +71,7 @@ mod printing;
 pub mod private_members;
 mod properties;
 mod prototypes;
+mod recursion;
 mod regex;
 mod regex_methods;
 mod regex_worker;

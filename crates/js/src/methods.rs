@@ -9,12 +9,13 @@ use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::{DataHandle, link};
 use rhai::{Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared};
 
-use crate::coercion::{as_number, to_string};
+use crate::coercion::{as_number, built_in_string, to_string};
 use crate::convert::{elements_of, from_len, is_function};
 use crate::function::{Function, call, invoke};
 use crate::modules::{ArangoshModule, has_own_property};
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
+use crate::recursion::Level;
 use crate::{
     Call, MethodResult, Result, add_function, arg, array_methods, buffer, check_size, collection, date, entries, error,
     function_object, number, properties, regex_methods, run_of, string_methods,
@@ -264,7 +265,20 @@ fn call_on_any_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic
             properties::delete(ctx, object, &to_string(ctx, first)?)?;
             true.into()
         }
-        "toString" | "toLocaleString" => to_string(ctx, &this)?.into(),
+        "toString" => built_in_string(ctx, object)?.into(),
+        "toLocaleString" if object.is_array() => {
+            let elements = object.elements().unwrap_or_default().into_iter();
+            let _level = Level::enter(ctx)?;
+            let texts = elements.map(|element| {
+                if is_nil(&element) {
+                    Ok(element)
+                } else {
+                    call_method(ctx, &element, name, args)
+                }
+            });
+            to_string(ctx, &new_array(texts.collect::<Result<_>>()?))?.into()
+        }
+        "toLocaleString" => to_string(ctx, &this)?.into(),
         "valueOf" => this,
         "isPrototypeOf" => {
             let mut ancestors = JsObject::of(first)

@@ -14,6 +14,7 @@ use crate::function::Function;
 use crate::modules::ArangoshModule;
 use crate::object_registry;
 use crate::ordered_map::OrderedMap;
+use crate::recursion::release;
 use crate::regex::RegExp;
 
 /// The own properties of an object. Accessor properties have an [`Accessor`] as value.
@@ -307,29 +308,6 @@ impl Content {
         });
         enumerable.map(|(key, _)| key)
     }
-
-    /// Moves all references to objects into `into`.
-    fn take_objects(&mut self, into: &mut Vec<JsObject>) {
-        let private = self
-            .private
-            .take()
-            .into_iter()
-            .flat_map(|members| members.into_entries());
-        for (_, value) in std::mem::take(&mut self.properties).into_entries().chain(private) {
-            into.extend(JsObject::of(&value));
-        }
-
-        match &mut self.kind {
-            Kind::Array(elements) => into.extend(elements.drain(..).filter_map(|element| JsObject::of(&element))),
-            Kind::Set(entries) | Kind::Map(entries) => {
-                for (key, value) in entries.take() {
-                    into.extend(JsObject::of(&key));
-                    into.extend(JsObject::of(&value));
-                }
-            }
-            _ => {}
-        }
-    }
 }
 
 impl Inner {
@@ -347,16 +325,9 @@ impl Inner {
     }
 }
 
-/// Drops long chains of objects without recursion.
 impl Drop for Inner {
     fn drop(&mut self) {
-        let mut pending = Vec::new();
-        self.content_mut().take_objects(&mut pending);
-        while let Some(object) = pending.pop() {
-            if let Some(mut inner) = Arc::into_inner(object.0) {
-                inner.content_mut().take_objects(&mut pending);
-            }
-        }
+        release(std::mem::take(self.content_mut()));
     }
 }
 

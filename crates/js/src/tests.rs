@@ -747,10 +747,6 @@ fn cycles_and_deep_values_end() {
             "let a = (); for i in 0..20000 { a = js::list([a]); } js::is_equal(a, js::clone_deep(a))",
             "true",
         ),
-        (
-            "let a = (); for i in 0..20000 { a = js::list([a]); } try { js::text(a) } catch (e) { return e.name; }",
-            "RangeError",
-        ),
     ] {
         assert_eq!(text(script), expected, "{script}");
     }

@@ -1,0 +1,62 @@
+//! Bounds the recursion in Rust, which the engine's limit on the depth of calls does not see.
+
+use std::any::Any;
+use std::cell::{Cell, RefCell};
+use std::mem::ManuallyDrop;
+
+use crate::{Call, Result, error};
+
+/// Maximum number of [`Level`]s at a time. Each call of a script's function can take several.
+const MAX_LEVELS: usize = 2000;
+
+/// The depth from which [`release`] defers its work.
+const MAX_DROP_DEPTH: usize = 32;
+
+type Deferred = Vec<Box<dyn Any>>;
+
+thread_local! {
+    static LEVELS: Cell<usize> = const { Cell::new(0) };
+    static DROP_DEPTH: Cell<usize> = const { Cell::new(0) };
+    /// It has no destructor, because the destructors of other thread-locals use it. It is empty between releases.
+    static DEFERRED: ManuallyDrop<RefCell<Deferred>> = const { ManuallyDrop::new(RefCell::new(Vec::new())) };
+}
+
+/// One level of a recursion whose depth the script controls. All recursions share one limit, since they can nest.
+pub(crate) struct Level(());
+
+impl Level {
+    /// Ends the run if there are too many levels.
+    pub(crate) fn enter(ctx: &Call) -> Result<Self> {
+        if LEVELS.get() >= MAX_LEVELS {
+            let message =
+                format!("values or built-in calls are nested over {MAX_LEVELS} levels deep: look for a cycle");
+            return Err(error::unsupported(ctx, &message));
+        }
+        LEVELS.set(LEVELS.get() + 1);
+        Ok(Self(()))
+    }
+}
+
+impl Drop for Level {
+    fn drop(&mut self) {
+        LEVELS.set(LEVELS.get().saturating_sub(1));
+    }
+}
+
+/// Drops a value that may begin a long chain of objects or closures. The outermost call drops the deep parts.
+pub(crate) fn release(value: impl Any) {
+    let depth = DROP_DEPTH.get();
+    if depth >= MAX_DROP_DEPTH {
+        DEFERRED.with(|deferred| deferred.borrow_mut().push(Box::new(value)));
+        return;
+    }
+
+    DROP_DEPTH.set(depth + 1);
+    drop(value);
+    if depth == 0 {
+        while DEFERRED.with(|deferred| !deferred.borrow().is_empty()) {
+            drop(DEFERRED.with(|deferred| deferred.take()));
+        }
+    }
+    DROP_DEPTH.set(depth);
+}
