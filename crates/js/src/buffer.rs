@@ -7,10 +7,11 @@ use rhai::{Dynamic, INT};
 
 use crate::coercion::{as_number, clamped_index, to_int32, to_string};
 use crate::collection::iterate;
+use crate::constructors::checked_length;
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array, new_object};
 use crate::prototypes::Method;
-use crate::{Call, MAX_ARRAY_LENGTH, MethodResult, Optional, Result, arg, error, properties};
+use crate::{Call, MethodResult, Optional, Result, arg, error};
 
 #[derive(Clone, Copy)]
 enum Encoding {
@@ -118,10 +119,7 @@ pub(crate) fn construct(ctx: &Call, source: &Dynamic, encoding: &Dynamic) -> Res
     if as_number(source).is_none() {
         return bytes_of(ctx, source, encoding);
     }
-    match properties::to_index(source) {
-        Some(length @ ..=MAX_ARRAY_LENGTH) => Ok(vec![0; length]),
-        _ => Err(error::range_error(ctx, "invalid buffer length")),
-    }
+    Ok(vec![0; checked_length(ctx, source)?])
 }
 
 /// The JSON representation of a buffer; `None` for other objects.

@@ -16,6 +16,7 @@ use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
 use crate::private_members::{self, PrivateMethod, add_member};
+use crate::recursion::Level;
 use crate::{Call, Optional, Rest, Result, arg, buffer, builtins, date, deep, entries, error};
 
 /// A class that the script defines.
@@ -130,6 +131,10 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
     let parent = resolved(ctx, parent);
     let parent_prototype = class_of(&parent).map(|class| class.prototype());
     if parent_prototype.is_none() && !parent.is_unit() && !parent.is_string() {
+        if is_null(&parent) || is_function(&parent) {
+            let message = "a class that extends null, a bound function or a built-in function has no translation";
+            return Err(error::unsupported(ctx, message));
+        }
         return Err(error::type_error(ctx, "a class can only extend a class"));
     }
 
@@ -192,10 +197,7 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
 
     let Some(class) = class_of(class).filter(|_| may_be_constructor(ctx, class)) else {
         if !class.is_string() {
-            return Err(error::type_error(
-                ctx,
-                "only classes and plain functions can be constructed",
-            ));
+            return construct_other(ctx, class, args);
         }
         let name = to_string(ctx, class)?;
         if name == "Function" {
@@ -219,6 +221,26 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     } else {
         instance.into()
     })
+}
+
+/// `new function(...args)` for what is neither a class nor a plain function.
+fn construct_other(ctx: &Call, function: &Dynamic, args: Vec<Dynamic>) -> Result {
+    let _level = Level::enter(ctx)?;
+    match JsObject::of(function).and_then(|object| object.function()).as_deref() {
+        Some(Function::Bound {
+            function, arguments, ..
+        }) => construct(ctx, function, [arguments.clone(), args].concat()),
+        Some(Function::Native(native)) if matches!(native.name(), "number" | "text" | "truthy") => {
+            Err(error::unsupported(
+                ctx,
+                "new Boolean, new Number and new String have no translation: leave out new",
+            ))
+        }
+        _ => Err(error::type_error(
+            ctx,
+            "only classes and plain functions can be constructed",
+        )),
+    }
 }
 
 /// Gives a new object the fields that one class declares.

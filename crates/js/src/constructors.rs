@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agencysh_macros::natives;
 use agencysh_runtime::script::key_order::written_key;
-use rhai::{Array, Dynamic, ImmutableString, Map};
+use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map};
 
 use crate::coercion::{to_number, to_string};
 use crate::convert::{from_len, to_js};
@@ -15,14 +15,23 @@ use crate::object::{JsObject, Kind, Properties, define, new_array, new_object};
 use crate::regex::RegExp;
 use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, collection, entries, error, properties};
 
+/// Converts the length of a new array or buffer. A length that only JavaScript allows ends the run.
+pub(crate) fn checked_length(ctx: &Call, length: &Dynamic) -> Result<usize> {
+    match properties::to_index(&to_number(ctx, length)?.into()) {
+        Some(length @ ..=MAX_ARRAY_LENGTH) => Ok(length),
+        Some(length) if u32::try_from(length).is_ok() => Err(too_long(ctx)),
+        _ => Err(error::range_error(ctx, "Invalid array length")),
+    }
+}
+
+pub(crate) fn too_long(ctx: &Call) -> Box<EvalAltResult> {
+    let message = format!("an array cannot have over {MAX_ARRAY_LENGTH} elements: use a Map for large indexes");
+    error::unsupported(ctx, &message)
+}
+
 /// The elements of `new Array(length)`.
 pub(crate) fn array_of_length(ctx: &Call, length: &Dynamic) -> Result<Vec<Dynamic>> {
-    let number = to_number(ctx, length)?;
-    let length = properties::to_index(&number.into()).filter(|length| *length <= MAX_ARRAY_LENGTH);
-    let Some(length) = length else {
-        return Err(error::range_error(ctx, &format!("invalid array length {number}")));
-    };
-
+    let length = checked_length(ctx, length)?;
     let array = JsObject::new(Kind::Array(vec![Dynamic::UNIT; length]));
     check_size(ctx, &array)?;
     Ok(array.with_elements(std::mem::take))
@@ -153,7 +162,7 @@ pub mod natives {
     ///
     /// `js::list_of(length: number) -> List`
     ///
-    /// Errors: `RangeError` for more than 67108864.
+    /// Errors: `RangeError` for an invalid length; `port.unsupported` for more than 67108864.
     /// arangosh equivalent: `new Array(length)`.
     ///
     /// ```rhai

@@ -13,6 +13,7 @@ use crate::class::constructor_of;
 use crate::coercion::{self, primitive_to_string};
 use crate::convert::{from_data, to_js};
 use crate::object::{JsObject, Kind};
+use crate::prototypes::{Method, lacks_method};
 use crate::{Call, Optional, Result, collection, function_object, run_of};
 
 /// Maximum number of frames in the `stack` of an error.
@@ -124,15 +125,45 @@ pub(crate) fn range_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
     thrown(ctx, "RangeError", message)
 }
 
-/// Returns whether JavaScript throws a `TypeError` where Rhai has an error with this message.
-fn is_type_error(message: &str) -> bool {
-    let beginnings = [
-        "Function not found",
-        "For loop expects",
-        "No writable property",
-        "Indexer unavailable: ()",
-    ];
-    beginnings.iter().any(|beginning| message.starts_with(beginning)) || message.contains("for type '()'")
+/// The message of the `TypeError` that JavaScript throws where Rhai has this error; `None` if it throws none.
+fn type_error_message(message: &str) -> Option<String> {
+    if let Some(signature) = message.strip_prefix("Function not found: ") {
+        return missing_method_message(signature);
+    }
+
+    let property = message.split('\'').nth(1).unwrap_or_default();
+    let is_assignment = message.starts_with("No writable property");
+    if message.contains("for type '()'") {
+        let action = if is_assignment { "set" } else { "read" };
+        Some(format!("cannot {action} property '{property}' of undefined"))
+    } else if message.starts_with("Indexer unavailable: ()") {
+        Some("undefined has no properties".to_owned())
+    } else if message.starts_with("For loop expects") {
+        Some("the value is not iterable".to_owned())
+    } else {
+        // A function can have properties in JavaScript.
+        (is_assignment && !message.contains("for type 'Fn'")).then(|| format!("cannot create property '{property}'"))
+    }
+}
+
+/// [`type_error_message`] for a signature such as `push ((), i64)`.
+fn missing_method_message(signature: &str) -> Option<String> {
+    let (name, types) = signature.split_once(" (")?;
+    // JavaScript's operators accept all types, and the functions of a module take any number of arguments.
+    if !rhai::is_valid_identifier(name) {
+        return None;
+    }
+
+    let class = match types.split([',', ')', ' ']).next()? {
+        "(" => return Some(format!("cannot read property '{name}' of undefined")),
+        "&str" | "string" | "char" => Some("String"),
+        "i64" | "f64" => Some("Number"),
+        "array" => Some("Array"),
+        "map" | "bool" => Some("Object"),
+        _ => None,
+    };
+    let exists = class.is_some_and(|class| Method::find(class, name).is_some() || lacks_method(class, name));
+    (!exists).then(|| format!("{name} is not a function"))
 }
 
 /// Returns whether Rhai has raised an error that JavaScript does not have, such as a data race. Of the limits, only
@@ -141,7 +172,7 @@ pub(crate) fn is_foreign(error: &EvalAltResult) -> bool {
     match error.unwrap_inner() {
         EvalAltResult::ErrorRuntime(..) => false,
         EvalAltResult::ErrorParsing(..) | EvalAltResult::ErrorStackOverflow(_) => true,
-        inner => inner.is_catchable() && !is_type_error(&inner.to_string()),
+        inner => inner.is_catchable() && type_error_message(&inner.to_string()).is_none(),
     }
 }
 
@@ -304,13 +335,18 @@ pub mod natives {
         // Rhai wraps an error once for each enclosing call, and the innermost error survives only in the message.
         let innermost = message.lines().next().filter(|_| engine_error.is_some());
         let message = innermost.unwrap_or(&message).to_owned();
-        if engine_error.is_some() && !is_type_error(&message) {
+        let converted = if engine_error.is_some() {
+            type_error_message(&message)
+        } else {
+            Some(message.clone())
+        };
+        let Some(message) = converted else {
             let message = format!(
                 "JavaScript has no such error, so no catch gets it: {message}\n\
                  Read members of strings and numbers with js::property"
             );
             return Err(super::unsupported(ctx, &message));
-        }
+        };
 
         let name = if engine_error.is_some() {
             Some("TypeError".to_owned())

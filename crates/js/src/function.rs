@@ -29,6 +29,8 @@ pub(crate) enum Function {
     Native(Native),
     /// A method of a class of JavaScript, such as `Array.prototype.slice`.
     Method(Method),
+    /// A function of JavaScript that this library lacks, by its path. Calling it ends the run.
+    Missing(String),
     /// `function.bind(this, ...arguments)`
     Bound {
         function: Dynamic,
@@ -50,6 +52,7 @@ impl Function {
             Self::Class(class) => class.name.clone(),
             Self::BuiltInClass(name) => (*name).into(),
             Self::Native(native) => native.name().into(),
+            Self::Missing(path) => path.rsplit('.').next().unwrap_or_default().into(),
             Self::Method(method) => method.name.into(),
             Self::Bound { function, .. } | Self::Variadic { function, .. } => {
                 let function = function.read_lock::<FnPtr>();
@@ -87,6 +90,10 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
         }
         Some(Function::Native(native)) => native.call(ctx, arguments.into_iter().map(to_js).collect()),
         Some(Function::Method(method)) => method.call(ctx, this.unwrap_or(&Dynamic::UNIT), &arguments),
+        Some(Function::Missing(path)) => {
+            let message = format!("{path} has no translation: use the functions that `agencysh doc js` lists");
+            Err(error::unsupported(ctx, &message))
+        }
         Some(Function::BuiltInClass(name)) => call_built_in_class(ctx, name, arguments),
         Some(Function::Class(class)) => match class.function() {
             Some(function) => call(ctx, function, Some(this.unwrap_or(&Dynamic::UNIT)), arguments),
@@ -444,7 +451,7 @@ pub mod natives {
 
         let fixed = usize::try_from(to_integer(ctx, &fixed)?).ok();
         let Some(fixed) = fixed.filter(|fixed| *fixed <= MAX_FIXED) else {
-            return Err(error::range_error(ctx, "a function has 0 to 32 fixed arguments"));
+            return Err(error::unsupported(ctx, "a function has 0 to 32 fixed arguments"));
         };
         let class = OnceLock::new();
         Ok(Function::Variadic { function, fixed, class }.into_value())

@@ -6,6 +6,7 @@ use agencysh_agency::vpack;
 use agencysh_macros::natives;
 use agencysh_runtime::to_json;
 use rhai::Dynamic;
+use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use crate::coercion::{as_number, clamped_index, primitive_to_string, to_string};
@@ -28,6 +29,21 @@ pub(crate) fn from_json(value: Value) -> Dynamic {
         Value::Null => null(),
         primitive => to_js(agencysh_runtime::from_json(primitive)),
     }
+}
+
+/// Parses JSON; `subject` names the text in errors. Valid JSON that is beyond the parser ends the run.
+pub(crate) fn parse_text(ctx: &Call, text: &str, subject: &str) -> Result {
+    serde_json::from_str(text).map(from_json).map_err(|problem| {
+        // Skipping a value checks only its syntax, and not its depth, its surrogates or the range of its numbers.
+        if serde_json::from_str::<IgnoredAny>(text).is_ok() {
+            error::unsupported(
+                ctx,
+                &format!("the {subject} is valid, but beyond a limit of agencysh: {problem}"),
+            )
+        } else {
+            error::thrown(ctx, "SyntaxError", &format!("invalid {subject}: {problem}"))
+        }
+    })
 }
 
 /// Applies the reviver of `JSON.parse` to a value, members first.
@@ -212,16 +228,15 @@ pub mod natives {
     /// `js::parse(text: any, reviver?: function) -> any`
     ///
     /// `null` becomes `js::NULL`. `reviver` is called with name and value of each member, and returns the value to use.
-    /// Errors: `SyntaxError` with line and column.
+    /// Errors: `SyntaxError` with line and column; `port.unsupported` for 128 levels of nesting, half of a surrogate
+    /// pair, or a number that is too large for a float.
     /// arangosh equivalent: `JSON.parse(text, reviver)`.
     ///
     /// ```rhai
     /// assert::equal(js::parse("{\"a\": [1, 4.0]}").a[1], 4);
     /// ```
     fn parse(ctx: &Call, text: Dynamic, reviver: Optional) -> Result {
-        let value = serde_json::from_str(&to_string(ctx, &text)?)
-            .map(from_json)
-            .map_err(|problem| error::thrown(ctx, "SyntaxError", &format!("invalid JSON: {problem}")))?;
+        let value = parse_text(ctx, &to_string(ctx, &text)?, "JSON")?;
         match reviver.filter(is_function) {
             Some(reviver) => revive(ctx, &reviver, &holder_of(&value), "".into(), value),
             None => Ok(value),

@@ -1,6 +1,6 @@
 //! `localeCompare` and `toLocaleString`.
 //!
-//! English is the only locale. Any other locale is an error, and so is an option that would have no effect.
+//! English is the only locale. Any other locale ends the run, and so does an option that would have no effect.
 
 use rhai::Dynamic;
 
@@ -20,7 +20,7 @@ fn check_locale(ctx: &Call, locale: &Dynamic) -> Result<()> {
     if locale.is_unit() || ["en", "en-GB", "en-US"].contains(&name.as_str()) {
         return Ok(());
     }
-    Err(error::range_error(
+    Err(error::unsupported(
         ctx,
         &format!("the locale '{name}' is not supported, only 'en'"),
     ))
@@ -29,7 +29,17 @@ fn check_locale(ctx: &Call, locale: &Dynamic) -> Result<()> {
 /// Checks the arguments of `toLocaleString` and similar methods, which support only one format.
 pub(crate) fn check_format(ctx: &Call, args: &[Dynamic]) -> Result<()> {
     if !arg(args, 1).is_unit() {
-        return Err(error::range_error(ctx, "options of the format are not supported"));
+        return Err(error::unsupported(
+            ctx,
+            "options of a locale's format have no translation: use toFixed or toISOString",
+        ));
+    }
+    // British English sorts in the same way, but has its own formats.
+    if to_string(ctx, arg(args, 0))? == "en-GB" {
+        return Err(error::unsupported(
+            ctx,
+            "the formats of 'en-GB' are not supported, only those of 'en'",
+        ));
     }
     check_locale(ctx, arg(args, 0))
 }
@@ -61,7 +71,7 @@ impl CollationOptions {
                 }
                 (name, value) => {
                     let message = format!("'{name}: {value}' is not supported, only numeric and sensitivity");
-                    return Err(error::range_error(ctx, &message));
+                    return Err(error::unsupported(ctx, &message));
                 }
             }
         }

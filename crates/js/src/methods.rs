@@ -9,12 +9,14 @@ use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::{DataHandle, link};
 use rhai::{Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared};
 
+use crate::class::class_name;
 use crate::coercion::{as_number, built_in_string, to_string};
 use crate::convert::{elements_of, from_len, is_function};
 use crate::function::{Function, call, invoke};
 use crate::modules::{ArangoshModule, has_own_property};
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
+use crate::prototypes::{Method, lacks_method};
 use crate::recursion::Level;
 use crate::{
     Call, MethodResult, Result, add_function, arg, array_methods, buffer, check_size, collection, date, entries, error,
@@ -168,12 +170,22 @@ fn find_and_call(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -
         return call(ctx, &method, Some(&receiver.flatten_clone()), args.to_vec()).map(Some);
     }
     match call_built_in(ctx, receiver, name, args)? {
-        None if crate::is_missing_method(name) => Err(error::unsupported(
+        None if exists_in_javascript(receiver, name) => Err(error::unsupported(
             ctx,
             &format!("the method {name} has no translation"),
         )),
         result => Ok(result),
     }
+}
+
+/// Returns whether JavaScript would find a method that we have not found, such as one inherited from an array.
+fn exists_in_javascript(receiver: &Dynamic, name: &str) -> bool {
+    let mut ancestors = JsObject::of(receiver)
+        .into_iter()
+        .flat_map(|object| object.prototype_chain());
+    crate::is_missing_method(name)
+        || lacks_method(class_name(receiver), name)
+        || ancestors.any(|ancestor| Method::find(ancestor.class_name(), name).is_some())
 }
 
 /// Calls a method of JavaScript's types; `None` if there is none of this name.

@@ -9,6 +9,7 @@ use rhai::{Array, Dynamic, Engine, EvalAltResult, FuncRegistration, INT, Immutab
 use crate::characters::Characters;
 use crate::class::class_of;
 use crate::coercion::{as_number, primitive_to_string, to_string};
+use crate::constructors::{checked_length, too_long};
 use crate::convert::{from_len, to_js};
 use crate::deep::is_equal;
 use crate::equality::same_value_zero;
@@ -16,7 +17,7 @@ use crate::function::{Function, get_property, invoke, set_property};
 use crate::modules::has_property;
 use crate::object::{JsObject, Kind, array_index};
 use crate::operators::OPERATORS;
-use crate::prototypes::Method;
+use crate::prototypes::{Method, lacks_method};
 use crate::{
     Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error,
     function_object, primitive_members, private_members,
@@ -204,7 +205,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     let is_array = object.is_array();
     if let Some(index) = to_index(key).filter(|_| is_array) {
         if index >= MAX_ARRAY_LENGTH {
-            return Err(error::range_error(ctx, &format!("array index {index} is too large")));
+            return Err(too_long(ctx));
         }
         object.with_elements(|elements| {
             if index >= elements.len() {
@@ -228,9 +229,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
 
     let name = to_string(ctx, key)?;
     if is_array && matches!(name.as_str(), "len" | "length") {
-        let Some(length) = to_index(&value).filter(|length| *length <= MAX_ARRAY_LENGTH) else {
-            return Err(error::range_error(ctx, "invalid array length"));
-        };
+        let length = checked_length(ctx, &value)?;
         object.with_elements(|elements| elements.resize(length, Dynamic::UNIT));
         return check_size(ctx, object);
     }
@@ -281,6 +280,9 @@ pub(crate) fn has_own(object: &JsObject, name: &str) -> bool {
 pub(crate) fn inherited(ctx: &Call, class: &'static str, name: &str) -> Result {
     if name == "constructor" {
         return builtins::value(ctx, class);
+    }
+    if lacks_method(class, name) {
+        return Ok(Function::Missing(format!("{class}.prototype.{name}")).into_value());
     }
     let method = Method::find(class, name);
     Ok(method

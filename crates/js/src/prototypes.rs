@@ -23,6 +23,31 @@ pub fn is_missing_method(name: &str) -> bool {
     MISSING.split_whitespace().any(|missing| missing == name)
 }
 
+/// Returns whether the values of a class have a method in arangosh that this library lacks.
+pub(crate) fn lacks_method(class: &str, name: &str) -> bool {
+    missing_methods(class).any(|missing| missing == name)
+}
+
+/// The names for which [`lacks_method`] holds.
+pub(crate) fn missing_methods(class: &str) -> impl Iterator<Item = &'static str> + use<> {
+    let own: &[&str] = match class {
+        "Array" => &["copyWithin"],
+        "Buffer" => &["compare", "copy", "equals", "fill", "indexOf", "slice", "write"],
+        "Date" => &["getYear", "setYear"],
+        "RegExp" => &["compile"],
+        "String" => &["isWellFormed", "link", "small", "strike", "sub", "sup", "toWellFormed"],
+        _ => &[],
+    };
+    let inherited = [
+        "__defineGetter__",
+        "__defineSetter__",
+        "__lookupGetter__",
+        "__lookupSetter__",
+        "propertyIsEnumerable",
+    ];
+    own.iter().copied().chain(inherited)
+}
+
 /// The method names of a class, separated by spaces. Omits the methods that all objects have.
 fn own_methods(class: &str) -> &'static str {
     match class {

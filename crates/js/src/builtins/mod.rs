@@ -19,7 +19,7 @@ use crate::convert::from_number;
 use crate::function::{Function, get_property};
 use crate::native::Native;
 use crate::object::{JsObject, Kind};
-use crate::prototypes::Method;
+use crate::prototypes::{Method, missing_methods};
 use crate::{Call, Result, error, run_of};
 
 /// The kind of a built-in JavaScript name. `js::builtin(path)` returns any of these as a value.
@@ -196,8 +196,17 @@ fn create(path: &str) -> Dynamic {
         for name in &node.members {
             insert(&object, name.as_str(), create(&format!("{path}.{name}")));
         }
+        add_implicit_members(&object, path);
     }
     value
+}
+
+/// Adds the members that have no path of their own, and that a script therefore reaches only at run time.
+fn add_implicit_members(object: &JsObject, path: &str) {
+    let methods = path.strip_suffix(".prototype").into_iter().flat_map(missing_methods);
+    for name in table::missing_functions(path).split_whitespace().chain(methods) {
+        object.insert_hidden(name, Function::Missing(format!("{path}.{name}")).into_value());
+    }
 }
 
 /// Caches the top-level built-ins, such as `Math`, that the scripts of a host have used.

@@ -39,6 +39,24 @@ pub(super) const PROTOTYPES: &[&str] = &[
     "Array", "Date", "Error", "Function", "Map", "Number", "Object", "RegExp", "Set", "String",
 ];
 
+/// The functions of an object that this library lacks, separated by spaces.
+pub(super) fn missing_functions(path: &str) -> &'static str {
+    match path {
+        "Array" => "fromAsync",
+        "Buffer" => "alloc allocUnsafe compare concat isEncoding",
+        "Map" => "groupBy",
+        "Math" => "acos acosh asin asinh atan atanh cbrt clz32 cosh expm1 fround hypot log1p sinh tan tanh",
+        "Number" => "isSafeInteger",
+        "Object" => {
+            "getOwnPropertyDescriptor getOwnPropertyDescriptors groupBy is isExtensible isFrozen isSealed \
+             preventExtensions seal"
+        }
+        "String" => "fromCodePoint raw",
+        "console" => "group groupCollapsed groupEnd",
+        _ => "",
+    }
+}
+
 pub(super) const CONSTANTS: &[(&str, f64)] = &[
     ("Infinity", f64::INFINITY),
     ("NaN", f64::NAN),
