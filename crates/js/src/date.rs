@@ -1,12 +1,12 @@
-//! `Date`: milliseconds since 1970. The local time zone is UTC; years have four digits.
+//! `Date`: milliseconds since 1970. The local time zone is UTC.
 
 use agencysh_macros::natives;
 use rhai::Dynamic;
-use time::format_description::well_known::Rfc3339;
 use time::{Date, Month, OffsetDateTime};
 
 use crate::coercion::{self, to_number};
 use crate::convert::from_number;
+use crate::date_parser::parse;
 use crate::locale::check_format;
 use crate::null::null;
 use crate::object::{JsObject, Kind};
@@ -14,6 +14,15 @@ use crate::prototypes::Method;
 use crate::{Call, MethodResult, Rest, Result, arg, error, run_of};
 
 const NANOS_PER_MILLI: i128 = 1_000_000;
+
+/// The greatest distance of a valid date from 1970.
+const MAX_MILLIS: f64 = 8.64e15;
+
+const DAY_MILLIS: f64 = 86_400_000.0;
+
+/// The calendar repeats after this time, including the days of the week.
+const CYCLE_YEARS: f64 = 400.0;
+const CYCLE_MILLIS: f64 = 146_097.0 * DAY_MILLIS;
 
 /// The time of a date; `None` for other objects.
 pub(crate) fn time_of(object: &JsObject) -> Option<f64> {
@@ -23,11 +32,16 @@ pub(crate) fn time_of(object: &JsObject) -> Option<f64> {
     })
 }
 
-fn to_date_time(time: f64) -> Option<OffsetDateTime> {
+/// The year, and the same day and time in the cycle that begins in 1970. The crate `time` ends with the year 9999.
+fn to_date_time(time: f64) -> Option<(i32, OffsetDateTime)> {
     if time.is_nan() {
         return None;
     }
-    OffsetDateTime::from_unix_timestamp_nanos(i128::from(time as i64) * NANOS_PER_MILLI).ok()
+
+    let in_cycle = time.rem_euclid(CYCLE_MILLIS);
+    let date_time = OffsetDateTime::from_unix_timestamp_nanos(in_cycle as i128 * NANOS_PER_MILLI).ok()?;
+    let skipped_years = (time - in_cycle) / CYCLE_MILLIS * CYCLE_YEARS;
+    Some((date_time.year() + skipped_years as i32, date_time))
 }
 
 fn from_date_time(date_time: OffsetDateTime) -> f64 {
@@ -36,7 +50,7 @@ fn from_date_time(date_time: OffsetDateTime) -> f64 {
 
 /// The time in whole milliseconds; NaN if it is out of range.
 fn clip(time: f64) -> f64 {
-    if to_date_time(time).is_some() {
+    if time.abs() <= MAX_MILLIS {
         time.trunc()
     } else {
         f64::NAN
@@ -45,9 +59,9 @@ fn clip(time: f64) -> f64 {
 
 /// Year, month (from 0), day, hour, minute, second, millisecond, day of the week (from Sunday).
 fn components(time: f64) -> Option<[f64; 8]> {
-    let time = to_date_time(time)?;
+    let (year, time) = to_date_time(time)?;
     Some([
-        f64::from(time.year()),
+        f64::from(year),
         f64::from(u8::from(time.month())) - 1.0,
         f64::from(time.day()),
         f64::from(time.hour()),
@@ -59,25 +73,25 @@ fn components(time: f64) -> Option<[f64; 8]> {
 }
 
 /// The inverse of [`components`]. Values out of range carry over, so January 32 is February 1.
-fn from_components(components: &[f64]) -> f64 {
+pub(crate) fn from_components(components: &[f64]) -> f64 {
     let component = |index: usize, default: f64| components.get(index).map_or(default, |number| number.trunc());
 
-    let months = component(0, 1970.0) * 12.0 + component(1, 0.0);
-    let hours = (component(2, 1.0) - 1.0) * 24.0 + component(3, 0.0);
-    let seconds = (hours * 60.0 + component(4, 0.0)) * 60.0 + component(5, 0.0);
-    clip(start_of_month(months).unwrap_or(f64::NAN) + seconds * 1000.0 + component(6, 0.0))
+    let months = component(0, f64::NAN) * 12.0 + component(1, 0.0);
+    let day = start_of_month(months).unwrap_or(f64::NAN) + (component(2, 1.0) - 1.0) * DAY_MILLIS;
+    let time = component(3, 0.0) * 3_600_000.0 + component(4, 0.0) * 60_000.0 + component(5, 0.0) * 1000.0;
+    clip(day + (time + component(6, 0.0)))
 }
 
 /// The time at which a month begins; `months` counts from January of the year 0.
 fn start_of_month(months: f64) -> Option<f64> {
     let year = (months / 12.0).floor();
-    if year.is_nan() {
+    if !year.is_finite() {
         return None;
     }
 
-    let month = Month::try_from((months - year * 12.0) as u8 + 1).ok()?;
-    let date = Date::from_calendar_date(year as i32, month, 1).ok()?;
-    Some(from_date_time(date.midnight().assume_utc()))
+    let month = Month::try_from(months.rem_euclid(12.0) as u8 + 1).ok()?;
+    let date = Date::from_calendar_date(year.rem_euclid(CYCLE_YEARS) as i32, month, 1).ok()?;
+    Some(from_date_time(date.midnight().assume_utc()) + year.div_euclid(CYCLE_YEARS) * CYCLE_MILLIS)
 }
 
 pub(crate) fn current_time(ctx: &Call) -> Result<f64> {
@@ -99,20 +113,26 @@ fn from_arguments(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
 pub(crate) fn construct(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
     match args {
         [] => current_time(ctx),
-        [value] if value.is_string() => Ok(parse(&coercion::to_string(ctx, value)?)),
-        // a timestamp, or another date
-        [value] => to_number(ctx, value).map(clip),
+        [value] => match coercion::to_primitive(ctx, value)? {
+            text if text.is_string() => parse(ctx, &coercion::to_string(ctx, &text)?),
+            timestamp => to_number(ctx, &timestamp).map(clip),
+        },
         _ => from_arguments(ctx, args),
     }
 }
 
 /// `2024-05-01T10:00:00.000Z`; `None` for an invalid date.
 fn to_iso_string(time: f64) -> Option<String> {
-    let time = to_date_time(time)?;
+    let (year, time) = to_date_time(time)?;
     let (hour, minute, second, millisecond) = time.time().as_hms_milli();
+    let (month, day) = (u8::from(time.month()), time.day());
+    let year = if (0..=9999).contains(&year) {
+        format!("{year:04}")
+    } else {
+        format!("{year:+07}")
+    };
     Some(format!(
-        "{}T{hour:02}:{minute:02}:{second:02}.{millisecond:03}Z",
-        time.date()
+        "{year}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{millisecond:03}Z"
     ))
 }
 
@@ -128,22 +148,23 @@ pub(crate) fn to_string(time: f64) -> String {
 
 /// Formats a date as the method of this name does.
 fn format(time: f64, method: &str) -> String {
-    let Some(date_time) = to_date_time(time) else {
+    let Some((year, date_time)) = to_date_time(time) else {
         return "Invalid Date".to_owned();
     };
 
     let (weekday, month) = (date_time.weekday().to_string(), date_time.month().to_string());
     let (weekday, month) = (&weekday[..3], &month[..3]);
-    let (year, month_number, day) = date_time.to_calendar_date();
+    let (_, month_number, day) = date_time.to_calendar_date();
+    let width = if year < 0 { 5 } else { 4 };
     let (hour, minute, second) = date_time.to_hms();
 
     match method {
-        "toDateString" => format!("{weekday} {month} {day:02} {year:04}"),
+        "toDateString" => format!("{weekday} {month} {day:02} {year:0width$}"),
         "toTimeString" => {
             format!("{hour:02}:{minute:02}:{second:02} GMT+0000 (Coordinated Universal Time)")
         }
         "toUTCString" | "toGMTString" => {
-            format!("{weekday}, {day:02} {month} {year:04} {hour:02}:{minute:02}:{second:02} GMT")
+            format!("{weekday}, {day:02} {month} {year:0width$} {hour:02}:{minute:02}:{second:02} GMT")
         }
         "toLocaleDateString" => format!("{}/{day}/{year}", u8::from(month_number)),
         "toLocaleTimeString" => {
@@ -185,9 +206,9 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
 
     Ok(Some(match name {
         "getTime" | "valueOf" => from_number(time),
-        "getTimezoneOffset" => from_number(0.0),
+        "getTimezoneOffset" => from_number(if time.is_nan() { time } else { 0.0 }),
         "toISOString" => to_iso_string(time)
-            .ok_or_else(|| error::range_error(ctx, "invalid time value"))?
+            .ok_or_else(|| error::range_error(ctx, "Invalid time value"))?
             .into(),
         "toJSON" => to_iso_string(time).map_or_else(null, Into::into),
         "setTime" => set_time(date, clip(to_number(ctx, arg(args, 0))?)),
@@ -202,92 +223,26 @@ pub(crate) fn call(ctx: &Call, date: &JsObject, name: &str, args: &[Dynamic]) ->
             let Some(index) = component_index(name) else {
                 return Ok(None);
             };
-            let Some(mut components) = components(time) else {
-                return Ok(Some(f64::NAN.into()));
-            };
             if name.starts_with("get") {
-                return Ok(Some(from_number(components[index])));
+                from_number(components(time).map_or(f64::NAN, |components| components[index]))
+            } else {
+                set_time(date, with_components(ctx, time, index, args)?)
             }
-
-            // a setter also takes the smaller units, as in `setHours(h, m, s)`; the day of the week cannot be set
-            for (component, argument) in components[..7].iter_mut().skip(index).zip(args) {
-                *component = to_number(ctx, argument)?;
-            }
-            set_time(date, from_components(&components[..7]))
         }
     }))
 }
 
-/// `Date.parse(text)`: parses ISO 8601, the format of HTTP headers, and dates such as `May 1, 2024 10:00`.
-///
-/// Returns NaN for other strings.
-fn parse(text: &str) -> f64 {
-    let text = text.trim();
-    parse_iso(text)
-        .or_else(|| parse_words(text))
-        .map_or(f64::NAN, from_date_time)
-}
+/// Replaces the components from `first` on. A setter also takes the smaller units of the date, or those of the time.
+fn with_components(ctx: &Call, time: f64, first: usize, args: &[Dynamic]) -> Result<f64> {
+    // Only a new year makes an invalid date valid.
+    let time = if time.is_nan() && first == 0 { 0.0 } else { time };
+    let mut components = components(time).unwrap_or([f64::NAN; 8]);
 
-/// `2024`, `2024-05`, `2024-05-01`, or a date with a time, with or without offset.
-fn parse_iso(text: &str) -> Option<OffsetDateTime> {
-    // RFC 3339 needs all parts, so those that are missing are filled in
-    let (date, time) = text.split_once(['T', 't', ' ']).unwrap_or((text, "00:00"));
-    let rest_of_date = "0000-01-01".get(date.len()..).filter(|_| date.len() >= 4)?;
-
-    let (time, offset) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));
-    let seconds = if time.len() == 5 { ":00" } else { "" };
-    let offset = match offset {
-        "" => "Z".to_owned(),
-        _ if offset.len() == 5 => format!("{}:{}", offset.get(..3)?, offset.get(3..)?),
-        _ => offset.to_owned(),
-    };
-
-    OffsetDateTime::parse(&format!("{date}{rest_of_date}T{time}{seconds}{offset}"), &Rfc3339).ok()
-}
-
-const MONTHS: &str = "janfebmaraprmayjunjulaugsepoctnovdec";
-
-/// The number, from 1, of the month that has the same first three letters as `word`.
-fn month_number(word: &str) -> Option<u32> {
-    let letters = word.get(..3)?.to_lowercase();
-    let offset = MONTHS.find(&letters).filter(|offset| offset.is_multiple_of(3))?;
-    u32::try_from(offset / 3 + 1).ok()
-}
-
-/// `May 1, 2024 10:00`, `1 May 2024`, `Wed, 01 May 2024 10:00:00 GMT`, `5/1/2024`
-fn parse_words(text: &str) -> Option<OffsetDateTime> {
-    let mut numbers = Vec::new();
-    let mut month = None;
-    let mut time = "00:00";
-    let mut offset = "";
-
-    // the name of the time zone in parentheses repeats the offset
-    let text = text.split(" (").next()?;
-    for word in text.split([' ', ',', '/']).filter(|word| !word.is_empty()) {
-        let zone = ["GMT", "UTC", ""].iter().find_map(|zone| word.strip_prefix(zone));
-        let zone = zone.filter(|zone| zone.is_empty() || zone.starts_with(['+', '-']));
-
-        if word.contains(':') {
-            time = word;
-        } else if let Some(zone) = zone {
-            offset = zone;
-        } else if let Ok(number) = word.parse::<u32>() {
-            numbers.push(number);
-        } else if let Some(number) = month_number(word) {
-            month = Some(number);
-        } else if !numbers.is_empty() {
-            // only words before the date, such as the day of the week, are ignored
-            return None;
-        }
+    let end = if first < 3 { 3 } else { 7 };
+    for (index, component) in components[first..end].iter_mut().take(args.len().max(1)).enumerate() {
+        *component = to_number(ctx, arg(args, index))?;
     }
-
-    let (year, month, day) = match (month, numbers.as_slice()) {
-        (Some(month), [day, year]) => (*year, month, *day),
-        (None, [year, month, day]) if *year > 31 => (*year, *month, *day),
-        (None, [month, day, year]) => (*year, *month, *day),
-        _ => return None,
-    };
-    parse_iso(&format!("{year:04}-{month:02}-{day:02}T{time}{offset}"))
+    Ok(from_components(&components))
 }
 
 #[natives("js")]
@@ -338,13 +293,15 @@ pub mod natives {
     ///
     /// `js::parse_date(text: any) -> number`
     ///
-    /// Accepts ISO 8601 and the format of HTTP headers; other strings return NaN. Dates without a time zone are in UTC.
+    /// Accepts ISO 8601 and forms such as `2024-5-1 10:00 UTC` and `May 1, 2024`. Dates without a time zone are in UTC.
+    /// Returns NaN if a component is out of range, or if the text has no digit.
+    /// Errors: `port.unsupported` for other text, from which JavaScript may guess a date.
     /// arangosh equivalent: `Date.parse(text)`.
     ///
     /// ```rhai
     /// assert::equal(js::parse_date("1970-01-01T00:00:01Z"), 1000);
     /// ```
     fn parse_date(ctx: &Call, text: Dynamic) -> Result {
-        Ok(from_number(parse(&coercion::to_string(ctx, &text)?)))
+        parse(ctx, &coercion::to_string(ctx, &text)?).map(from_number)
     }
 }

@@ -17,6 +17,7 @@
 //! * `append`: `+=` that extends a string in place
 //! * `cursor`: iteration over the result of a query
 //! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
+//! * `date_parser`: the forms of text that are dates
 //! * `recursion`: keeps deep values and calls from overflowing the stack
 //! * all other modules: functions of the namespace
 //!
@@ -41,6 +42,7 @@ pub mod constructors;
 mod convert;
 mod cursor;
 pub mod date;
+mod date_parser;
 mod deep;
 mod entries;
 mod equality;
