@@ -5,13 +5,13 @@ use rhai::{Dynamic, INT};
 
 use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, truthy};
 use crate::collection::{Accept, Direction, concat, filter, find, iterate, map, reduce, visit};
-use crate::convert::{elements_of, from_index, from_len, is_function, to_js};
+use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
 use crate::function::{Function, call as call_function};
 use crate::iteratee::Iteratee;
 use crate::object::{JsObject, Kind, new_array};
 use crate::recursion::Level;
-use crate::{Call, MethodResult, Result, arg, error};
+use crate::{Call, MethodResult, Result, arg, array_like, error};
 
 pub(crate) fn is_mutating(name: &str) -> bool {
     matches!(
@@ -25,6 +25,28 @@ fn element_index(ctx: &Call, position: &Dynamic, length: usize) -> Result<Option
     let position = to_integer(ctx, position)?;
     let origin = if position < 0 { length as INT } else { 0 };
     Ok(usize::try_from(origin + position).ok().filter(|index| *index < length))
+}
+
+/// The index before which `lastIndexOf` searches.
+pub(crate) fn search_end(ctx: &Call, position: Option<&Dynamic>, length: usize) -> Result<usize> {
+    let Some(position) = position.filter(|_| length > 0) else {
+        return Ok(length);
+    };
+    let position = to_integer(ctx, position)?;
+    let origin = if position < 0 { length as INT } else { 0 };
+    Ok(usize::try_from(origin + position).map_or(0, |last| length.min(last + 1)))
+}
+
+/// A hidden property of an array that stands for an iterator, and so has the method `next`.
+const ITERATOR: &str = "[[Iterator]]";
+
+/// Marks the result of a method if that returns an iterator in JavaScript.
+pub(crate) fn mark_iterator(method: &str, result: &Dynamic) {
+    if matches!(method, "entries" | "keys" | "matchAll" | "values")
+        && let Some(array) = JsObject::of(result)
+    {
+        array.insert_hidden(ITERATOR, true.into());
+    }
 }
 
 /// Calls a method of arrays; `None` if there is none of this name.
@@ -54,6 +76,12 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
         "shift" => array
             .with_elements(|elements| (!elements.is_empty()).then(|| elements.remove(0)))
             .unwrap_or_default(),
+        "next" if array.own_property(ITERATOR).is_some() => {
+            let step = JsObject::new(Kind::Plain);
+            step.insert("value", call(ctx, array, "shift", &[])?.unwrap_or_default());
+            step.insert("done", (length == 0).into());
+            step.into()
+        }
         "splice" => {
             let start = relative_index(ctx, first, length, 0)?;
             let count = match args.len() {
@@ -84,6 +112,9 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             this()
         }
         "sort" => {
+            if !first.is_unit() {
+                array_like::callback(ctx, name, args)?;
+            }
             let sorted = sort(ctx, array.elements().unwrap_or_default(), first)?;
             array.with_elements(|elements| *elements = sorted);
             this()
@@ -97,9 +128,9 @@ pub(crate) fn call(ctx: &Call, array: &JsObject, name: &str, args: &[Dynamic]) -
             position(array, first, start, same_value_zero).is_some().into()
         }
         "lastIndexOf" => {
-            let last = relative_index(ctx, second, length, length)?;
+            let end = search_end(ctx, args.get(1), length)?;
             from_index(array.with_elements(|elements| {
-                let mut searched = elements.iter().take(last + 1);
+                let mut searched = elements.iter().take(end);
                 searched.rposition(|element| is_strictly_equal(element, first))
             }))
         }
@@ -183,16 +214,12 @@ fn flatten(ctx: &Call, array: &JsObject, depth: f64) -> Result<Vec<Dynamic>> {
 /// The methods that call a function for each element.
 fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
     let callback = arg(args, 0).clone();
-    // JavaScript checks that the callback is a function even if the array is empty.
     if matches!(
         name,
-        "every" | "filter" | "find" | "findIndex" | "forEach" | "map" | "some" | "flatMap" | "reduce" | "reduceRight"
-    ) && !is_function(&callback)
+        "every" | "filter" | "flatMap" | "forEach" | "map" | "reduce" | "reduceRight" | "some"
+    ) || matches!(name, "find" | "findIndex" | "findLast" | "findLastIndex")
     {
-        return Err(error::type_error(
-            ctx,
-            &format!("the argument of {name} is not a function"),
-        ));
+        array_like::callback(ctx, name, args)?;
     }
 
     // The second argument is the callback's `this`, except in `reduce`, where it is the initial value.

@@ -11,7 +11,7 @@ use crate::function::call as call_function;
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
 use crate::ordered_map::OrderedMap;
-use crate::{Call, MethodResult, Result, arg, collection, error};
+use crate::{Call, MethodResult, Result, arg, array_like, collection, error, properties};
 
 /// A key, compared by SameValueZero.
 #[derive(Clone, Default)]
@@ -105,7 +105,8 @@ pub(crate) fn create(ctx: &Call, kind: fn(Entries) -> Kind, source: &Dynamic) ->
         if is_map {
             let pair = JsObject::of(&to_js(element));
             let pair = pair.ok_or_else(|| error::type_error(ctx, "new Map() expects [key, value] pairs"))?;
-            entries.insert(pair.element(0).unwrap_or_default(), pair.element(1).unwrap_or_default());
+            let part = |index| properties::get(ctx, &pair, &Dynamic::from_int(index));
+            entries.insert(part(0)?, part(1)?);
         } else {
             entries.insert(element.clone(), element);
         }
@@ -187,14 +188,9 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
         "values" => new_array(pairs(object).into_iter().map(|[_, value]| value).collect()),
         "entries" => new_array(pairs(object).into_iter().map(|pair| new_array(pair.into())).collect()),
         "forEach" => {
-            let (callback, receiver) = (key, value);
+            let (callback, receiver) = (array_like::callback(ctx, name, args)?, value);
             for [key, value] in live_pairs(object.clone()) {
-                drop(call_function(
-                    ctx,
-                    &callback,
-                    Some(&receiver),
-                    vec![value, key, this()],
-                )?);
+                drop(call_function(ctx, callback, Some(&receiver), vec![value, key, this()])?);
             }
             Dynamic::UNIT
         }

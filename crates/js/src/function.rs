@@ -18,7 +18,7 @@ use crate::null::is_nil;
 use crate::object::{Accessor, JsObject, Kind};
 use crate::prototypes::Method;
 use crate::recursion::Level;
-use crate::{Call, MethodResult, Rest, Result, error, properties};
+use crate::{Call, MethodResult, Rest, Result, array_like, error, properties};
 
 /// A function that is not a function pointer of the script.
 pub(crate) enum Function {
@@ -343,7 +343,7 @@ pub mod natives {
     /// assert::equal(js::apply(|a, b| a + b, (), [1, 2]), 3);
     /// ```
     fn apply(ctx: &Call, function: Dynamic, this: Dynamic, args: Dynamic) -> Result {
-        call(ctx, &function, Some(&to_js(this)), elements_of(&args))
+        call(ctx, &function, Some(&to_js(this)), array_like::arguments(ctx, &args)?)
     }
 
     /// Calls a method by its name, with the arguments in a list.

@@ -17,6 +17,7 @@
 //! * `append`: `+=` that extends a string in place
 //! * `cursor`: iteration over the result of a query
 //! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
+//! * `array_like`: the methods of arrays for other values with a `length`
 //! * `date_parser`: the forms of text that are dates
 //! * `recursion`: keeps deep values and calls from overflowing the stack
 //! * all other modules: functions of the namespace
@@ -28,6 +29,7 @@
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
 mod append;
+mod array_like;
 mod array_methods;
 pub mod assertions;
 pub mod bitwise;

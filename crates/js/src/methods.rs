@@ -11,7 +11,7 @@ use rhai::{Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString
 
 use crate::class::class_name;
 use crate::coercion::{as_number, built_in_string, to_string};
-use crate::convert::{elements_of, from_len, is_function};
+use crate::convert::{from_len, is_function};
 use crate::function::{Function, call, invoke};
 use crate::modules::{ArangoshModule, has_own_property};
 use crate::null::is_nil;
@@ -19,8 +19,8 @@ use crate::object::{JsObject, Kind, new_array};
 use crate::prototypes::{Method, lacks_method};
 use crate::recursion::Level;
 use crate::{
-    Call, MethodResult, Result, add_function, arg, array_methods, buffer, check_size, collection, date, entries, error,
-    function_object, number, properties, regex_methods, run_of, string_methods,
+    Call, MethodResult, Result, add_function, arg, array_like, array_methods, buffer, check_size, collection, date,
+    entries, error, function_object, number, properties, regex_methods, run_of, string_methods,
 };
 
 /// Entry `n` lists the methods that take at most `n` arguments, separated by spaces.
@@ -206,8 +206,9 @@ pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[
     } else {
         None
     };
-    if result.is_some() {
-        return Ok(result);
+    if let Some(result) = result {
+        array_methods::mark_iterator(name, &result);
+        return Ok(Some(result));
     }
 
     // the methods that all values have
@@ -260,7 +261,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
     if array_methods::is_mutating(name) {
         check_size(ctx, object)?;
     }
-    Ok(result)
+    Ok(result.inspect(|result| array_methods::mark_iterator(name, result)))
 }
 
 /// Methods that all objects have.
@@ -310,7 +311,7 @@ fn call_on_function(ctx: &Call, function: &Dynamic, name: &str, args: &[Dynamic]
     let (this, arguments) = (arg(args, 0), args.get(1..).unwrap_or_default().to_vec());
     match name {
         "call" => call(ctx, function, Some(this), arguments).map(Some),
-        "apply" => call(ctx, function, Some(this), elements_of(arg(args, 1))).map(Some),
+        "apply" => call(ctx, function, Some(this), array_like::arguments(ctx, arg(args, 1))?).map(Some),
         "bind" => {
             let bound = Function::Bound {
                 function: function.clone(),

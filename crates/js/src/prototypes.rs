@@ -1,14 +1,14 @@
 //! The methods of JavaScript's classes: lists their names, and makes them usable as values.
 
-use rhai::Dynamic;
+use rhai::{Dynamic, EvalAltResult};
 
-use crate::class::class_text;
-use crate::coercion::type_of;
-use crate::collection::iterate;
+use crate::class::{class_name, class_text};
+use crate::coercion::to_string;
 use crate::convert::to_js;
 use crate::methods::call_built_in;
-use crate::object::{JsObject, new_array};
-use crate::{Call, Result, error};
+use crate::null::is_nil;
+use crate::object::JsObject;
+use crate::{Call, Result, array_like, error};
 
 /// The methods that all values have.
 const OBJECT: &str = "hasOwnProperty isPrototypeOf toLocaleString toString valueOf";
@@ -109,16 +109,31 @@ impl Method {
             return Ok(error::summary(&object).into());
         }
 
-        // the methods of arrays also read strings and objects with a `length`
-        if self.class == "Array" && !JsObject::of(&this).is_some_and(|this| this.is_array()) {
-            if crate::array_methods::is_mutating(self.name) {
-                let message = format!("Array.prototype.{} for what is no array", self.name);
-                return Err(error::unsupported(ctx, &message));
-            }
-            this = new_array(iterate(ctx, &this)?);
+        if is_nil(&this) {
+            return Err(self.wrong_receiver(ctx, &this));
         }
 
-        call_built_in(ctx, &this, self.name, args)?
-            .ok_or_else(|| error::type_error(ctx, &format!("{} cannot be called on {}", self.name, type_of(&this))))
+        let is_generic = self.class == "Object" || matches!(self.name, "hasOwnProperty" | "isPrototypeOf");
+        if !is_generic && class_name(&this) != self.class {
+            match (self.class, self.name) {
+                ("Boolean" | "Date" | "Number" | "String", "toString" | "valueOf") => {
+                    return Err(self.wrong_receiver(ctx, &this));
+                }
+                (_, "valueOf") | ("Error", _) => {}
+                ("Array", _) => return array_like::call_borrowed(ctx, &this, self.name, args),
+                ("String", _) => this = to_string(ctx, &this)?.into(),
+                _ => return Err(self.wrong_receiver(ctx, &this)),
+            }
+        }
+
+        call_built_in(ctx, &this, self.name, args)?.ok_or_else(|| self.wrong_receiver(ctx, &this))
+    }
+
+    fn wrong_receiver(self, ctx: &Call, this: &Dynamic) -> Box<EvalAltResult> {
+        let Self { class, name } = self;
+        error::type_error(
+            ctx,
+            &format!("{class}.prototype.{name} cannot be called on {}", class_text(this)),
+        )
     }
 }
