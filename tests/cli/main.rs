@@ -44,6 +44,7 @@ mod inspect;
 mod installations;
 mod invalid_input;
 mod javascript;
+mod javascript_limits;
 mod javascript_loading;
 mod javascript_natives;
 mod javascript_suites;

@@ -8,6 +8,7 @@ use rhai::{Dynamic, INT};
 use crate::coercion::{as_number, clamped_index, to_int32, to_string};
 use crate::collection::iterate;
 use crate::constructors::checked_length;
+use crate::convert::from_len;
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array, new_object};
 use crate::prototypes::Method;
@@ -166,6 +167,20 @@ pub mod natives {
     fn buffer(ctx: &Call, source: Dynamic, encoding: Optional) -> Result {
         let bytes = bytes_of(ctx, &source, &encoding.unwrap_or_default())?;
         Ok(JsObject::new(Kind::Buffer(bytes)).into())
+    }
+
+    /// Returns the number of bytes that `js::buffer` creates from the same arguments.
+    ///
+    /// `js::byte_length(source: any, encoding?: string) -> integer`
+    ///
+    /// Errors: those of `js::buffer`.
+    /// arangosh equivalent: `Buffer.byteLength(source, encoding)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::byte_length("Köln"), 5);
+    /// ```
+    fn byte_length(ctx: &Call, source: Dynamic, encoding: Optional) -> Result {
+        Ok(from_len(bytes_of(ctx, &source, &encoding.unwrap_or_default())?.len()))
     }
 
     /// Returns whether a value is a buffer.

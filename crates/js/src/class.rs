@@ -10,14 +10,14 @@ use rhai::{Dynamic, ImmutableString};
 use crate::coercion::{to_string, type_of};
 use crate::constructors::{array_of_length, new_regex};
 use crate::convert::{elements_of, is_function, to_js, to_object};
-use crate::function::{Function, call};
+use crate::function::{Function, call, get_property};
 use crate::function_object::{holder, may_be_constructor};
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
 use crate::private_members::{self, PrivateMethod, add_member};
 use crate::recursion::Level;
-use crate::{Call, Optional, Rest, Result, arg, buffer, builtins, date, deep, entries, error};
+use crate::{Call, Optional, Rest, Result, arg, buffer, date, deep, entries, error, inheritance, members};
 
 /// A class that the script defines.
 pub(crate) struct Class {
@@ -200,6 +200,9 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
             return construct_other(ctx, class, args);
         }
         let name = to_string(ctx, class)?;
+        if name == "Object" && !is_nil(arg(&args, 0)) {
+            return inheritance::wrap(ctx, arg(&args, 0).clone());
+        }
         if name == "Function" {
             return crate::globals::new_function(ctx, &args);
         }
@@ -207,12 +210,11 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
         return Ok(instance.into());
     };
 
+    instance.with(|content| content.prototype = Some(class.prototype()));
     if let Some(parent) = class.built_in_parent() {
         // A subclass of `Error` yields an error object even if its constructor does not call `super`.
         initialize_built_in(ctx, &parent, &instance, Vec::new())?;
     }
-
-    instance.with(|content| content.prototype = Some(class.prototype()));
 
     let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
     // a constructor that returns an object replaces the new one
@@ -298,7 +300,7 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
     let first = args.first().cloned().unwrap_or_default();
     let kind = match name {
         "Array" if args.len() == 1 && type_of(&first) == "number" => Kind::Array(array_of_length(ctx, &first)?),
-        "Array" => Kind::Array(args),
+        "Array" => Kind::Array(args.clone()),
         "Buffer" => Kind::Buffer(buffer::construct(ctx, &first, arg(&args, 1))?),
         "RegExp" => Kind::RegExp(new_regex(ctx, &first, arg(&args, 1))?),
         "Function" => {
@@ -326,6 +328,9 @@ fn initialize_built_in(ctx: &Call, name: &str, this: &JsObject, args: Vec<Dynami
             to_string(ctx, &first)?
         };
         error::initialize(ctx, this, name, &message);
+        if let Some(options) = to_object(arg(&args, 1)).filter(|options| options.property("cause").is_some()) {
+            this.insert_hidden("cause", get_property(ctx, &options, "cause")?);
+        }
     }
 
     Ok(())
@@ -339,7 +344,6 @@ pub(crate) fn call_built_in_class(ctx: &Call, name: &str, args: Vec<Dynamic>) ->
             ctx,
             &format!("class {name} cannot be called without new"),
         )),
-        "Object" if !is_nil(arg(&args, 0)) => Ok(to_js(arg(&args, 0).clone())),
         _ => construct(ctx, &name.into(), args),
     }
 }
@@ -370,16 +374,30 @@ fn is_built_in_instance(value: &Dynamic, class: &str) -> bool {
         return matches!(class, "Function" | "Object");
     }
     let Some(object) = to_object(value) else { return false };
+    if inheritance::is_bare(&object) {
+        return false;
+    }
     class == "Object" || class == object.class_name() || error::name_of(&object).is_some_and(|name| name == class)
 }
 
-/// Returns whether `Error.prototype` or an error is among the prototypes of a value.
-fn inherits_from_error(ctx: &Call, value: &Dynamic) -> Result<bool> {
-    let prototype = JsObject::of(&builtins::value(ctx, "Error.prototype")?);
+/// The built-in class that a prototype belongs to, or that its class extends.
+fn built_in_base(prototype: &JsObject) -> Option<ImmutableString> {
+    let constructor = JsObject::of(&prototype.own_property("constructor")?)?;
+    match class_of(&constructor.clone().into()) {
+        Some(class) => class.built_in_parent(),
+        None => constructor.own_property("name")?.into_immutable_string().ok(),
+    }
+}
+
+/// Returns whether a value has a prototype that makes it an instance of a built-in class.
+fn inherits_from(value: &Dynamic, class: &str) -> bool {
     let mut ancestors = JsObject::of(value)
         .into_iter()
         .flat_map(|object| object.prototype_chain());
-    Ok(ancestors.any(|ancestor| ancestor.class_name() == "Error" || Some(ancestor) == prototype))
+    ancestors.any(|ancestor| {
+        built_in_base(&ancestor).is_some_and(|base| base == class || class == "Error" && base.ends_with(class))
+            || is_built_in_instance(&ancestor.into(), class)
+    })
 }
 
 /// `value instanceof class`
@@ -387,13 +405,19 @@ pub(crate) fn is_instance(ctx: &Call, value: &Dynamic, class: &Dynamic) -> Resul
     let class = &resolved(ctx, class);
     if class.is_string() {
         let name = to_string(ctx, class)?;
-        return Ok(is_built_in_instance(value, &name) || name == "Error" && inherits_from_error(ctx, value)?);
+        return Ok(is_built_in_instance(value, &name) || inherits_from(value, &name));
     }
 
     let Some(class) = class_of(class) else {
-        // built-in and bound functions have no instances
+        if let Some(Function::Bound { function, .. }) =
+            JsObject::of(class).and_then(|class| class.function()).as_deref()
+        {
+            let _level = Level::enter(ctx)?;
+            return is_instance(ctx, value, function);
+        }
         if is_function(class) {
-            return Ok(false);
+            let name = members::of_any(ctx, class.clone(), &"name".into())?;
+            return Ok(inherits_from(value, &to_string(ctx, &name)?));
         }
         return Err(error::type_error(
             ctx,
@@ -447,8 +471,9 @@ pub mod natives {
 
     /// Creates an object that inherits the properties of another one.
     ///
-    /// `js::create(prototype: any) -> Object`
+    /// `js::create(prototype: any, descriptors?: any) -> Object`
     ///
+    /// `descriptors` gives it properties of its own, as in `js::define_properties`.
     /// Errors: `TypeError` unless `prototype` is an object or `js::NULL`.
     /// arangosh equivalent: `Object.create(prototype)`.
     ///
@@ -459,17 +484,16 @@ pub mod natives {
     /// assert::equal(derived.twice(), 10);
     /// assert::equal(base.n, 1);
     /// ```
-    fn create(ctx: &Call, prototype: Dynamic) -> Result {
-        let object = to_object(&holder(ctx, &prototype));
-        if object.is_none() && !is_null(&prototype) {
-            return Err(error::type_error(ctx, "a prototype must be an object or null"));
-        }
-
-        let content = Content {
-            prototype: object,
+    fn create(ctx: &Call, prototype: Dynamic, descriptors: Optional) -> Result {
+        let object = JsObject::with_content(Content {
+            prototype: inheritance::checked_prototype(ctx, &prototype)?,
+            has_null_prototype: is_null(&prototype),
             ..Content::default()
-        };
-        Ok(JsObject::with_content(content).into())
+        });
+        if let Some(descriptors) = descriptors.filter(|descriptors| !descriptors.is_unit()) {
+            members::define_all(ctx, &object, descriptors)?;
+        }
+        Ok(object.into())
     }
 
     /// Makes an object inherit the properties of `prototype`, and returns the object.
@@ -490,19 +514,7 @@ pub mod natives {
         let Some(object) = to_object(&holder(ctx, &value)) else {
             return Err(error::type_error(ctx, "only an object can be given a prototype"));
         };
-        let parent = to_object(&holder(ctx, &prototype));
-        if parent.is_none() && !is_null(&prototype) {
-            return Err(error::type_error(ctx, "a prototype must be an object or null"));
-        }
-        crate::properties::check_not_frozen(ctx, &object)?;
-
-        let mut ancestors = std::iter::successors(parent.clone(), JsObject::prototype);
-        if ancestors.any(|ancestor| ancestor == object) {
-            return Err(error::type_error(ctx, "an object cannot inherit from itself"));
-        }
-
-        // Return the old prototype from the closure, so that it is dropped after the lock is released.
-        object.with(|content| std::mem::replace(&mut content.prototype, parent));
+        inheritance::set_prototype(ctx, &object, &prototype)?;
         Ok(value)
     }
 

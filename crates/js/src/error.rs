@@ -12,7 +12,7 @@ use rhai::{Dynamic, EvalAltResult, ImmutableString, Map};
 use crate::class::constructor_of;
 use crate::coercion::{self, primitive_to_string};
 use crate::convert::{from_data, to_js};
-use crate::object::{JsObject, Kind};
+use crate::object::{Accessor, JsObject, Kind};
 use crate::prototypes::{Method, lacks_method};
 use crate::{Call, Optional, Result, collection, function_object, run_of};
 
@@ -38,7 +38,10 @@ pub(crate) fn initialize(ctx: &Call, error: &JsObject, name: &str, message: &str
     let known = text_property(error, "stack");
     let known = known.and_then(|stack| Some(stack[stack.find("\n    at ")?..].to_owned()));
 
-    error.insert("name", name.into());
+    // A subclass can have a name of its own, as a field or on its prototype.
+    if text_property(error, "name").is_none() {
+        error.insert("name", name.into());
+    }
     error.insert("message", message.into());
     set_stack(error, &known.unwrap_or_else(|| stack_lines(ctx, &current_frames(ctx))));
 }
@@ -179,7 +182,7 @@ pub(crate) fn is_foreign(error: &EvalAltResult) -> bool {
 /// Converts a primitive property to a string without running any script code.
 fn text_property(error: &JsObject, name: &str) -> Option<ImmutableString> {
     let value = error.property(name)?;
-    (!value.is_unit() && !value.is::<DataHandle>()).then(|| primitive_to_string(&value))
+    (!value.is_unit() && !value.is::<DataHandle>() && !value.is::<Accessor>()).then(|| primitive_to_string(&value))
 }
 
 /// The `name` of an error; `None` for other objects.
@@ -210,9 +213,10 @@ pub(crate) fn summary(error: &JsObject) -> ImmutableString {
 pub fn thrown_to_error_map(value: &Dynamic) -> Option<Map> {
     let object = JsObject::of(value).filter(|object| !object.is_array())?;
     let mut properties = to_plain(value).try_cast::<Map>().unwrap_or_default();
-    if name_of(&object).is_none() {
+    let Some(name) = name_of(&object) else {
         return Some(properties);
-    }
+    };
+    properties.insert("name".into(), name.into());
 
     let mut map = Map::new();
     let kind = properties.remove("kind").filter(Dynamic::is_string);

@@ -176,7 +176,7 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
     pointer.call_raw(ctx, this.as_mut(), arguments).map(to_js)
 }
 
-/// The number of parameters of a script's function, without a rest parameter; `None` for other values.
+/// The number of parameters of a function, without a rest parameter; `None` for other values.
 pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
     if let Some(origin) = function_object::origin(ctx, function) {
         return Some(origin.length);
@@ -194,6 +194,9 @@ pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
         Function::Bound {
             function, arguments, ..
         } => Some(function_length(ctx, function)?.saturating_sub(arguments.len())),
+        Function::Method(method) => Some(method.length()),
+        Function::Missing(path) => Some(crate::builtins::length(path)),
+        Function::Native(native) => Some(*native.arguments().start()),
         Function::Variadic { fixed, .. } => Some(*fixed),
         Function::Class(class) => function_length(ctx, class.function()?),
         _ => None,

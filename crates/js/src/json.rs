@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::coercion::{as_number, clamped_index, primitive_to_string, to_string};
 use crate::convert::{elements_of, is_function, to_js, to_object};
 use crate::function::{call, get_property, invoke};
+use crate::inheritance::unwrapped;
 use crate::null::null;
 use crate::number::number_to_string;
 use crate::object::{JsObject, Kind, new_array, new_object};
@@ -83,13 +84,11 @@ impl Writer<'_> {
     fn replace(&self, holder: &Dynamic, key: Dynamic, value: &Dynamic) -> Result {
         let mut value = to_js(value.clone());
         if let Some(object) = JsObject::of(&value) {
-            if date::time_of(&object).is_some() {
-                value = date::iso_string(&object).map_or_else(null, Into::into);
-            } else if let Some(replaced) = buffer::to_json(&object) {
-                value = replaced;
-            } else if let Some(replaced) = invoke(self.ctx, &object, "toJSON", std::slice::from_ref(&key))? {
-                value = replaced;
-            }
+            value = match invoke(self.ctx, &object, "toJSON", std::slice::from_ref(&key))? {
+                Some(replaced) => replaced,
+                None if date::time_of(&object).is_some() => date::iso_string(&object).map_or_else(null, Into::into),
+                None => buffer::to_json(&object).unwrap_or_else(|| unwrapped(value)),
+            };
         }
 
         if is_function(&self.replacer) {
@@ -201,8 +200,10 @@ fn quote(text: &str) -> String {
 pub(crate) fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer: Dynamic) -> Result {
     let indent = if indent.is_string() {
         to_string(ctx, indent)?.chars().take(MAX_INDENT).collect()
-    } else {
+    } else if as_number(indent).is_some() {
         " ".repeat(clamped_index(ctx, indent, MAX_INDENT, 0)?)
+    } else {
+        String::new()
     };
     let mut writer = Writer {
         ctx,

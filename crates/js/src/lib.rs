@@ -17,6 +17,7 @@
 //! * `append`: `+=` that extends a string in place
 //! * `cursor`: iteration over the result of a query
 //! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
+//! * `inheritance`: the prototype of a value
 //! * `array_like`: the methods of arrays for other values with a `length`
 //! * `date_parser`: the forms of text that are dates
 //! * `recursion`: keeps deep values and calls from overflowing the stack
@@ -52,6 +53,7 @@ pub mod error;
 pub mod function;
 mod function_object;
 pub mod globals;
+mod inheritance;
 pub mod inspection;
 mod iteratee;
 pub mod json;
@@ -178,6 +180,11 @@ fn check_size(ctx: &Call, object: &JsObject) -> Result<()> {
             "an object",
         ),
     };
+    check_limit(ctx, kind, size, limit)
+}
+
+/// Fails if a size is above a limit of the run. `kind` names the value, such as "a list".
+fn check_limit(ctx: &Call, kind: &str, size: usize, limit: Option<usize>) -> Result<()> {
     let Some(limit) = limit.filter(|limit| size > *limit) else {
         return Ok(());
     };

@@ -6,16 +6,16 @@ use agencysh_macros::natives;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::class::class_name;
-use crate::coercion::{to_string, truthy};
+use crate::coercion::{is_primitive, to_string, truthy};
 use crate::collection::{self, member, own_entries, own_keys, own_pairs, target_object};
-use crate::convert::{self, elements_of, to_js};
+use crate::convert::{self, elements_of, is_function, to_js};
 use crate::function_object::holder;
 use crate::methods::call_method;
 use crate::modules::{has_own_property, has_property};
 use crate::null::is_nil;
-use crate::object::{Accessor, JsObject, Kind, Properties, new_array, new_object};
+use crate::object::{Accessor, JsObject, Kind, Properties, array_index, new_array, new_object};
 use crate::properties::{self, no_properties};
-use crate::{Call, Rest, Result, error, private_members};
+use crate::{Call, Rest, Result, error, inheritance, private_members};
 
 /// Fails for `null` and `undefined`, as the functions of `Object` do.
 fn with_properties(ctx: &Call, value: Dynamic) -> Result {
@@ -72,15 +72,32 @@ fn descriptor_field(ctx: &Call, descriptor: &Dynamic, name: &str) -> Result<Opti
 /// `Object.defineProperty(object, name, descriptor)`
 fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dynamic) -> Result<()> {
     properties::check_not_frozen(ctx, object)?;
+    if is_primitive(descriptor) {
+        return Err(error::type_error(ctx, "a property descriptor must be an object"));
+    }
+    if object.is_array() && (name == "length" || array_index(&name).is_some()) {
+        return Err(error::unsupported(
+            ctx,
+            "defining an element or the length of an array has no translation: assign it",
+        ));
+    }
     let field = |name: &str| descriptor_field(ctx, descriptor, name);
 
     // Attributes that the descriptor omits keep their current values.
     let known = object.own_property(&name);
     let was_hidden = known.is_none() || object.with(|content| content.hidden.contains(&name));
     let is_hidden = field("enumerable")?.map_or(was_hidden, |enumerable| !truthy(&enumerable));
+    let was_read_only = known.is_none() || object.with(|content| content.read_only.contains(&name));
+    let is_read_only = field("writable")?.map_or(was_read_only, |writable| !truthy(&writable));
     let value = match (field("get")?, field("set")?) {
         (None, None) => field("value")?.or(known).unwrap_or_default(),
         (getter, setter) => {
+            if !getter.iter().chain(&setter).all(is_function) || field("value")?.is_some() {
+                return Err(error::type_error(
+                    ctx,
+                    "get and set must be functions, and exclude a value",
+                ));
+            }
             let known = known.and_then(Dynamic::try_cast::<Accessor>).unwrap_or_default();
             Dynamic::from(Accessor {
                 getter: getter.or(known.getter),
@@ -89,11 +106,24 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
         }
     };
 
+    if is_read_only && !value.is::<Accessor>() {
+        object.with(|content| content.read_only.insert(name.clone()));
+    } else {
+        object.with(|content| content.read_only.remove(&name));
+    }
     if is_hidden {
         object.insert_hidden(name, value);
     } else {
         object.with(|content| content.hidden.remove(&name));
         object.insert(name, value);
+    }
+    Ok(())
+}
+
+/// `Object.defineProperties(object, descriptors)`
+pub(crate) fn define_all(ctx: &Call, object: &JsObject, descriptors: Dynamic) -> Result<()> {
+    for (name, descriptor) in own_entries(ctx, &with_properties(ctx, descriptors)?)? {
+        define(ctx, object, name, &descriptor)?;
     }
     Ok(())
 }
@@ -437,8 +467,8 @@ pub mod natives {
     ///
     /// `js::define_property(object: any, key: any, descriptor: any) -> Object`
     ///
-    /// `descriptor` has `value`, or `get` and `set`; and `enumerable`, which is false by default. All properties can be
-    /// written and deleted.
+    /// `descriptor` has `value`, or `get` and `set`; and `enumerable` and `writable`, which are false by default.
+    /// Changing a property that is not writable ends the run. All properties can be deleted.
     /// Errors: `TypeError` if `object` is frozen or is not an object.
     /// arangosh equivalent: `Object.defineProperty(object, key, descriptor)`.
     ///
@@ -451,6 +481,37 @@ pub mod natives {
         let object = to_js(object);
         define(ctx, &target_object(ctx, &object)?, to_string(ctx, &key)?, &descriptor)?;
         Ok(object)
+    }
+
+    /// Calls `js::define_property` for each member of `descriptors`, and returns the object.
+    ///
+    /// `js::define_properties(object: any, descriptors: any) -> Object`
+    ///
+    /// Errors: those of `js::define_property`.
+    /// arangosh equivalent: `Object.defineProperties(object, descriptors)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::define_properties(#{}, #{ port: #{ value: 8529 } }).port, 8529);
+    /// ```
+    fn define_properties(ctx: &Call, object: Dynamic, descriptors: Dynamic) -> Result {
+        let object = to_js(object);
+        define_all(ctx, &target_object(ctx, &object)?, descriptors)?;
+        Ok(object)
+    }
+
+    /// Returns the object from which a value inherits, or `js::NULL`.
+    ///
+    /// `js::prototype_of(value: any) -> any`
+    ///
+    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// arangosh equivalent: `Object.getPrototypeOf(value)`.
+    ///
+    /// ```rhai
+    /// let base = js::object(#{ role: "agent" });
+    /// assert(js::prototype_of(js::create(base)) == base);
+    /// ```
+    fn prototype_of(ctx: &Call, value: Dynamic) -> Result {
+        inheritance::prototype_of(ctx, &with_properties(ctx, value)?)
     }
 
     /// Makes an object or list read-only, and returns it.

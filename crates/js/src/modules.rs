@@ -16,7 +16,7 @@ use crate::coercion::to_string;
 use crate::convert::{is_function, to_js};
 use crate::function::{Function, call, get_property};
 use crate::function_object::FunctionObjects;
-use crate::json::from_json;
+use crate::json::parse_text;
 use crate::object::{Accessor, JsObject, Kind, Properties};
 use crate::properties::has_own;
 use crate::{Call, MethodResult, Result, builtins, error, globals, run_of};
@@ -317,9 +317,7 @@ fn json_module(ctx: &Call, loaded: &LoadedValues, path: String, text: String) ->
     }
 
     let (path, text) = &key;
-    let value = serde_json::from_str(text)
-        .map(from_json)
-        .map_err(|problem| error::thrown(ctx, "SyntaxError", &format!("invalid JSON in '{path}': {problem}")))?;
+    let value = parse_text(ctx, text, &format!("JSON in '{path}'"))?;
     lock(&loaded.json).insert(key, value.clone());
     Ok(value)
 }

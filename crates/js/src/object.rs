@@ -39,7 +39,11 @@ pub(crate) struct Content {
     pub(crate) module: Option<Arc<ArangoshModule>>,
     /// The names of the properties that are not enumerable.
     pub(crate) hidden: BTreeSet<ImmutableString>,
+    /// The names of the properties that are not writable.
+    pub(crate) read_only: BTreeSet<ImmutableString>,
     pub(crate) is_frozen: bool,
+    /// Without this, an object that has no `prototype` inherits from its built-in class.
+    pub(crate) has_null_prototype: bool,
 }
 
 /// Class of an object, with its internal state.

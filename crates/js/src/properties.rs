@@ -20,7 +20,7 @@ use crate::operators::OPERATORS;
 use crate::prototypes::{Method, lacks_method};
 use crate::{
     Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error,
-    function_object, primitive_members, private_members,
+    function_object, inheritance, primitive_members, private_members,
 };
 
 /// The engine's name for `object[key] = value`.
@@ -234,6 +234,19 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
         return check_size(ctx, object);
     }
 
+    if name == "__proto__" && object.property(&name).is_none() && !inheritance::is_bare(object) {
+        return inheritance::assign_prototype(ctx, object, &value);
+    }
+    // Rhai writes a property back after a call of one of its methods, so the same value is no error.
+    if object.with(|content| content.read_only.contains(&name))
+        && object
+            .own_property(&name)
+            .is_some_and(|known| !same_value_zero(&known, &value))
+    {
+        let message = format!("assigning to the read-only property '{name}' has no translation: make it writable");
+        return Err(error::unsupported(ctx, &message));
+    }
+
     if name == "prototype"
         && let Some(class) = class_of(&object.clone().into())
         && let Some(prototype) = JsObject::of(&value)
@@ -262,6 +275,7 @@ pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
         }
         _ => {
             content.hidden.remove(name);
+            content.read_only.remove(name);
             content.properties.remove(name);
         }
     });
@@ -292,6 +306,9 @@ pub(crate) fn inherited(ctx: &Call, class: &'static str, name: &str) -> Result {
 
 /// Looks up a built-in property, as opposed to one that the script has assigned.
 pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
+    if name == "__proto__" && !inheritance::is_bare(object) {
+        return inheritance::prototype_of(ctx, &object.clone().into());
+    }
     if object.function().is_some() {
         let function = object.clone().into();
         if name == "prototype" && function_object::may_be_constructor(ctx, &function) {
@@ -301,7 +318,9 @@ pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
     }
 
     match computed(object, name) {
-        value if value.is_unit() => inherited(ctx, object.class_name(), name),
+        value if value.is_unit() && !inheritance::is_bare(object) => {
+            inherited(ctx, inheritance::built_in_class(object), name)
+        }
         value => Ok(value),
     }
 }
@@ -314,7 +333,12 @@ fn computed(object: &JsObject, name: &str) -> Dynamic {
         (Kind::Set(entries) | Kind::Map(entries), "size") => from_len(entries.len()),
         (Kind::RegExp(regex), "source") => regex.source().into(),
         (Kind::RegExp(regex), "flags") => regex.flags().into(),
+        (Kind::RegExp(regex), "dotAll") => regex.has_flag('s').into(),
         (Kind::RegExp(regex), "global") => regex.has_flag('g').into(),
+        (Kind::RegExp(regex), "ignoreCase") => regex.has_flag('i').into(),
+        (Kind::RegExp(regex), "multiline") => regex.has_flag('m').into(),
+        (Kind::RegExp(regex), "sticky") => regex.has_flag('y').into(),
+        (Kind::RegExp(regex), "unicode") => regex.has_flag('u').into(),
         (Kind::RegExp(_), "lastIndex") => from_len(0),
         _ => Dynamic::UNIT,
     })

@@ -5,10 +5,11 @@ use rhai::{Dynamic, EvalAltResult};
 use crate::class::{class_name, class_text};
 use crate::coercion::to_string;
 use crate::convert::to_js;
+use crate::inheritance::unwrapped;
 use crate::methods::call_built_in;
 use crate::null::is_nil;
 use crate::object::JsObject;
-use crate::{Call, Result, array_like, error};
+use crate::{Call, Result, array_like, builtins, error};
 
 /// The methods that all values have.
 const OBJECT: &str = "hasOwnProperty isPrototypeOf toLocaleString toString valueOf";
@@ -97,13 +98,18 @@ impl Method {
         Self::all(class).find(|method| method.name == name)
     }
 
+    pub(crate) fn length(self) -> usize {
+        builtins::length(&format!("{}.prototype.{}", self.class, self.name))
+    }
+
     /// `Class.prototype.name.call(this, ...args)`
     pub(crate) fn call(self, ctx: &Call, this: &Dynamic, args: &[Dynamic]) -> Result {
-        let mut this = to_js(this.clone());
+        let mut this = unwrapped(to_js(this.clone()));
         if (self.class, self.name) == ("Object", "toString") {
             return Ok(class_text(&this).into());
         }
-        if (self.class, self.name) == ("Error", "toString")
+        if self.class.ends_with("Error")
+            && self.name == "toString"
             && let Some(object) = JsObject::of(&this)
         {
             return Ok(error::summary(&object).into());
@@ -113,13 +119,15 @@ impl Method {
             return Err(self.wrong_receiver(ctx, &this));
         }
 
-        let is_generic = self.class == "Object" || matches!(self.name, "hasOwnProperty" | "isPrototypeOf");
+        let is_generic = self.class == "Object"
+            || self.class.ends_with("Error")
+            || matches!(self.name, "hasOwnProperty" | "isPrototypeOf");
         if !is_generic && class_name(&this) != self.class {
             match (self.class, self.name) {
                 ("Boolean" | "Date" | "Number" | "String", "toString" | "valueOf") => {
                     return Err(self.wrong_receiver(ctx, &this));
                 }
-                (_, "valueOf") | ("Error", _) => {}
+                (_, "valueOf") => {}
                 ("Array", _) => return array_like::call_borrowed(ctx, &this, self.name, args),
                 ("String", _) => this = to_string(ctx, &this)?.into(),
                 _ => return Err(self.wrong_receiver(ctx, &this)),

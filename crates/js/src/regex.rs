@@ -126,9 +126,32 @@ impl RegExp {
             return Err(error::thrown(ctx, "SyntaxError", &message));
         }
 
+        if flags.char_indices().any(|(index, flag)| flags[..index].contains(flag))
+            || flags.contains('u') && flags.contains('v')
+        {
+            return Err(error::thrown(
+                ctx,
+                "SyntaxError",
+                &format!("invalid flags '{flags}' of a regular expression"),
+            ));
+        }
+        if flags.contains('d') {
+            return Err(error::unsupported(
+                ctx,
+                "the flag d of a regular expression has no translation: use the index of the match",
+            ));
+        }
+
         let compile = |source: &str| {
             Regex::with_flags(source, Flags::from(flags)).map_err(|problem| {
                 let message = format!("invalid regular expression /{source}/: {problem}");
+                // The errors of the crate have no kinds, so only their text tells its limits from bad syntax.
+                if ["limit exceeded", "too deeply"]
+                    .iter()
+                    .any(|limit| problem.text.contains(limit))
+                {
+                    return error::unsupported(ctx, &message);
+                }
                 error::thrown(ctx, "SyntaxError", &message)
             })
         };

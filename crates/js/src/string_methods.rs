@@ -4,19 +4,28 @@ use rhai::{Dynamic, INT, ImmutableString};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::characters::{Characters, char_count};
-use crate::coercion::{clamped_index, relative_index, to_integer, to_string};
+use crate::coercion::{clamped_index, relative_index, to_integer, to_number, to_string};
 use crate::convert::from_index;
 use crate::locale::CollationOptions;
-use crate::number::is_white_space;
-use crate::{Call, MethodResult, Result, arg, error, regex_methods};
+use crate::number::{is_white_space, number_to_string};
+use crate::regex::RegExp;
+use crate::{Call, MethodResult, Result, arg, check_limit, error, regex_methods, run_of};
 
 /// Maximum length of strings that `repeat`, `padStart` and `padEnd` create, in bytes.
 const MAX_STRING_BYTES: usize = 1 << 30;
 
+/// Fails before a string of this many bytes is created, if it is too long for JavaScript or for the run.
+fn check_length(ctx: &Call, bytes: usize) -> Result<()> {
+    if bytes > MAX_STRING_BYTES {
+        return Err(error::range_error(ctx, "Invalid string length"));
+    }
+    check_limit(ctx, "a string", bytes, run_of(ctx)?.limits.string_size)
+}
+
 /// The characters that `padStart` and `padEnd` add.
 fn padding(ctx: &Call, text: &str, args: &[Dynamic]) -> Result<String> {
-    // a character takes up to four bytes
-    let length = clamped_index(ctx, arg(args, 0), MAX_STRING_BYTES / 4, 0)?;
+    let length = clamped_index(ctx, arg(args, 0), usize::MAX, 0)?;
+    check_length(ctx, length)?;
     let filler = arg(args, 1);
     let filler = if filler.is_unit() {
         " ".into()
@@ -81,6 +90,12 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             };
             letter.map_or(missing, |letter| INT::from(u32::from(letter)).into())
         }
+        "endsWith" | "includes" | "startsWith" if RegExp::of(first).is_some() => {
+            return Err(error::type_error(
+                ctx,
+                &format!("the argument of {name} must not be a regular expression"),
+            ));
+        }
         "search" => regex_methods::search(ctx, characters, first)?,
         "indexOf" | "index_of" => {
             let start = offset(second, 0)?;
@@ -114,13 +129,15 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
         "padStart" => format!("{}{text}", padding(ctx, text, args)?).into(),
         "padEnd" => format!("{text}{}", padding(ctx, text, args)?).into(),
         "repeat" => {
-            let count = to_integer(ctx, first)?;
-            let fitting = usize::try_from(count).ok();
-            let fitting = fitting.filter(|count| text.len().saturating_mul(*count) <= MAX_STRING_BYTES);
-            let Some(fitting) = fitting else {
-                return Err(error::range_error(ctx, &format!("invalid count value: {count}")));
-            };
-            text.repeat(fitting).into()
+            let count = to_number(ctx, first)?;
+            if count <= -1.0 || count.is_infinite() {
+                return Err(error::range_error(
+                    ctx,
+                    &format!("Invalid count value: {}", number_to_string(count)),
+                ));
+            }
+            check_length(ctx, text.len().saturating_mul(count as usize))?;
+            text.repeat(count as usize).into()
         }
         "concat" => {
             let parts = args

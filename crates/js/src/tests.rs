@@ -797,3 +797,11 @@ fn a_search_without_end_ends_with_the_run() {
     assert!(engine.eval::<Dynamic>(script).is_err());
     assert!(started.elapsed() < Duration::from_secs(20));
 }
+
+#[test]
+fn long_chains_of_prototypes_and_bound_functions_are_dropped() {
+    for link in ["js::create(a)", "js::bind(a, ())"] {
+        let script = format!("let a = js::object(); for i in 0..50000 {{ a = {link}; }} a = 1; a");
+        assert_eq!(text(&script), "1", "{link}");
+    }
+}

@@ -15,7 +15,7 @@ use rhai::Dynamic;
 use rhai::plugin::ModuleManifest;
 
 use crate::coercion::to_string;
-use crate::convert::from_number;
+use crate::convert::{from_len, from_number};
 use crate::function::{Function, get_property};
 use crate::native::Native;
 use crate::object::{JsObject, Kind};
@@ -186,8 +186,8 @@ fn create(path: &str) -> Dynamic {
     };
 
     if let Some(object) = JsObject::of(&value) {
-        // Methods of a prototype are not enumerable, so `for…in` over an object that inherits them skips them.
-        let is_enumerable = object.function().is_none() && !path.ends_with(".prototype");
+        // The members of JavaScript's own objects are not enumerable, unlike those of a module such as `errors`.
+        let is_enumerable = object.function().is_none() && !path.starts_with(char::is_uppercase);
         let insert = if is_enumerable {
             JsObject::insert
         } else {
@@ -207,6 +207,54 @@ fn add_implicit_members(object: &JsObject, path: &str) {
     for name in table::missing_functions(path).split_whitespace().chain(methods) {
         object.insert_hidden(name, Function::Missing(format!("{path}.{name}")).into_value());
     }
+
+    if object.function().is_some() {
+        object.insert_hidden("name", last_part(path).into());
+        if path.starts_with(char::is_uppercase) || !path.contains('.') {
+            object.insert_hidden("length", from_len(length(path)));
+        }
+        object.with(|content| {
+            content
+                .read_only
+                .extend(["length", "name", "prototype"].map(Into::into))
+        });
+    }
+    if let Some(prototype) = object
+        .own_property("prototype")
+        .and_then(|prototype| JsObject::of(&prototype))
+    {
+        prototype.insert_hidden("constructor", object.clone().into());
+        if path.ends_with("Error") {
+            prototype.insert_hidden("name", path.into());
+            prototype.insert_hidden("message", "".into());
+        }
+    }
+}
+
+fn last_part(path: &str) -> &str {
+    path.rsplit('.').next().unwrap_or(path)
+}
+
+/// The `length` of one of JavaScript's functions.
+pub(crate) fn length(path: &str) -> usize {
+    let mut rows = table::LENGTHS.iter();
+    match rows.find(|(_, names)| {
+        names
+            .split_whitespace()
+            .any(|name| name == path || name == last_part(path))
+    }) {
+        Some((length, _)) => *length,
+        None if path.starts_with("Date.prototype.get") => 0,
+        None => 1,
+    }
+}
+
+/// Looks up a built-in class of errors.
+pub(crate) fn error_class(name: &str) -> Option<&'static str> {
+    table::CLASSES
+        .iter()
+        .copied()
+        .find(|class| *class == name && class.ends_with("Error"))
 }
 
 /// Caches the top-level built-ins, such as `Math`, that the scripts of a host have used.

@@ -36,7 +36,23 @@ pub(super) const CLASSES: &[&str] = &[
 
 /// The classes and functions whose `prototype` has their methods.
 pub(super) const PROTOTYPES: &[&str] = &[
-    "Array", "Date", "Error", "Function", "Map", "Number", "Object", "RegExp", "Set", "String",
+    "Array",
+    "Boolean",
+    "Date",
+    "Error",
+    "EvalError",
+    "Function",
+    "Map",
+    "Number",
+    "Object",
+    "RangeError",
+    "ReferenceError",
+    "RegExp",
+    "Set",
+    "String",
+    "SyntaxError",
+    "TypeError",
+    "URIError",
 ];
 
 /// The functions of an object that this library lacks, separated by spaces.
@@ -56,6 +72,30 @@ pub(super) fn missing_functions(path: &str) -> &'static str {
         _ => "",
     }
 }
+
+/// The `length` of JavaScript's functions, by path or by name. It is 0 for the getters of dates, and otherwise 1.
+pub(super) const LENGTHS: &[(usize, &str)] = &[
+    (1, "Number.prototype.toString Object.entries Object.keys Object.values"),
+    (
+        0,
+        "Map Set clear entries flat keys normalize now of pop random reverse shift toDateString toGMTString \
+         toISOString toLocaleDateString toLocaleLowerCase toLocaleString toLocaleTimeString toLocaleUpperCase \
+         toLowerCase toReversed toString toTimeString toUTCString toUpperCase trim trimEnd trimLeft trimRight \
+         trimStart valueOf values",
+    ),
+    (
+        2,
+        "JSON.parse RegExp apply assign atan2 create defineProperties hasOwn imul max min parseInt pow replace \
+         replaceAll set setMonth setPrototypeOf setSeconds setUTCMonth setUTCSeconds slice splice split substr \
+         substring toSpliced with",
+    ),
+    (
+        3,
+        "defineProperty setFullYear setMinutes setUTCFullYear setUTCMinutes stringify",
+    ),
+    (4, "setHours setUTCHours"),
+    (7, "Date UTC"),
+];
 
 pub(super) const CONSTANTS: &[(&str, f64)] = &[
     ("Infinity", f64::INFINITY),
@@ -122,6 +162,7 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("Array.from", "list_from"),
     ("Array.isArray", "is_list"),
     ("Array.of", "list_with"),
+    ("Buffer.byteLength", "byte_length"),
     ("Buffer.from", "buffer"),
     ("Buffer.isBuffer", "is_buffer"),
     ("Date.UTC", "date_utc"),
@@ -156,11 +197,13 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("Number.parseInt", "parse_int"),
     ("Object.assign", "assign"),
     ("Object.create", "create"),
+    ("Object.defineProperties", "define_properties"),
     ("Object.defineProperty", "define_property"),
     ("Object.entries", "entries"),
     ("Object.freeze", "freeze"),
     ("Object.fromEntries", "from_entries"),
     ("Object.getOwnPropertyNames", "property_names"),
+    ("Object.getPrototypeOf", "prototype_of"),
     ("Object.hasOwn", "has_own"),
     ("Object.keys", "keys"),
     ("Object.prototype.hasOwnProperty.call", "has_own"),

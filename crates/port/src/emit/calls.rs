@@ -188,6 +188,8 @@ impl<'a> Emitter<'a> {
 
         if needs_list(args)
             || is_out_of_order
+            // Rhai's `repeat` accepts a negative count.
+            || name == "repeat" && args.iter().any(|count| !matches!(count.kind, ExprKind::Number(_)))
             || is_missing_method(name) && !self.scopes.methods.contains(name)
             || !is_standard && self.types.expr(object).is(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING)
         {

@@ -16,6 +16,13 @@ impl<'a> Emitter<'a> {
                 return self.spread_list(&items.iter().flatten().collect::<Vec<_>>());
             }
             ExprKind::Array(items) => ("list", rhai::Expr::Array(self.elements(expr.span, items))),
+            ExprKind::Object(properties) if names_prototype(properties) => {
+                if values(properties).any(|(_, (_, kind, _))| matches!(kind, MemberKind::Getter | MemberKind::Setter)) {
+                    return self.unsupported(expr.span, "an accessor beside __proto__", "use Object.setPrototypeOf");
+                }
+                // Merging assigns the members, and an assignment to `__proto__` sets the prototype.
+                return self.merged(properties);
+            }
             ExprKind::Object(properties) if properties.iter().any(is_spread) => {
                 return self.merged(properties);
             }
@@ -230,4 +237,8 @@ pub(super) fn member_key(name: &str, kind: MemberKind) -> String {
         MemberKind::Setter => format!("set {name}"),
         MemberKind::Method | MemberKind::Field => name.to_owned(),
     }
+}
+
+fn names_prototype(properties: &[Property]) -> bool {
+    values(properties).any(|(_, (key, ..))| matches!(key, Key::Name(name) if name == "__proto__"))
 }

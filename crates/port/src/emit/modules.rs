@@ -264,6 +264,10 @@ impl<'a> Emitter<'a> {
         match builtin(path) {
             _ if spreads => self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args),
             _ if path == "print" && self.prints_plainly(args) => rhai::Expr::call(path, self.operands(call, args)),
+            // Without `new`, `Date` returns a string, and the other two throw.
+            _ if matches!(path, "Date" | "Map" | "Set") => {
+                self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args)
+            }
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
             // Assertions, `parseFloat` and `Math` ignore extra arguments. Others may have parameters that ours lack.
             Some(Builtin::Function { arguments, .. })
