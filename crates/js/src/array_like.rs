@@ -2,10 +2,12 @@
 
 use rhai::Dynamic;
 
+use crate::class::class_name;
 use crate::coercion::{clamped_index, is_primitive, relative_index, truthy};
-use crate::collection::member;
+use crate::collection::{iterate, member};
 use crate::constructors::too_long;
 use crate::convert::{from_index, from_len, is_function, to_object};
+use crate::cursor::JsCursor;
 use crate::equality::is_strictly_equal;
 use crate::function::call;
 use crate::methods::call_method;
@@ -21,10 +23,27 @@ fn length(ctx: &Call, value: &Dynamic) -> Result<usize> {
 }
 
 /// The elements up to `length`, with `()` for the missing ones.
-pub(crate) fn elements(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
+fn elements(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
     (0..length(ctx, value)?)
         .map(|index| member(ctx, value, &from_len(index)))
         .collect()
+}
+
+/// The elements of `Array.from(value)`.
+pub(crate) fn collect(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
+    match class_name(value) {
+        // `iterate` throws the `TypeError` for `null` and `undefined`.
+        "Array" | "Buffer" | "Map" | "Set" | "String" | "Null" | "Undefined" => iterate(ctx, value),
+        _ if JsCursor::of(value).is_some() => iterate(ctx, value),
+        "Object" if to_object(value).is_none() => {
+            let type_name = ctx.engine().map_type_name(value.type_name());
+            Err(error::unsupported(
+                ctx,
+                &format!("the elements of a {type_name} are not known: pass an array"),
+            ))
+        }
+        _ => elements(ctx, value),
+    }
 }
 
 /// The arguments of `function.apply(this, list)`.
@@ -49,6 +68,7 @@ fn element(ctx: &Call, value: &Dynamic, index: usize) -> Result<Option<Dynamic>>
 pub(crate) fn call_borrowed(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
     match name {
         "every" | "filter" | "forEach" | "map" | "some" => visit(ctx, this, name, args),
+        "find" | "findIndex" | "findLast" | "findLastIndex" => find(ctx, this, name, args),
         "reduce" | "reduceRight" => reduce(ctx, this, name, args),
         "indexOf" | "lastIndexOf" => search(ctx, this, name, args),
         _ if array_methods::is_mutating(name) || matches!(name, "concat" | "toString") => {
@@ -91,6 +111,34 @@ fn visit(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
         "every" | "some" => (name == "every").into(),
         "forEach" => Dynamic::UNIT,
         _ => new_array(results),
+    })
+}
+
+/// `find`, `findIndex`, `findLast` and `findLastIndex`. Unlike the other methods, they also visit missing elements.
+pub(crate) fn find(ctx: &Call, this: &Dynamic, name: &str, args: &[Dynamic]) -> Result {
+    let (length, callback) = (length(ctx, this)?, callback(ctx, name, args)?);
+    let returns_element = matches!(name, "find" | "findLast");
+
+    for step in 0..length {
+        let index = from_len(if name.starts_with("findLast") {
+            length - 1 - step
+        } else {
+            step
+        });
+        let element = member(ctx, this, &index)?;
+        if truthy(&call(
+            ctx,
+            callback,
+            args.get(1),
+            vec![element.clone(), index.clone(), this.clone()],
+        )?) {
+            return Ok(if returns_element { element } else { index });
+        }
+    }
+    Ok(if returns_element {
+        Dynamic::UNIT
+    } else {
+        from_index(None)
     })
 }
 

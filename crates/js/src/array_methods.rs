@@ -3,7 +3,7 @@
 use agencysh_runtime::merge_sort;
 use rhai::{Dynamic, INT};
 
-use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string, truthy};
+use crate::coercion::{clamped_index, join, relative_index, to_integer, to_number, to_string};
 use crate::collection::{Accept, Direction, concat, filter, find, iterate, map, reduce, visit};
 use crate::convert::{elements_of, from_index, from_len, to_js};
 use crate::equality::{is_strictly_equal, same_value_zero};
@@ -217,8 +217,7 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
     if matches!(
         name,
         "every" | "filter" | "flatMap" | "forEach" | "map" | "reduce" | "reduceRight" | "some"
-    ) || matches!(name, "find" | "findIndex" | "findLast" | "findLastIndex")
-    {
+    ) {
         array_like::callback(ctx, name, args)?;
     }
 
@@ -252,26 +251,9 @@ fn call_with_callback(ctx: &Call, array: &Dynamic, name: &str, args: &[Dynamic])
             visit(ctx, array, &by).try_for_each(|visited| visited.map(drop))?;
             Dynamic::UNIT
         }
-        "find" => find(Accept::Truthy)?.map(|visited| visited.value).unwrap_or_default(),
-        "findIndex" | "find_index" => {
-            find(Accept::Truthy)?.map_or_else(|| Dynamic::from_int(-1), |visited| visited.key)
-        }
+        "find" | "findIndex" | "find_index" | "findLast" | "findLastIndex" => array_like::find(ctx, array, name, args)?,
         "some" => find(Accept::Truthy)?.is_some().into(),
         "every" | "all" => find(Accept::Falsy)?.is_none().into(),
-        "findLast" | "findLastIndex" => {
-            let elements = elements_of(array);
-            let mut last_match = None;
-            for (index, element) in elements.iter().enumerate().rev() {
-                if truthy(&by.apply(ctx, element, &from_len(index), array)?) {
-                    last_match = Some(index);
-                    break;
-                }
-            }
-            match name {
-                "findLast" => last_match.map(|index| elements[index].clone()).unwrap_or_default(),
-                _ => from_index(last_match),
-            }
-        }
         "reduce" | "reduceRight" => {
             let start = args.get(1).cloned().map(to_js);
             let direction = match name {

@@ -6,13 +6,13 @@ use base64::engine::general_purpose::{GeneralPurpose, NO_PAD, STANDARD};
 use rhai::{Dynamic, INT};
 
 use crate::coercion::{as_number, clamped_index, to_int32, to_string};
-use crate::collection::iterate;
+use crate::collection::member;
 use crate::constructors::checked_length;
 use crate::convert::from_len;
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array, new_object};
 use crate::prototypes::Method;
-use crate::{Call, MethodResult, Optional, Result, arg, error};
+use crate::{Call, MethodResult, Optional, Result, arg, array_like, error};
 
 #[derive(Clone, Copy)]
 enum Encoding {
@@ -109,7 +109,17 @@ fn bytes_of(ctx: &Call, source: &Dynamic, encoding: &Dynamic) -> Result<Vec<u8>>
     if source.is_string() {
         return encoding.bytes(ctx, &to_string(ctx, source)?);
     }
-    iterate(ctx, source)?
+
+    // The JSON of a buffer has the bytes in `data`.
+    let data = member(ctx, source, &"data".into())?;
+    let source = if data.is_unit() { source } else { &data };
+    if member(ctx, source, &"length".into())?.is_unit() {
+        return Err(error::type_error(
+            ctx,
+            "a buffer is created from a string, a list or another buffer",
+        ));
+    }
+    array_like::collect(ctx, source)?
         .iter()
         .map(|element| to_byte(ctx, element))
         .collect()

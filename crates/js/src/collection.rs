@@ -13,7 +13,7 @@ use crate::function::{call, get_property};
 use crate::iteratee::Iteratee;
 use crate::null::is_null;
 use crate::object::{JsObject, Kind, Properties, array_index, new_array, new_object};
-use crate::{Call, MAX_ARRAY_LENGTH, Result, error, function_object, properties};
+use crate::{Call, Result, error, function_object, properties};
 
 /// The elements of an array, buffer or `Set`, or the `[key, value]` pairs of a `Map`.
 pub(crate) fn iterable_elements(object: &JsObject) -> Option<Vec<Dynamic>> {
@@ -52,7 +52,7 @@ fn not_iterable(ctx: &Call, value: &Dynamic) -> Box<EvalAltResult> {
     error::type_error(ctx, &format!("{type_name} is not iterable"))
 }
 
-/// `[...value]`, or the elements of an array-like object with a `length`.
+/// `[...value]`
 pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
     let value = &to_js(value.clone());
     if let Some(text) = value.read_lock::<ImmutableString>() {
@@ -68,18 +68,7 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
         return cursor.rows(ctx, usize::MAX);
     }
 
-    let length = match &object {
-        Some(object) => properties::to_index(&get_property(ctx, object, "length")?),
-        None => None,
-    };
-    let length = length.filter(|length| *length <= MAX_ARRAY_LENGTH);
-    let (Some(object), Some(length)) = (object, length) else {
-        return Err(not_iterable(ctx, value));
-    };
-
-    (0..length)
-        .map(|index| get_property(ctx, &object, &index.to_string()))
-        .collect()
+    Err(not_iterable(ctx, value))
 }
 
 /// The elements of a `for` loop. An array, `Set` or `Map` can change during the loop.

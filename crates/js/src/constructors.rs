@@ -10,10 +10,11 @@ use crate::coercion::{to_number, to_string};
 use crate::convert::{from_len, to_js};
 use crate::cursor::JsCursor;
 use crate::function::call;
-use crate::null::is_nil;
 use crate::object::{JsObject, Kind, Properties, define, new_array, new_object};
 use crate::regex::RegExp;
-use crate::{Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, check_size, collection, entries, error, properties};
+use crate::{
+    Call, MAX_ARRAY_LENGTH, Optional, Rest, Result, array_like, check_size, collection, entries, error, properties,
+};
 
 /// Converts the length of a new array or buffer. A length that only JavaScript allows ends the run.
 pub(crate) fn checked_length(ctx: &Call, length: &Dynamic) -> Result<usize> {
@@ -95,8 +96,7 @@ pub mod natives {
     ///
     /// `js::list(elements?: any) -> List`
     ///
-    /// `elements` is an iterable value: an array, a list, a string, a `Set`, a `Map`, a cursor, or an object with
-    /// `length`.
+    /// `elements` is an iterable value: an array, a list, a string, a `Set`, a `Map` or a cursor.
     /// Errors: `TypeError` for other values.
     /// arangosh equivalent: `[ … ]`.
     ///
@@ -117,8 +117,8 @@ pub mod natives {
     ///
     /// `js::list_from(elements: any, callback?: function) -> List`
     ///
-    /// `elements` as for `js::list`, but other values count as empty. The function is called with element and index.
-    /// Errors: `TypeError` for `js::NULL` and `()`.
+    /// `elements` as for `js::list`, or an object with `length`. The function is called with element and index.
+    /// Errors: `TypeError` for `js::NULL` and `()`; `port.unsupported` for a type that JavaScript does not have.
     /// arangosh equivalent: `Array.from(elements, callback)`.
     ///
     /// ```rhai
@@ -127,17 +127,13 @@ pub mod natives {
     /// ```
     fn list_from(ctx: &Call, elements: Dynamic, callback: Optional) -> Result {
         let source = to_js(elements);
-        let is_iterable = JsObject::of(&source).is_some_and(|object| matches!(object.class_name(), "Set" | "Map"))
-            || JsCursor::of(&source).is_some()
-            || !collection::member(ctx, &source, &"length".into())?.is_unit();
-        // `iterate` throws the `TypeError` for `null` and `undefined`
-        let elements = if is_iterable || is_nil(&source) {
-            collection::iterate(ctx, &source)?
-        } else {
-            Vec::new()
-        };
+        let callback = callback.filter(|callback| !callback.is_unit());
+        if callback.is_some() {
+            array_like::callback(ctx, "Array.from", callback.as_slice())?;
+        }
 
-        let Some(callback) = callback.filter(|callback| !callback.is_unit()) else {
+        let elements = array_like::collect(ctx, &source)?;
+        let Some(callback) = callback else {
             return Ok(new_array(elements));
         };
         let elements = elements.into_iter().enumerate();

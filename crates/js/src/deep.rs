@@ -1,6 +1,6 @@
 //! Deep comparison and copies, as in lodash.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use agencysh_runtime::DataHandle;
@@ -112,6 +112,7 @@ pub(crate) fn clone(value: &Dynamic) -> Dynamic {
     let value = to_js(value.clone());
     match JsObject::of(&value).filter(|object| object.function().is_none()) {
         Some(object) => JsObject::with_content(Content {
+            read_only: BTreeSet::new(),
             is_frozen: false,
             private: None,
             ..object.content()
@@ -150,6 +151,7 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
 
     while let Some((source, target)) = copies.pending.pop() {
         let mut content = Content {
+            read_only: BTreeSet::new(),
             is_frozen: false,
             private: None,
             ..source.content()

@@ -103,7 +103,12 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
             from_index(found.map(|found| characters.position(start + found)))
         }
         "lastIndexOf" => {
-            let (end, wanted) = (offset(second, length)?, to_string(ctx, first)?);
+            let (wanted, position) = (to_string(ctx, first)?, to_number(ctx, second)?);
+            let end = if position.is_nan() {
+                text.len()
+            } else {
+                offset(&position.into(), length)?
+            };
             let mut starts = (0..=end).rev().filter(|start| text.is_char_boundary(*start));
             let found = starts.find(|&start| text[start..].starts_with(wanted.as_str()));
             from_index(found.map(|found| characters.position(found)))

@@ -29,6 +29,8 @@ const sparse = { 0: 'a', 2: 'c', length: '3' };
 show([].filter.call(sparse, () => true), [].lastIndexOf.call(sparse, 'c'), [].slice.call(new Set([1])));
 show(Math.max.apply(null, { 0: 4, 1: 7, length: 2 }), String.prototype.trim.call(12));
 show(thrown(() => Set.prototype.has.call(new Map(), 1)));
+const shrinking = [1, 2, 3];
+show(thrown(() => [...sparse]), Array.from(sparse), shrinking.findIndex((x) => shrinking.pop() && x === undefined));
 const keys = new Map([['a', 1], ['b', 2]]).keys();
 show(keys.next(), keys.next().value, keys.next().done);
 show([parseInt, Object.keys, [].slice, Date].map((f) => f.name + f.length), Buffer.byteLength('Köln'));

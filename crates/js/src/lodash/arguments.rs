@@ -12,7 +12,7 @@ use crate::equality::same_value_zero;
 use crate::iteratee::Iteratee;
 use crate::object::JsObject;
 use crate::properties::to_index;
-use crate::{Call, MAX_ARRAY_LENGTH, Result, error};
+use crate::{Call, MAX_ARRAY_LENGTH, Result, array_like, error};
 
 /// The length of a list; `None` for other values.
 pub(super) fn list_length(ctx: &Call, value: &Dynamic) -> Result<Option<usize>> {
@@ -37,7 +37,7 @@ pub(super) fn list_length(ctx: &Call, value: &Dynamic) -> Result<Option<usize>> 
 pub(super) fn list_elements(ctx: &Call, list: &Dynamic) -> Result<Vec<Dynamic>> {
     let list = to_js(list.clone());
     match list_length(ctx, &list)? {
-        Some(_) => collection::iterate(ctx, &list),
+        Some(_) => array_like::collect(ctx, &list),
         None => Ok(Vec::new()),
     }
 }
@@ -48,14 +48,14 @@ pub(super) fn array_elements(ctx: &Call, list: &Dynamic) -> Result<Option<Vec<Dy
     if list.is_string() || list_length(ctx, &list)?.is_none() {
         return Ok(None);
     }
-    collection::iterate(ctx, &list).map(Some)
+    array_like::collect(ctx, &list).map(Some)
 }
 
 /// The values of a collection.
 pub(super) fn collection_values(ctx: &Call, collection: &Dynamic) -> Result<Vec<Dynamic>> {
     let collection = to_js(collection.clone());
     match list_length(ctx, &collection)? {
-        Some(_) => collection::iterate(ctx, &collection),
+        Some(_) => array_like::collect(ctx, &collection),
         None => collection::values_of(ctx, &collection),
     }
 }
