@@ -72,7 +72,7 @@ const longest = js::apply(js::builtin("Math.max"), (), js::chain(collections.map
 for collection2 in collections {
     let name = collection2.name;
     let shards = collection2.shards;
-    print(`${name.padEnd(longest)} ${"*".repeat(js::keys(shards).length)}`);
+    print(`${name.padEnd(longest)} ${js::apply_method("*", "repeat", [js::keys(shards).length])}`);
 }
 js::print_line(collections.map(|c| c.name).sort().reverse()[0]);
 print(js::list([3, 1, 2]).reduceRight(|text, n| text + n, ""));

@@ -50,7 +50,7 @@ js::print_line(task, args);
 // changes from a function in a function, in a loop
 fn collect(tree, result, depth) {
     for name in js::keys(tree).sort() {
-        result.names.push("  ".repeat(depth) + name);
+        result.names.push(js::apply_method("  ", "repeat", [depth]) + name);
         result.deepest = js::max(result.deepest, depth);
         if js::typeof(js::property(tree, name)) == "object" {
             collect(js::property(tree, name), result, depth + 1);

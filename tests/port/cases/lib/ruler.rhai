@@ -2,7 +2,7 @@
 
 let exports = js::current_module().exports;
 let Ruler = js::constructor("Ruler", |length| { this.length = length; });
-Ruler.prototype.draw = || { "-".repeat(this.length) };
+Ruler.prototype.draw = || { js::apply_method("-", "repeat", [this.length]) };
 if js::typeof(exports) == "undefined" {
     js::set_member(js::current_module().exports, "Ruler", Ruler);
 } else {

@@ -42,7 +42,7 @@ Table.prototype.widths = || {
 
 Table.prototype.toString = || {
     let widths = this.widths();
-    let line = `+${js::handle(widths).map(|w| "-".repeat(js::add(w, 2))).join("+")}+`;
+    let line = `+${js::handle(widths).map(|w| js::apply_method("-", "repeat", [js::add(w, 2)])).join("+")}+`;
     let show = |row| {
         let out = "|";
         let i = 0;
