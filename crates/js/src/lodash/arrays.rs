@@ -27,7 +27,7 @@ pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
     let length = ((end - start) / divisor).ceil().max(0.0);
     let length = properties::to_index(&length.into()).filter(|length| *length <= MAX_ARRAY_LENGTH);
     let Some(length) = length else {
-        return Err(error::range_error(ctx, "the range is too long"));
+        return Err(error::unsupported(ctx, "the range is too long"));
     };
 
     // The steps are added up, so that fractions have the same rounding errors as in lodash.
@@ -324,7 +324,7 @@ pub mod natives {
     ///
     /// `js::range(start?: number, end: number, step?: number) -> List`
     ///
-    /// Errors: `RangeError` for more than 67108864 numbers.
+    /// Errors: `port.unsupported` for more than 67108864 numbers.
     /// arangosh equivalent: `_.range(start, end, step)`.
     ///
     /// ```rhai

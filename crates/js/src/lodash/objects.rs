@@ -52,7 +52,7 @@ fn mergeable_kind(value: &Dynamic) -> Option<Kind> {
 /// Copies all properties to `target`, recursively for arrays and plain objects.
 fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> Result<()> {
     if depth == 0 {
-        return Err(error::range_error(
+        return Err(error::unsupported(
             ctx,
             "the objects are nested too deeply to be merged",
         ));
@@ -232,7 +232,7 @@ pub mod natives {
     /// `js::merge(target: any, source…: any) -> Object`
     ///
     /// Returns the target.
-    /// Errors: `TypeError` if the target is a string, number or boolean; `RangeError` for more than 100 levels.
+    /// Errors: `TypeError` if the target is a string, number or boolean; `port.unsupported` for more than 100 levels.
     /// arangosh equivalent: `_.merge(target, ...sources)`.
     ///
     /// ```rhai
