@@ -4,7 +4,7 @@ use agencysh_macros::natives;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use rhai::{Dynamic, ImmutableString};
 
-use crate::coercion::{to_integer, to_string};
+use crate::coercion::{to_int32, to_string};
 use crate::convert::to_js;
 use crate::methods::call_method;
 use crate::{Call, Rest, Result, error};
@@ -116,7 +116,7 @@ pub mod natives {
     /// assert::equal(js::char_code(97, 98), "ab");
     /// ```
     fn char_code(ctx: &Call, codes: Rest) -> Result<String> {
-        let codes = codes.0.iter().map(|code| Ok(to_integer(ctx, code)? as u16));
+        let codes = codes.0.iter().map(|code| Ok(to_int32(ctx, code)? as u16));
         Ok(String::from_utf16_lossy(&codes.collect::<Result<Vec<u16>>>()?))
     }
 
