@@ -41,7 +41,7 @@ grow(5);
 
 // The old value is read first, and stays if the other operand throws.
 fn order(text) {
-    let report = js::object(#{ text: text, lines: [text], count: 1 }, ["text", "lines"]);
+    let report = js::object(#{ text: text, lines: [text], count: 1 });
     let reset = || { text = js::set_member(report, "text", ""); "!" };
     for step in [2, 3] {
         text += js::appended(js::handle(text), reset.call());

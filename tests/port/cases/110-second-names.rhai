@@ -4,7 +4,7 @@ fn append(list, value) {
     list.push(value);
 }
 
-let plan = js::object(#{ todo: [1], load: #{ one: 5, two: 1 } }, ["todo"]);
+let plan = js::object(#{ todo: [1], load: #{ one: 5, two: 1 } });
 let i = 0;
 while i < plan.todo.length {
     if i < 2 {

@@ -13,12 +13,9 @@ const Login = js::class("Login", js::object(#{
         js::property(this, "[[private Login]]#attempts").push(text);
         `${js::text({ let value = this; js::apply(js::property(value, "[[private Login]]#matches"), value, [text]) })} ${js::text(js::property(this, "[[private Login]]#tries"))} ${js::text(js::property(global::Login, "[[private Login]]#count"))}`
     },
-    change: |text| { this["[[private Login]]#password"] = js::add(this["[[private Login]]#password"], text); },
+    change: |text| { js::append_member(this, "[[private Login]]#password", this["[[private Login]]#password"], text); },
     "static isLogin": |value| { js::in_object("[[private Login]]#password", value) },
-}, [
-    "[[private Login]]#password", "field [[private Login]]#attempts", "static [[private Login]]#count", "constructor",
-    "[[private Login]]#matches", "get [[private Login]]#tries", "check",
-]));
+}));
 let Admin = js::class("Admin", Login, #{
     "[[private Admin]]#password": "other",
     own: || { js::property(this, "[[private Admin]]#password") },

@@ -48,7 +48,7 @@ const moves = js::list();
 js::each(byLeader, |own, leader| {
     js::each(own, |shard| {
         if own.length > 1 && js::less(shard.size, 15) {
-            moves.push(js::assign(#{ from: leader, to: "C" }, js::pick(shard, ["collection"])));
+            moves.push(js::extend(#{ from: leader, to: "C" }, js::pick(shard, ["collection"])));
             return;
         }
         shard.stays = true;

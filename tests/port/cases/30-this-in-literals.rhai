@@ -9,11 +9,11 @@ let account = js::object(#{
     },
     sum: || {
         let sum = 0;
-        this.entries.forEach(|amount| { sum = js::add(sum, amount); });
+        this.entries.forEach(|amount| { sum += js::appended(sum, amount); });
         sum
     },
     "get last": || {
-        this.entries[this.entries.length - 1]
+        js::property(this.entries, this.entries.length - 1)
     },
     "set limit": |value| {
         this.most = js::mul(value, 2);

@@ -35,7 +35,7 @@ exports.run = |extra, args| {
                 leads[servers[0]] = js::add(js::or(leads[servers[0]], 0), 1);
                 let i = 1;
                 while i < servers.length {
-                    follows[servers[i]] = js::add(js::or(follows[servers[i]], 0), 1);
+                    follows[js::property(servers, i)] = js::add(js::or(follows[js::property(servers, i)], 0), 1);
                     i += 1;
                 }
             });

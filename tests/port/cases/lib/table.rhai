@@ -47,10 +47,13 @@ Table.prototype.toString = || {
         let out = "|";
         let i = 0;
         while i < widths.length {
-            let cell = text(row[i]);
+            let cell = text(js::property(row, i));
             out += " "
-                + (if js::typeof(row[i]) == "number" { cell.padStart(widths[i]) } else { cell.padEnd(widths[i]) })
-                + " |";
+                + (if js::typeof(js::property(row, i)) == "number" {
+                    cell.padStart(js::property(widths, i))
+                } else {
+                    cell.padEnd(js::property(widths, i))
+                }) + " |";
             i += 1;
         }
         out
