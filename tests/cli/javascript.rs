@@ -232,7 +232,7 @@ fn a_run_that_is_certain_to_stop_does_not_start() {
             "1\n",
         ),
     ] {
-        folder.file(file, &format!("print(1);\n{second_line}\n"));
+        folder.file(file, format!("print(1);\n{second_line}\n"));
         let result = agencysh_in(&folder, &["--endpoint", "none", file]);
         assert_eq!((result.code, &*result.stdout), (Some(1), stdout), "{second_line}");
         assert_contains(&result.stderr, &format!("--> {file}:2:"));

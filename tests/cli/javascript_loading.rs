@@ -65,7 +65,8 @@ fn test_support_on_the_module_path_wins_but_the_api_of_the_shell_does_not() {
 
 #[test]
 fn our_test_support_fills_gaps_and_spares_port_the_tree() {
-    let main = "const helper = require('./lib/@arangodb/test-helper');\nprint(helper.isEqual(1, 2), typeof helper.agency.get);";
+    let main = "const helper = require('./lib/@arangodb/test-helper');
+        print(helper.isEqual(1, 2), typeof helper.agency.get);";
     let files = [
         ("main.js", main),
         ("lib/@arangodb/test-helper.js", "exports.isEqual = () => 'theirs';"),

@@ -8,7 +8,8 @@ use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property};
 use crate::types::Kinds;
 
 /// Built-in methods that change nothing, unless their callback does.
-pub(super) const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find findIndex flat get \
+pub(super) const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find \
+    findIndex flat get \
     getTime has hasOwnProperty includes indexOf join keys lastIndexOf map match padEnd padStart reduce repeat replace \
     slice some split startsWith substr substring toFixed toLowerCase toString toUpperCase trim values";
 
