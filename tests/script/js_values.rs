@@ -30,13 +30,12 @@ fn output(main: &str, lib: &str) -> String {
 }
 
 #[test]
-fn the_order_of_keys_depends_only_on_the_arguments() {
+fn only_a_literal_keeps_the_written_order_of_its_keys() {
     let main = "let map = #{ c: 1, b: 2, a: 3 };
-        for object in [js::object(#{ c: 1, b: 2, a: 3 }), js::object(map), js::object(map, [`c`])] {
+        for object in [js::object(#{ c: 1, b: 2, a: 3 }), js::object(map)] {
             print(js::keys(object).join());
-        }
-        try { js::object(map, [`d`]); } catch (error) { print(error.name); }";
-    assert_eq!(output(main, ""), "a,b,c\na,b,c\nc,a,b\nTypeError\n");
+        }";
+    assert_eq!(output(main, ""), "c,b,a\na,b,c\n");
 }
 
 #[test]

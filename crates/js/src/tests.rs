@@ -486,7 +486,7 @@ const EXPRESSIONS: &[(&str, &str)] = &[
             let b = js::construct(B, 4);
             [b.twice(), B.of(1), js::instance_of(b, A), js::instance_of(js::construct(A, 1), B), b.keys()]
         }"#,
-        r#"[9,2,true,false,["tags","n"]]"#,
+        r#"[9,2,true,false,["n","tags"]]"#,
     ),
     (
         r#"{

@@ -8,10 +8,10 @@ use crate::syntax::{Body, Expr, ExprKind, Key, Part, Property};
 use crate::types::Kinds;
 
 /// Built-in methods that change nothing, unless their callback does.
-pub(super) const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find \
-    findIndex flat get \
-    getTime has hasOwnProperty includes indexOf join keys lastIndexOf map match padEnd padStart reduce repeat replace \
-    slice some split startsWith substr substring toFixed toLowerCase toString toUpperCase trim values";
+pub(super) const READING_METHODS: &str = "at charAt charCodeAt concat endsWith entries every filter find findIndex \
+    flat get getTime has hasOwnProperty includes indexOf join keys lastIndexOf map match padEnd padStart reduce \
+    repeat replace slice some split startsWith substr substring toFixed toLowerCase toString toUpperCase trim \
+    values";
 
 /// Name prefixes of the built-in functions that have no side effects.
 const READING_FUNCTIONS: &str = "Array Boolean Error JSON. Math. Number Object.entries Object.keys Object.values \
