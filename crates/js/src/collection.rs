@@ -294,7 +294,12 @@ pub(crate) fn assign(ctx: &Call, target: Dynamic, sources: &[Dynamic]) -> Result
     let object = target_object(ctx, &target)?;
     for source in sources {
         for (key, value) in own_entries(ctx, source)? {
-            properties::set(ctx, &object, &key.into(), value)?;
+            // Parsed JSON may have this key, which has to stay data when the object is spread.
+            if key == "__proto__" && !object.is_frozen() {
+                object.insert(key, value);
+            } else {
+                properties::set(ctx, &object, &key.into(), value)?;
+            }
         }
     }
     Ok(target)

@@ -116,6 +116,13 @@ pub(crate) fn set(ctx: &Call, target: &JsObject, path: &Dynamic, value: Dynamic)
     let mut object = target.clone();
     let mut keys = keys(ctx, &target.clone().into(), path)?.into_iter().peekable();
     while let Some(key) = keys.next() {
+        // As in lodash, a path that comes from data must not reach a prototype.
+        if matches!(
+            to_string(ctx, &key)?.as_str(),
+            "__proto__" | "constructor" | "prototype"
+        ) {
+            break;
+        }
         let Some(next) = keys.peek() else {
             return properties::set(ctx, &object, &key, value);
         };

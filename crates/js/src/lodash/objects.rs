@@ -59,6 +59,11 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
     }
 
     for (key, value) in all_entries(ctx, source)? {
+        // Parsed JSON may have such a key, and must not change a prototype.
+        if key == "__proto__" {
+            continue;
+        }
+
         let key = Dynamic::from(key);
         let Some(kind) = mergeable_kind(&value) else {
             // `undefined` does not replace an existing property
@@ -71,6 +76,7 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
 
         // an array is only merged into an array; any other value is replaced
         let known = JsObject::of(&properties::get(ctx, target, &key)?);
+        let known = known.filter(|known| known.function().is_none());
         let known = known.filter(|known| known.is_array() || !matches!(kind, Kind::Array(_)));
         let inner = known.unwrap_or_else(|| JsObject::new(kind));
         merge_into(ctx, &inner, &value, depth - 1)?;

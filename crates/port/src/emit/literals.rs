@@ -20,11 +20,16 @@ impl<'a> Emitter<'a> {
                 if values(properties).any(|(_, (_, kind, _))| matches!(kind, MemberKind::Getter | MemberKind::Setter)) {
                     return self.unsupported(expr.span, "an accessor beside __proto__", "use Object.setPrototypeOf");
                 }
-                // Merging assigns the members, and an assignment to `__proto__` sets the prototype.
-                return self.merged(properties);
+                return match properties.as_slice() {
+                    [Property::Value { value, .. }, others @ ..] if !names_prototype(others) => {
+                        let object = js("create", [self.value(value)]);
+                        self.merged(object, others)
+                    }
+                    _ => self.unsupported(expr.span, "__proto__ after other members", "make it the first member"),
+                };
             }
             ExprKind::Object(properties) if properties.iter().any(is_spread) => {
-                return self.merged(properties);
+                return self.merged(rhai::Expr::Map(Items::default()), properties);
             }
             ExprKind::Object(properties) if !is_map(properties) => {
                 return self.entries(expr.span, properties);
@@ -102,8 +107,8 @@ impl<'a> Emitter<'a> {
     }
 
     /// `{ ...a, b: 1 }`
-    fn merged(&mut self, properties: &'a [Property]) -> rhai::Expr {
-        let mut parts = vec![rhai::Expr::Map(Items::default())];
+    fn merged(&mut self, target: rhai::Expr, properties: &'a [Property]) -> rhai::Expr {
+        let mut parts = vec![target];
         for group in properties.chunk_by(|left, right| !is_spread(left) && !is_spread(right)) {
             let spans: Vec<Span> = values(group).map(|(span, _)| span).collect();
             let span = spans.first().zip(spans.last()).map(|(first, last)| Span {

@@ -1,0 +1,7 @@
+// Neither data nor a mixin changes what an object is.
+const _ = require('lodash');
+const data = JSON.parse('{"__proto__":{"admin":true},"constructor":{"prototype":{"admin":true}}}');
+class User {}
+_.merge(new User(), data);
+_.set(new User(), '__proto__.admin', true);
+print(String(new User().admin), String({ ...data }.admin), Object.keys({ ...data }).join());
