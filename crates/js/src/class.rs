@@ -89,6 +89,7 @@ impl Class {
             }
             add_member(&class, key, value);
         }
+        prototype.with(|content| content.class = Some(class.clone()));
         prototype.insert_hidden("constructor", class.clone().into());
         class.into()
     }
@@ -289,7 +290,12 @@ fn run_constructor(ctx: &Call, class: &Arc<Class>, this: &Dynamic, args: Vec<Dyn
 
 /// The class of an object that directly extends `parent`, where `None` stands for a built-in class.
 fn subclass_of(this: &Dynamic, parent: Option<&Arc<Class>>) -> Option<Arc<Class>> {
-    let own = class_of(&JsObject::of(this)?.prototype()?.property("constructor")?)?;
+    let mut prototypes = JsObject::of(this)?.prototype_chain();
+    let own = class_of(
+        &prototypes
+            .find_map(|prototype| prototype.with(|content| content.class.clone()))?
+            .into(),
+    )?;
     own.ancestors()
         .take_while(|class| parent.is_none_or(|parent| !Arc::ptr_eq(class, parent)))
         .last()

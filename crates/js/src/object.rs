@@ -35,6 +35,8 @@ pub(crate) struct Content {
     /// The private members, which few objects have.
     pub(crate) private: Option<Box<Properties>>,
     pub(crate) prototype: Option<JsObject>,
+    /// Set for the prototype of a class. A script may overwrite its property `constructor`.
+    pub(crate) class: Option<JsObject>,
     /// Set for the object of a module below `stdlib/arangosh`.
     pub(crate) module: Option<Arc<ArangoshModule>>,
     /// The names of the properties that are not enumerable.

@@ -5,3 +5,7 @@ class User {}
 _.merge(new User(), data);
 _.set(new User(), '__proto__.admin', true);
 print(String(new User().admin), String({ ...data }.admin), Object.keys({ ...data }).join());
+
+class Admin extends User { level = 1; constructor () { super(); } }
+Admin.prototype.constructor = class Mixin {};
+print(new Admin().level);
