@@ -12,3 +12,4 @@ const error = new ArangoError();
 error.errorNum = 10;
 error.errorMessage = 'no name';
 print(error, error.message, error.code, error.original);
+print(Object.assign(Object.create(Object.prototype), { a: 1 }));
