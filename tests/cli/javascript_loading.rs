@@ -188,6 +188,7 @@ fn no_catch_hides_a_gap_in_a_script_that_shares_its_names() {
     for code in [
         "shell.noSuchThing",
         "lodash.debounce()",
+        "lodash.find([1], () => true, {})",
         "['a', {}][0].toWellFormed()",
         "['url'].map(require)",
     ] {

@@ -7,12 +7,12 @@ use super::arguments::{Traversal, collection_values, list_length};
 use crate::characters::{byte_offset, char_count};
 use crate::coercion::{relative_index, to_integer, to_string, truthy};
 use crate::collection::{self, Accept, IterateeResult};
-use crate::convert::{elements_of, from_index, from_len, to_js};
+use crate::convert::{elements_of, from_index, from_len, to_js, to_object};
 use crate::equality::same_value_zero;
 use crate::function::call;
 use crate::iteratee::Iteratee;
 use crate::object::new_array;
-use crate::{Call, Optional, Result};
+use crate::{Call, Optional, Result, error};
 
 /// The entries whose result is accepted.
 fn accepted(
@@ -66,6 +66,18 @@ fn find_among(ctx: &Call, list: &Dynamic, by: Optional, indexes: impl Iterator<I
         }
     }
     Ok(None)
+}
+
+/// The position at which a search begins. underscore takes the `this` of the predicate in that place.
+fn search_start(ctx: &Call, start: Optional) -> Result {
+    let start = start.unwrap_or_default();
+    if to_object(&start).is_some() {
+        return Err(error::unsupported(
+            ctx,
+            "a context for the predicate has no translation: bind the function",
+        ));
+    }
+    Ok(start)
 }
 
 #[natives("js")]
@@ -183,7 +195,7 @@ pub mod natives {
     /// ```
     fn find(ctx: &Call, collection: Dynamic, predicate: Dynamic, start: Optional) -> Result {
         let mut entries = Traversal::of_collection(ctx, collection)?;
-        let start = relative_index(ctx, &start.unwrap_or_default(), entries.keys.len(), 0)?;
+        let start = relative_index(ctx, &search_start(ctx, start)?, entries.keys.len(), 0)?;
         entries.keys = Box::new(entries.keys.skip(start));
 
         let entry = find_entry(ctx, entries, &predicate, Accept::Truthy)?;
@@ -203,7 +215,7 @@ pub mod natives {
     fn find_index(ctx: &Call, list: Dynamic, predicate: Optional, start: Optional) -> Result {
         let list = to_js(list);
         let length = list_length(ctx, &list)?.unwrap_or_default();
-        let start = relative_index(ctx, &start.unwrap_or_default(), length, 0)?;
+        let start = relative_index(ctx, &search_start(ctx, start)?, length, 0)?;
         find_among(ctx, &list, predicate, start..length).map(from_index)
     }
 
@@ -220,7 +232,7 @@ pub mod natives {
     fn find_last_index(ctx: &Call, list: Dynamic, predicate: Optional, start: Optional) -> Result {
         let list = to_js(list);
         let length = list_length(ctx, &list)?.unwrap_or_default();
-        let start = relative_index(ctx, &start.unwrap_or_default(), length, length)?;
+        let start = relative_index(ctx, &search_start(ctx, start)?, length, length)?;
         find_among(ctx, &list, predicate, (0..length.min(start + 1)).rev()).map(from_index)
     }
 
