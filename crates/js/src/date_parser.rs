@@ -27,7 +27,7 @@ static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         format!(r"{iso_date}(?:t(?<hour>\d\d):(?<minute>\d\d){seconds}(?:z|{iso_offset})?)?"),
         format!("{weekday}{year}[-/.]{month}[-/.]{day}{rest}"),
         format!("{weekday}{month}[-/.]{day}[-/.]{year}{rest}"),
-        format!("{weekday}{name} (?:{day},? )?{year}{rest}"),
+        format!("{weekday}{name} (?:{day}(?:, ?| ))?{year}{rest}"),
         format!("{weekday}{day}[-/ ]{name},?[-/ ]{year}{rest}"),
         format!("{weekday}{year}[-/ ]{name}[-/ ]{day}{rest}"),
         format!("{weekday}{name} {day} {time}{zone} {year}"),
@@ -46,10 +46,25 @@ pub(crate) fn parse(ctx: &Call, text: &str) -> Result<f64> {
 
     let normalized = text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
     let Some(found) = FORMS.iter().find_map(|form| form.find(&normalized)) else {
+        if has_unknown_word(&normalized) {
+            return Ok(f64::NAN);
+        }
         let message = format!("the form of the date '{text}' is not supported: write it as 2024-05-01T10:00:00Z");
         return Err(error::unsupported(ctx, &message));
     };
     Ok(time_of(|name| normalized.get(found.named_group(name)?)).unwrap_or(f64::NAN))
+}
+
+/// Returns whether a word without a meaning follows the first number, as in an id. V8 rejects such a text.
+fn has_unknown_word(text: &str) -> bool {
+    let before_comment = text.split('(').next().unwrap_or_default();
+    let from_number = before_comment.trim_start_matches(|letter: char| !letter.is_ascii_digit());
+    from_number
+        .split(|letter: char| !letter.is_ascii_alphabetic())
+        .any(|word| {
+            let is_month = MONTHS.split('|').any(|month| word.starts_with(month));
+            !is_month && !["", "am", "pm", "t"].contains(&word) && zone_hours(word).is_none()
+        })
 }
 
 /// Computes the time from the named groups of a form; `None` if one of them is out of range.

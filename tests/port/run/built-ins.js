@@ -44,3 +44,4 @@ for (const text of [
 ]) {
   show(text, new Date(text));
 }
+print(String(Date.parse('PRMR-1a2b3c')), new Date('May 1,2024').toISOString());
