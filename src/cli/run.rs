@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::{from_json, open_source};
+use agencysh_natives::{from_json, open_source, source_error};
 use agencysh_runtime::script::read_script_bytes;
 use agencysh_runtime::script::translation::is_javascript;
 use agencysh_syntax::index::ScriptIndex;
@@ -404,7 +404,9 @@ fn run_code_on_dump(
 fn use_dump_as_agency(host: &Host, source: &SourceOptions) -> Result<(), HostError> {
     let dump = source.dump.as_deref().map(Path::to_string_lossy);
     host.run_native(|run| {
-        let snapshot = open_source(run, dump.as_deref(), source.at)?.snapshot()?;
+        let snapshot = open_source(run, dump.as_deref(), source.at)?
+            .snapshot()
+            .map_err(source_error)?;
         for gap in &snapshot.gaps {
             output::note(&gap.to_string());
         }

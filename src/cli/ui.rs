@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use agencysh_control::{RunControl, Stop};
 use agencysh_dump::source::Source;
-use agencysh_natives::{self as natives, NativeResult};
+use agencysh_natives::{self as natives, NativeResult, source_error};
 use agencysh_os::atomic_file;
 use agencysh_ui::{Feed, Model, Server, standalone_page};
 use clap::Args;
@@ -105,7 +105,7 @@ fn read(session: &Session<'_>, dumps: &[PathBuf], control: &RunControl) -> Nativ
         let client = session.client()?.with_control(control.clone());
         let name = client.endpoints().join(", ");
         let source = Source::Live(client);
-        let model = Model::read(name, &source)?;
+        let model = Model::read(name, &source).map_err(source_error)?;
         return Ok((source, model));
     };
 
@@ -123,7 +123,7 @@ fn read_dump(session: &Session<'_>, path: &Path) -> NativeResult<(Source, Model)
         .unwrap_or(path.as_os_str())
         .to_string_lossy()
         .into_owned();
-    let model = Model::read(name, &source)?;
+    let model = Model::read(name, &source).map_err(source_error)?;
     Ok((source, model))
 }
 

@@ -15,7 +15,9 @@ use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
 use agencysh_natives::target::TargetAccess;
-use agencysh_natives::{FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission, with_causes};
+use agencysh_natives::{
+    FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission, cluster_error, with_causes,
+};
 use agencysh_runtime::log::{LogLevel, log};
 use serde_json::{Map as JsonMap, Value};
 
@@ -44,7 +46,7 @@ impl SharedTargetSettings {
 
 impl ClusterLauncher for SharedTargetSettings {
     fn launch(&self, run: &NativeContext, given: &JsonMap<String, Value>) -> NativeResult<Cluster> {
-        let mut options = LaunchOptions::from_map(given).map_err(ClusterError::from)?;
+        let mut options = LaunchOptions::from_map(given).map_err(|error| cluster_error(error.into()))?;
         let has_backend = given.get("backend").is_some_and(|backend| !backend.is_null());
         if !has_backend && run.control.environment().simulation().is_some() {
             options.backend = BackendKind::Simulated;
@@ -52,7 +54,9 @@ impl ClusterLauncher for SharedTargetSettings {
 
         restrict_launch(run, &mut options)?;
         #[expect(clippy::disallowed_methods, reason = "`restrict_launch` comes first")]
-        let cluster = self.create_cluster(options, EmulatorSettings::default(), &run.control)?;
+        let cluster = self
+            .create_cluster(options, EmulatorSettings::default(), &run.control)
+            .map_err(cluster_error)?;
         Ok(cluster)
     }
 
@@ -60,14 +64,16 @@ impl ClusterLauncher for SharedTargetSettings {
     fn adopt(&self, run: &NativeContext, source: &ClusterSource) -> NativeResult<Cluster> {
         let cluster = match source {
             ClusterSource::Map(map) if map.contains_key("arangods") => {
-                let snapshot = ClusterSnapshot::parse(map)?;
+                let snapshot = ClusterSnapshot::parse(map).map_err(cluster_error)?;
                 let urls = snapshot.urls();
                 adopt_snapshot(run, snapshot, &urls)?
             }
-            ClusterSource::Map(map) => adopt_servers(run, Attachment::from_description(map)?, source)?,
+            ClusterSource::Map(map) => {
+                adopt_servers(run, Attachment::from_description(map).map_err(cluster_error)?, source)?
+            }
             ClusterSource::File(path) => {
                 run.require_real_time("the servers of a topology file")?;
-                adopt_servers(run, Attachment::from_topology(path)?, source)?
+                adopt_servers(run, Attachment::from_topology(path).map_err(cluster_error)?, source)?
             }
         };
         Ok(cluster.with_operation_timeout(self.operation_timeout))
@@ -93,12 +99,14 @@ impl ClusterLauncher for SharedTargetSettings {
 
 /// Adopts the servers of a harness. Returns `None` unless they are processes and include the target.
 fn adopt_inherited(run: &NativeContext, text: &str) -> NativeResult<Option<Cluster>> {
-    let description: JsonMap<String, Value> = serde_json::from_str(text).map_err(ClusterError::Description)?;
+    let description: JsonMap<String, Value> = serde_json::from_str(text)
+        .map_err(ClusterError::Description)
+        .map_err(cluster_error)?;
     if !description.contains_key("arangods") {
         return Ok(None);
     }
 
-    let snapshot = ClusterSnapshot::parse(&description)?;
+    let snapshot = ClusterSnapshot::parse(&description).map_err(cluster_error)?;
     let target = TargetAccess::of(run)?;
     match snapshot.urls().into_iter().find(|url| target.contains(&[url])) {
         Some(url) if snapshot.has_processes() => adopt_snapshot(run, snapshot, &[url]).map(Some),
@@ -119,7 +127,9 @@ fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot, urls: &[St
         *path = run.permitted_path(path, FinalSymlink::Follow)?.into();
     }
 
-    Ok(snapshot.attach(target.access_to(urls), run.control.clone())?)
+    snapshot
+        .attach(target.access_to(urls), run.control.clone())
+        .map_err(cluster_error)
 }
 
 /// Adopts the servers of a topology file or a description.
@@ -144,7 +154,7 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
         ClusterSource::File(_) => attachment.tls.insecure = defaults.tls.insecure,
         ClusterSource::Map(map) => defaults.tls.insecure &= !map.contains_key("insecure"),
     }
-    let access = attachment.access_or(defaults)?;
+    let access = attachment.access_or(defaults).map_err(cluster_error)?;
     Ok(attachment.attach(access, run.control.clone()))
 }
 
@@ -212,7 +222,7 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
 fn check_servers(run: &NativeContext, urls: &[String]) -> NativeResult<()> {
     let hosts = run.hosts()?;
     for url in urls {
-        let endpoint = Endpoint::parse(url).map_err(ClusterError::from)?;
+        let endpoint = Endpoint::parse(url).map_err(|error| cluster_error(error.into()))?;
         if hosts.as_ref().is_some_and(|hosts| !hosts.contains_endpoint(&endpoint)) {
             return Err(Permission::Network.denied(Some(url)));
         }
@@ -259,9 +269,9 @@ pub(super) fn register(
     let clusters = clusters_of_run(Some(cluster.clone()), &settings);
     let first_connection = {
         let cluster = cluster.clone();
-        move |_: &_| Ok(settings.with_database(first_server(&cluster)?))
+        move |_: &_| Ok(settings.with_database(first_server(&cluster).map_err(cluster_error)?))
     };
-    let connector = Arc::new(move |_: &_| Ok(cluster.agency()?));
+    let connector = Arc::new(move |_: &_| cluster.agency().map_err(cluster_error));
     let arango = ArangoTarget::lazy(Arc::new(first_connection), shared);
 
     context

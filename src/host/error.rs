@@ -8,7 +8,7 @@ use agencysh_client::http::EndpointError;
 #[cfg(feature = "emulator")]
 use agencysh_cluster::LaunchError;
 use agencysh_control::Stop;
-use agencysh_natives::{NativeError, PermissionError, causes};
+use agencysh_natives::{NativeError, PermissionError, causes, cluster_error};
 use agencysh_os::ForkedError;
 use agencysh_runtime::script::{Cause, Frame, Location, ScriptError, ScriptFileError};
 use agencysh_testing::DiscoveryError;
@@ -195,7 +195,7 @@ impl From<agencysh_cluster::ClusterError> for HostError {
     fn from(error: agencysh_cluster::ClusterError) -> Self {
         match error {
             agencysh_cluster::ClusterError::Forked(error) => error.into(),
-            error => NativeError::from(error).into(),
+            error => cluster_error(error).into(),
         }
     }
 }

@@ -29,7 +29,6 @@ mod options;
 pub mod processes;
 #[cfg(feature = "emulator")]
 mod readiness;
-mod script_error;
 mod server;
 #[cfg(feature = "emulator")]
 mod snapshot;

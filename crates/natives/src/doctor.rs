@@ -9,6 +9,7 @@ use agencysh_runtime::{argument, did_you_mean};
 use serde_json::json;
 
 use crate::model::Model;
+use crate::source_error;
 
 /// An id that no finding has.
 #[derive(Debug, thiserror::Error)]
@@ -36,7 +37,10 @@ pub fn check_finding_id(id: &str) -> Result<(), UnknownFinding> {
 
 fn events_of(source: &Source) -> Result<Dynamic> {
     let mut recorder = EventRecorder::default();
-    if let Some(gap) = source.history(&mut |revision| recorder.observe(revision))? {
+    if let Some(gap) = source
+        .history(&mut |revision| recorder.observe(revision))
+        .map_err(source_error)?
+    {
         let message = gap.to_string();
         return Err(NativeError::without_number("doctor.no_log", ErrorName::Error, message));
     }

@@ -16,6 +16,7 @@ use serde_json::{Value as Json, json};
 
 use crate::agency::{current_client, strings, within_timeout};
 use crate::dump::{open_dump_with, read_part};
+use crate::{cluster_error, source_error};
 
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
@@ -58,7 +59,7 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
         return Ok(Source::Live(current_client(run)?));
     };
 
-    let dump = open_dump_with(run, path, |error| SourceError::Dump(error).into())?;
+    let dump = open_dump_with(run, path, |error| source_error(SourceError::Dump(error)))?;
     Ok(Source::of_dump(dump, at, run.control.clone()))
 }
 
@@ -181,7 +182,8 @@ fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[Immut
     let tree = Tree::new(agency.read_value(&wanted)?);
 
     let down = cluster
-        .servers()?
+        .servers()
+        .map_err(cluster_error)?
         .into_iter()
         .filter(|server| server.state != State::Running);
     let silent = down.filter_map(|server| Some((server.id?, format!("it is {}", server.state))));
@@ -227,10 +229,10 @@ pub mod natives {
         let snapshot = if let Some(agency) = source.read_lock::<AgencyClient>() {
             let paths: Vec<&str> = paths.iter().map(ImmutableString::as_str).collect();
             within_timeout(&agency, &options, |agency| {
-                Ok(Source::Live(agency.clone()).snapshot_of(&paths)?)
+                Source::Live(agency.clone()).snapshot_of(&paths).map_err(source_error)
             })?
         } else if let Some(cluster) = source.read_lock::<Cluster>() {
-            within_timeout(&cluster.agency()?, &options, |agency| {
+            within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
                 snapshot_of_cluster(&cluster, agency, &paths)
             })?
         } else if let Some(dump) = source.read_lock::<Dump>() {
@@ -287,9 +289,11 @@ pub mod natives {
         }
 
         let (tree, gap) = match open_source(run, dump.as_deref(), at)? {
-            Source::Dump(dump) => dump.tree(agent.as_deref())?,
+            Source::Dump(dump) => dump.tree(agent.as_deref()).map_err(source_error)?,
             Source::Live(agency) => within_timeout(&agency, &options, |agency| {
-                Ok(Source::Live(agency.clone()).read(&paths.iter().map(String::as_str).collect::<Vec<_>>())?)
+                Source::Live(agency.clone())
+                    .read(&paths.iter().map(String::as_str).collect::<Vec<_>>())
+                    .map_err(source_error)
             })?,
         };
         Ok(Map::from([

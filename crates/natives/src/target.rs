@@ -10,6 +10,7 @@ use agencysh_runtime::prelude::*;
 
 use crate::agency::AgencyTarget;
 use crate::cluster::Clusters;
+use crate::cluster_error;
 
 /// Timeout for asking the agency whether a redirect leads to one of its agents.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -61,7 +62,7 @@ impl TargetAccess {
         if let Ok(cluster) = run.extension::<Clusters>().current() {
             let urls = cluster.backend().known_urls();
             if !urls.is_empty() {
-                target.own = cluster.backend().access()?;
+                target.own = cluster.backend().access().map_err(cluster_error)?;
                 target.add_servers(urls);
             }
         } else {

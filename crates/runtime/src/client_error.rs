@@ -1,9 +1,7 @@
-//! Converts errors of the agency client, of dumps and of log levels to script errors.
+//! Converts errors of the agency client and of log levels to script errors.
 
 use agencysh_client::ClientError;
 use agencysh_client::http::HttpError;
-use agencysh_dump::DumpError;
-use agencysh_dump::source::SourceError;
 use agencysh_logging::LogLevelError;
 
 use crate::causes;
@@ -61,45 +59,6 @@ impl From<ClientError> for NativeError {
                     .with_context("client_ids", ids)
                     .with_context("outcome", "unknown")
             }
-            _ => native,
-        }
-    }
-}
-
-/// The source is given on the command line, so an unreadable dump is a usage error.
-impl From<SourceError> for NativeError {
-    fn from(error: SourceError) -> Self {
-        match error {
-            SourceError::Client(error) => error.into(),
-            SourceError::Dump(error @ DumpError::UnknownAgent { .. }) => {
-                Self::without_number("usage.agent", ErrorName::Error, error.to_string())
-            }
-            SourceError::Dump(error) if !error.is_file_error() => error.into(),
-            other => Self::without_number("usage.dump", ErrorName::Error, with_causes(&other)),
-        }
-    }
-}
-
-impl From<DumpError> for NativeError {
-    fn from(error: DumpError) -> Self {
-        let code = match error {
-            DumpError::Stopped(stop) => return stop.into(),
-            DumpError::Client(error) => return error.into(),
-            DumpError::UnknownAgent { .. } => ErrorCode::BadParameter,
-            DumpError::Unreadable { .. } | DumpError::Missing { .. } => ErrorCode::FileNotFound,
-            DumpError::NotADump { .. } | DumpError::Malformed { .. } => ErrorCode::MalformedJson,
-            _ => ErrorCode::CannotWriteFile,
-        };
-
-        let native = Self::arango(error.kind(), code, with_causes(&error));
-        match &error {
-            DumpError::Unwritable { path, .. }
-            | DumpError::Exists { path }
-            | DumpError::Unreadable { path, .. }
-            | DumpError::NotADump { path, .. }
-            | DumpError::Missing { path, .. }
-            | DumpError::Malformed { path, .. } => native.with_context("path", path.to_string_lossy().into_owned()),
-            DumpError::UnknownAgent { agent, .. } => native.with_context("agent", agent.clone()),
             _ => native,
         }
     }

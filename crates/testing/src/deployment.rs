@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, ClusterError};
-use agencysh_natives::NativeError;
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::cluster_error;
 use agencysh_runtime::script::ScriptError;
 use serde_json::Value;
 
@@ -80,7 +80,7 @@ impl TestHost {
 }
 
 pub(crate) fn script_error(error: impl Into<ClusterError>) -> Box<ScriptError> {
-    Box::new(NativeError::from(error.into()).into())
+    Box::new(cluster_error(error.into()).into())
 }
 
 /// The properties of a deployment that tags in file names ask for.

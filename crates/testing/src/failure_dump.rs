@@ -6,7 +6,7 @@ use std::time::Duration;
 use agencysh_client::AgencyClient;
 use agencysh_control::Stop;
 use agencysh_dump::{DumpDestination, DumpOptions, discover_agents, dump_agency, failure_dump_timeout};
-use agencysh_natives::NativeError;
+use agencysh_natives::{NativeError, dump_error};
 use agencysh_os::atomic_file;
 
 use crate::TestResult;
@@ -112,5 +112,6 @@ fn dump(
 
     let agents = cluster.and_then(|cluster| cluster.dump_targets().ok());
     let agents = agents.unwrap_or_else(|| discover_agents(client, PROBE_TIMEOUT));
-    Ok(dump_agency(client, &agents, Vec::new(), &options, &check, &mut |_| {})?.archive)
+    let dump = dump_agency(client, &agents, Vec::new(), &options, &check, &mut |_| {}).map_err(dump_error)?;
+    Ok(dump.archive)
 }

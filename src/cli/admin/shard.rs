@@ -10,7 +10,7 @@ use agencysh_doctor::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_doctor::repair::shard;
 use agencysh_doctor::words::{count, names, server_with_state};
 use agencysh_model::{Shard, Snapshot, paths};
-use agencysh_natives::{self as natives, NativeResult};
+use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, Subcommand};
 use serde_json::json;
 
@@ -184,7 +184,9 @@ fn list(
 
 fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
     let snapshot = match &args.dump {
-        Some(dump) => natives::open_source(session.run, Some(&dump.to_string_lossy()), None)?.snapshot()?,
+        Some(dump) => natives::open_source(session.run, Some(&dump.to_string_lossy()), None)?
+            .snapshot()
+            .map_err(source_error)?,
         None => session.client()?.snapshot_of_tree()?,
     };
     if !snapshot.tree.is_whole() {

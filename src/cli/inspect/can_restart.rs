@@ -7,7 +7,7 @@ use agencysh_doctor::words::{listed, names};
 use agencysh_doctor::{Verdict, can_restart};
 use agencysh_dump::source::Source;
 use agencysh_model::Snapshot;
-use agencysh_natives::NativeResult;
+use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::json;
 
@@ -46,7 +46,7 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
     }
 
     let source = session.source(&source)?;
-    let mut snapshot = source.snapshot()?;
+    let mut snapshot = source.snapshot().map_err(source_error)?;
     let unchecked = match &source {
         Source::Live(client) => client.check_servers(&mut snapshot)?,
         Source::Dump(_) => Vec::new(),
@@ -179,7 +179,7 @@ fn verdict_of_supervision(
     ));
     client.control().sleep(wait)?;
 
-    let later = Source::Live(client.clone()).snapshot()?;
+    let later = Source::Live(client.clone()).snapshot().map_err(source_error)?;
     Ok(match later.gaps.first() {
         Some(gap) => Verdict::Unknown(gap.to_string()),
         None => can_restart(&later, ids),

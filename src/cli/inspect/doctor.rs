@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use agencysh_doctor::words::count;
 use agencysh_doctor::{Finding, Severity, diagnose, fix};
 use agencysh_dump::source::Source;
-use agencysh_natives::{self as natives, NativeResult};
+use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
@@ -88,7 +88,7 @@ pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<Exit
         ));
     }
 
-    let snapshot = session.source(&args.source)?.checked_snapshot()?;
+    let snapshot = session.source(&args.source)?.checked_snapshot().map_err(source_error)?;
     let mut findings = diagnose(&snapshot, &as_strs(&args.only));
     findings.retain(|finding| finding.severity <= args.severity.into());
 
@@ -153,7 +153,7 @@ fn show_finding(session: &Session<'_>, finding: &Finding) {
 
 fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> NativeResult<ExitCode> {
     let client = session.client()?;
-    let mut snapshot = Source::Live(client.clone()).snapshot()?;
+    let mut snapshot = Source::Live(client.clone()).snapshot().map_err(source_error)?;
     if !snapshot.gaps.is_empty() || snapshot.agents.is_indirect {
         // A change needs the leading agent: wait for one, or fail as any read does.
         snapshot.tree = client.snapshot_of_tree()?.tree;

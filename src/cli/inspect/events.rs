@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use agencysh_doctor::{Event, EventFilter, EventRecorder, Severity};
 use agencysh_dump::source::{LogPosition, Moment, Source};
 use agencysh_model::{Gap, Revision};
-use agencysh_natives::{self as natives, NativeResult};
+use agencysh_natives::{self as natives, NativeResult, source_error};
 use agencysh_os::detached::spawn_detached;
 use clap::Args;
 use serde_json::json;
@@ -67,7 +67,9 @@ struct History {
 impl History {
     fn read(source: &Source) -> NativeResult<(Self, Option<Gap>)> {
         let mut history = Self::default();
-        let gap = source.history(&mut |revision| history.add(revision.clone()))?;
+        let gap = source
+            .history(&mut |revision| history.add(revision.clone()))
+            .map_err(source_error)?;
         Ok((history, gap))
     }
 
@@ -111,7 +113,7 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
     })?;
     let (mut history, gap) = History::read(&source)?;
     if history.last.is_none() && !args.follow {
-        history.recorder = EventRecorder::from_timestamps(&source.snapshot()?.tree);
+        history.recorder = EventRecorder::from_timestamps(&source.snapshot().map_err(source_error)?.tree);
     }
     let filter = filter(session, args, &source, &history)?;
 
@@ -180,7 +182,7 @@ fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: 
 
     // Print the pending events too, or a deadline or an interrupt would lose the last few seconds.
     printer.stream(&recorder.take_settled(filter, Duration::MAX))?;
-    followed?;
+    followed.map_err(source_error)?;
     printed.map(|()| ExitCode::OK)
 }
 
@@ -236,7 +238,7 @@ fn position(moment: Moment, source: &Source, history: &History) -> NativeResult<
         }
         (Moment::Index(_) | Moment::Time(_), _) => None,
         (_, Source::Live(client)) => Some(client.control().environment().system_now()),
-        (_, Source::Dump(_)) => source.snapshot()?.now,
+        (_, Source::Dump(_)) => source.snapshot().map_err(source_error)?.now,
     };
 
     let now = now.max(history.last.as_ref().and_then(|last| last.time));

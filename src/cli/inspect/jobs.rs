@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use agencysh_doctor::words::count;
 use agencysh_doctor::{JobSummary, job_summaries};
 use agencysh_model::Snapshot;
-use agencysh_natives::NativeResult;
+use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::{Value as Json, json};
 
@@ -56,7 +56,7 @@ pub(in crate::cli) struct JobsArgs {
 
 pub(super) fn run(session: &Session<'_>, args: &JobsArgs) -> NativeResult<ExitCode> {
     let (source, ids) = args.source.split(&args.arguments);
-    let snapshot = session.source(&source)?.snapshot()?;
+    let snapshot = session.source(&source)?.snapshot().map_err(source_error)?;
     let jobs = job_summaries(&snapshot);
 
     let code = if ids.is_empty() {

@@ -2,7 +2,7 @@
 
 use agencysh_doctor::{ReplicaCounts, ServerHealth, server_health};
 use agencysh_model::{AgentState, Agents};
-use agencysh_natives::NativeResult;
+use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::{Value as Json, json};
 
@@ -37,7 +37,7 @@ pub(in crate::cli) struct ServersArgs {
 }
 
 pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<ExitCode> {
-    let snapshot = session.source(&args.source)?.checked_snapshot()?;
+    let snapshot = session.source(&args.source)?.checked_snapshot().map_err(source_error)?;
     let is_wanted = |row: &Json| args.role.is_empty() || args.role.iter().any(|role| row["role"] == **role);
 
     let servers = server_health(&snapshot);

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use agencysh_doctor::words::count;
 use agencysh_doctor::{CollectionHealth, Impact, Overview, Replica, ReplicaState, ShardHealth, overview};
 use agencysh_model::{Role, Snapshot};
-use agencysh_natives::NativeResult;
+use agencysh_natives::{NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
@@ -87,7 +87,7 @@ struct Listing<'a> {
 }
 
 pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<ExitCode> {
-    let snapshot = session.source(&args.source)?.checked_snapshot()?;
+    let snapshot = session.source(&args.source)?.checked_snapshot().map_err(source_error)?;
     let mut overview = overview(&snapshot, &[]);
     select(session, &snapshot, &mut overview, args)?;
 

@@ -3,7 +3,7 @@
 use agencysh_doctor::words::count;
 use agencysh_doctor::{Subtree, TreeSize, tree_size};
 use agencysh_model::{Snapshot, Tree, paths};
-use agencysh_natives::NativeResult;
+use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
@@ -53,7 +53,7 @@ struct LogLength {
 pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCode> {
     let source = session.source(&args.source)?;
     // Read from the root: a snapshot has only the cluster's keys, and the large ones may be elsewhere.
-    let (root, gap) = source.read(&["/"])?;
+    let (root, gap) = source.read(&["/"]).map_err(source_error)?;
     let Some(mut size) = tree_size(&Tree::new(root), args.path.as_deref()) else {
         session.note(&format!("key not found: '{}'", args.path.as_deref().unwrap_or("/")));
         return Ok(session.report_gaps(&gap, ExitCode::FAILED));
@@ -62,7 +62,7 @@ pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCo
 
     let snapshot = match args.path {
         Some(_) => None,
-        None => Some(source.snapshot_of(&[paths::PLAN_VERSION])?),
+        None => Some(source.snapshot_of(&[paths::PLAN_VERSION]).map_err(source_error)?),
     };
     let log = snapshot.as_ref().and_then(log_length);
 

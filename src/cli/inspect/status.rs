@@ -8,7 +8,7 @@ use agencysh_doctor::words::{count, listed};
 use agencysh_doctor::{EventRecorder, Impact, JobSummary, Overview, Problem, overview};
 use agencysh_dump::source::Source;
 use agencysh_model::{Role, Snapshot, paths};
-use agencysh_natives::{NativeError, NativeResult};
+use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::{Value as Json, json};
 
@@ -53,7 +53,7 @@ pub(super) fn run(session: &Session<'_>, args: &StatusArgs) -> NativeResult<Exit
         return watch(session, &source);
     }
 
-    let snapshot = source.checked_snapshot()?;
+    let snapshot = source.checked_snapshot().map_err(source_error)?;
     let mut overview = overview(&snapshot, &[]);
     if overview.needs_events() {
         overview.date_problems(&snapshot, &record_events(session, &source)?.events());
@@ -88,7 +88,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
     let mut shown = None;
     let mut events = Vec::new();
     loop {
-        let read = source.checked_snapshot().map_err(NativeError::from).map(|snapshot| {
+        let read = source.checked_snapshot().map_err(source_error).map(|snapshot| {
             let overview = overview(&snapshot, &[]);
             (snapshot, overview)
         });

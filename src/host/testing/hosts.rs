@@ -8,7 +8,7 @@ use agencysh_client::AgencyClient;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::{SKIPPED_KIND, TestRegistry};
-use agencysh_natives::{NativeContext, NativeError};
+use agencysh_natives::{NativeContext, NativeError, cluster_error};
 use agencysh_os::lock;
 use agencysh_runtime::script::translation::is_javascript;
 use agencysh_testing::{ClusterRequirements, Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
@@ -148,7 +148,7 @@ impl ScriptHost for RecordingHost {
         self.host.start_run(None, Some(timeout));
         let context = &self.host.context;
         let client = match context.extension::<Clusters>().current() {
-            Ok(cluster) if cluster.backend().is_single() => cluster.servers().map(|_| None).map_err(NativeError::from),
+            Ok(cluster) if cluster.backend().is_single() => cluster.servers().map(|_| None).map_err(cluster_error),
             _ => context.extension::<AgencyTarget>().client(&context.control),
         };
         client.map_err(|error| {

@@ -9,6 +9,7 @@ use agencysh_control::RunControl;
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::prelude::*;
 
+use crate::cluster_error;
 use crate::target::TargetAccess;
 use crate::transport::{read_credentials, read_tls_options};
 
@@ -57,7 +58,7 @@ pub(crate) fn discovered_cluster(ctx: &Call) -> Result<Option<Cluster>> {
 
     let mut cluster = lock(&target.cluster);
     if cluster.is_none() {
-        *cluster = Some(Cluster::discover(with_permissions(&run, client))?);
+        *cluster = Some(Cluster::discover(with_permissions(&run, client)).map_err(cluster_error)?);
     }
     Ok(cluster.clone())
 }

@@ -1,5 +1,6 @@
 //! The clusters of a run, and the values with which scripts refer to their servers and shards.
 
+use crate::cluster_error;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -43,7 +44,7 @@ impl ServerHandle {
     /// # Errors
     /// `cluster.unknown_server` if it is no longer part of the cluster.
     pub fn status(&self) -> Result<Server> {
-        Ok(self.cluster.find(&self.name)?)
+        self.cluster.find(&self.name).map_err(cluster_error)
     }
 }
 
@@ -183,7 +184,7 @@ impl Clusters {
             return Ok(agents);
         }
 
-        let (cluster, agents) = Cluster::discover_agents(agency.clone())?;
+        let (cluster, agents) = Cluster::discover_agents(agency.clone()).map_err(cluster_error)?;
         handles_of(&cluster, &agents, ids).ok_or_else(|| {
             let message = format!("the agency no longer lists all of {}; try again", ids.join(", "));
             NativeError::arango("agency.unknown_agent", ErrorCode::BadParameter, message)

@@ -18,7 +18,7 @@ use super::{
     Cluster, Fault, Role, ServerHandle, Shard, State, crashes_json, exit_json, identifier, paths_json, snapshot,
 };
 use crate::agency::{apply_run_permissions, within_timeout};
-use crate::dump;
+use crate::{cluster_error, dump};
 
 /// Timeout of a request to one server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -55,7 +55,7 @@ pub(super) fn require_control(run: &Run, cluster: &Cluster) -> Result<()> {
 }
 
 fn running_servers(cluster: &Cluster, role: Option<Role>) -> Result<Vec<ServerHandle>> {
-    let mut servers = cluster.servers()?;
+    let mut servers = cluster.servers().map_err(cluster_error)?;
     servers.retain(|server| server.state == State::Running && role.is_none_or(|role| server.role == role));
     Ok(servers
         .iter()
@@ -71,7 +71,8 @@ pub(super) fn send(server: &ServerHandle, method: &str, path: &str, body: Option
     run.check_send_to_arangodb(method, path)?;
     let response = server
         .cluster()
-        .request(server.name(), method, path, body, REQUEST_TIMEOUT)?;
+        .request(server.name(), method, path, body, REQUEST_TIMEOUT)
+        .map_err(cluster_error)?;
 
     if response.status != 200 {
         let (name, status) = (server.name(), response.status);
@@ -196,7 +197,7 @@ fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Resul
     let backend = cluster.backend();
     // listing the servers of an unused cluster would start them
     let servers = if backend.is_started() || backend.is_shut_down() {
-        cluster.servers()?
+        cluster.servers().map_err(cluster_error)?
     } else {
         Vec::new()
     };
@@ -212,7 +213,7 @@ fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Resul
         exits.insert(server.name, server.exit.map(exit_json).into());
     }
 
-    let crashes = cluster.crashes()?;
+    let crashes = cluster.crashes().map_err(cluster_error)?;
     let is_clean = crashes.is_empty() && killed.is_empty() && crash_files.is_empty();
     let mut report = from_json(json!({
         "clean": is_clean,
@@ -232,7 +233,7 @@ fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Resul
 fn inject(run: &Run, cluster: &Cluster, fault: Fault) -> Result<()> {
     require_control(run, cluster)?;
     let change = ClusterChange::Network(fault.clone());
-    Ok(Activity::change(run, change, || cluster.inject(fault))?)
+    Activity::change(run, change, || cluster.inject(fault)).map_err(cluster_error)
 }
 
 #[natives("cluster")]
@@ -249,7 +250,7 @@ pub mod natives {
     /// assert::equal(agency.get("Plan/DBServers").len(), 1);
     /// ```
     fn agency(ctx: &Call, cluster: &mut Cluster) -> Result<AgencyClient> {
-        apply_run_permissions(ctx, cluster.agency()?)
+        apply_run_permissions(ctx, cluster.agency().map_err(cluster_error)?)
     }
 
     /// Lists the servers of a cluster, or those with one role.
@@ -277,8 +278,10 @@ pub mod natives {
             let servers = match role {
                 // arangosh's tests also ask for single servers.
                 Some("single") => Vec::new(),
-                Some(role) => cluster.servers_with(role.parse()?)?,
-                None => cluster.servers()?,
+                Some(role) => cluster
+                    .servers_with(role.parse().map_err(cluster_error)?)
+                    .map_err(cluster_error)?,
+                None => cluster.servers().map_err(cluster_error)?,
             };
             Ok(cluster
                 .without_removed(servers)
@@ -307,7 +310,8 @@ pub mod natives {
     #[options("timeout")]
     fn find(run: &Run, cluster: &mut Cluster, server: Dynamic, options: CallOptions) -> Result<ServerHandle> {
         options.within_timeout(&run.control, || {
-            Ok(ServerHandle::new(cluster, &cluster.find(&identifier(&server)?)?))
+            let server = cluster.find(&identifier(&server)?).map_err(cluster_error)?;
+            Ok(ServerHandle::new(cluster, &server))
         })
     }
 
@@ -326,9 +330,12 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn leader(cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
-        within_timeout(&cluster.agency()?, &options, |agency| {
+        within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let leader = agency.leader()?;
-            let server = cluster.find(&leader.id).or_else(|_| cluster.find(&leader.endpoint))?;
+            let server = cluster
+                .find(&leader.id)
+                .or_else(|_| cluster.find(&leader.endpoint))
+                .map_err(cluster_error)?;
             Ok(ServerHandle::new(cluster, &server))
         })
     }
@@ -349,7 +356,7 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>, options: CallOptions) -> Result<Array> {
-        within_timeout(&cluster.agency()?, &options, |agency| {
+        within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
             let database = database.unwrap_or("_system");
             let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
@@ -379,7 +386,7 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn shard(cluster: &mut Cluster, name: &str, options: CallOptions) -> Result<Shard> {
-        within_timeout(&cluster.agency()?, &options, |agency| {
+        within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
             let planned = tree.find_shard(name).ok_or_else(|| {
                 unknown_shard(format!(
@@ -442,7 +449,8 @@ pub mod natives {
     fn add_dbserver(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
         options.within_timeout(&run.control, || {
             require_control(run, cluster)?;
-            let server = Activity::change(run, ClusterChange::ServerAdded, || cluster.add_dbserver())?;
+            let server =
+                Activity::change(run, ClusterChange::ServerAdded, || cluster.add_dbserver()).map_err(cluster_error)?;
             Ok(ServerHandle::new(cluster, &server))
         })
     }
@@ -579,7 +587,7 @@ pub mod natives {
     /// assert::equal(cluster.check_alive(), []);
     /// ```
     fn check_alive(cluster: &mut Cluster) -> Result<Dynamic> {
-        Ok(from_json(crashes_json(cluster.crashes()?)))
+        Ok(from_json(crashes_json(cluster.crashes().map_err(cluster_error)?)))
     }
 
     /// Stops all servers of a cluster.
@@ -611,7 +619,7 @@ pub mod natives {
         let timeout = options.duration("timeout")?.unwrap_or(SHUTDOWN_TIMEOUT);
 
         let backend = cluster.backend();
-        backend.check_shutdown_allowed()?;
+        backend.check_shutdown_allowed().map_err(cluster_error)?;
 
         // Enable maintenance before the first server stops, or the supervision would start failovers.
         let maintenance =
@@ -623,7 +631,9 @@ pub mod natives {
         };
 
         run.control.check_run()?;
-        cluster.shutdown_within(run.control.clamp(timeout))?;
+        cluster
+            .shutdown_within(run.control.clamp(timeout))
+            .map_err(cluster_error)?;
         shutdown_report(cluster, maintenance, dump)
     }
 
@@ -674,7 +684,7 @@ pub mod natives {
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map, options: CallOptions) -> Result<Map> {
         options.within_timeout(&run.control, || {
             run.require(Permission::AgencyWrites)?;
-            let known = cluster.servers_with(Role::Agent)?;
+            let known = cluster.servers_with(Role::Agent).map_err(cluster_error)?;
             // If the keys are names of agents, the argument is the result of an earlier call.
             let is_restore =
                 !changes.is_empty() && changes.keys().all(|key| known.iter().any(|agent| agent.name == **key));
@@ -733,7 +743,7 @@ pub mod natives {
             run.require(Permission::AgencyWrites)?;
             let role = Some(role).filter(|role| !role.is_unit());
             let role = role.map(|role| argument::string(&role, "role")).transpose()?;
-            let role = role.map(|role| role.parse()).transpose()?;
+            let role = role.map(|role| role.parse()).transpose().map_err(cluster_error)?;
 
             let servers = running_servers(cluster, role)?;
             change_all(&servers, run, "the change of the log level", |server| {

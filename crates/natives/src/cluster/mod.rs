@@ -27,6 +27,7 @@ use properties::{crashes_json, exit_json, paths_json, port_of, status_json};
 use serde_json::Value;
 
 use crate::agency::discovered_cluster;
+use crate::cluster_error;
 
 pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
 
@@ -111,7 +112,7 @@ pub mod natives {
 
         let cluster = run.extension::<Clusters>().launch(run, &options)?;
         // starts the servers and waits for them
-        cluster.agency()?;
+        cluster.agency().map_err(cluster_error)?;
         Ok(cluster)
     }
 
@@ -180,7 +181,10 @@ pub mod natives {
             .cloned()
             .or_else(|error| clusters.inherited(run).ok_or(error));
         let cluster = known.or_else(|error| discovered_cluster(ctx)?.ok_or(error))?;
-        cluster.backend().start_deferred_members(cluster.control())?;
+        cluster
+            .backend()
+            .start_deferred_members(cluster.control())
+            .map_err(cluster_error)?;
         Ok(cluster)
     }
 }

@@ -8,6 +8,7 @@ use agencysh_runtime::prelude::*;
 use serde_json::{Map as JsonMap, Value};
 
 use super::{Cluster, Crash, Exit, Server, ServerHandle, Shard, State};
+use crate::cluster_error;
 use crate::handle::{Declaration, Handle};
 
 impl Handle for AgencyClient {
@@ -72,7 +73,8 @@ impl Handle for Cluster {
             return Ok(self == other);
         }
 
-        let (own, others) = (self.agent_urls()?, other.agent_urls()?);
+        let own = self.agent_urls().map_err(cluster_error)?;
+        let others = other.agent_urls().map_err(cluster_error)?;
         Ok(own.iter().any(|url| others.contains(url)))
     }
 }
@@ -123,7 +125,12 @@ impl Handle for ServerHandle {
         Ok(match name {
             "name" => Some(self.text().into()),
             "cluster" => Some(Dynamic::from(self.cluster().clone())),
-            "short_name" => Some(from_json(self.cluster().short_name(&self.status()?)?.into())),
+            "short_name" => Some(from_json(
+                self.cluster()
+                    .short_name(&self.status()?)
+                    .map_err(cluster_error)?
+                    .into(),
+            )),
             _ if Self::DECLARATION.properties.contains(&name) => {
                 status_json(self.status()?).remove(name).map(from_json)
             }
@@ -147,7 +154,7 @@ impl Handle for ServerHandle {
     fn has_any_name(&self, names: &[&str]) -> Result<bool> {
         let server = self.status()?;
         for name in names {
-            if self.cluster().is_name_of(&server, name)? {
+            if self.cluster().is_name_of(&server, name).map_err(cluster_error)? {
                 return Ok(true);
             }
         }

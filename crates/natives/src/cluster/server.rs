@@ -1,6 +1,7 @@
 //! Methods of `Server`.
 
 use crate::cluster::activity::{Activity, ClusterChange};
+use crate::cluster_error;
 use agencysh_model::paths;
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
@@ -19,9 +20,7 @@ fn act(run: &Run, server: &ServerHandle, options: &CallOptions, action: Action) 
 
     let change = ClusterChange::Server(server.name().to_owned(), action.clone());
     options.within_timeout(&run.control, || {
-        Ok(Activity::change(run, change, || {
-            server.cluster().act(server.name(), &action)
-        })?)
+        Activity::change(run, change, || server.cluster().act(server.name(), &action)).map_err(cluster_error)
     })
 }
 
@@ -210,7 +209,7 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn health(server: &mut ServerHandle, options: CallOptions) -> Result<Dynamic> {
-        within_timeout(&server.cluster().agency()?, &options, |agency| {
+        within_timeout(&server.cluster().agency().map_err(cluster_error)?, &options, |agency| {
             let status = server.status()?;
             let Some(id) = status.id.filter(|_| status.role != Role::Agent) else {
                 return Ok(Dynamic::UNIT);
@@ -355,6 +354,8 @@ pub mod natives {
         let mut request = new_request(method, path, &options)?.timeout(timeout);
         set_body(&mut request, None, &options)?;
 
-        Ok(text_response(server.cluster().send(server.name(), request)?))
+        Ok(text_response(
+            server.cluster().send(server.name(), request).map_err(cluster_error)?,
+        ))
     }
 }

@@ -7,6 +7,7 @@ use agencysh_runtime::prelude::*;
 use super::wait::{Observation, Verdict, leader_of, replicas_of, wait_in_scope};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
+use crate::cluster_error;
 
 /// Reads the whole tree of an agency.
 pub(super) fn read_tree(agency: &AgencyClient) -> Result<Tree> {
@@ -37,7 +38,8 @@ fn find_planned<'a>(shard: &'a Shard, tree: &'a Tree) -> Result<PlannedShard<'a>
 }
 
 fn find_server(shard: &Shard, id: &str) -> Result<ServerHandle> {
-    Ok(ServerHandle::new(&shard.cluster, &shard.cluster.find(id)?))
+    let server = shard.cluster.find(id).map_err(cluster_error)?;
+    Ok(ServerHandle::new(&shard.cluster, &server))
 }
 
 /// The paths to read while waiting for a shard. Its prototype, group and log are included once `tree` names them.
@@ -105,7 +107,7 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn leader(shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
-        within_timeout(&shard.cluster.agency()?, &options, |agency| {
+        within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
             let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
                 let message = format!("{shard} has no leader now; wait_for_failover(former) returns the next one");
@@ -130,7 +132,7 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn followers(shard: &mut Shard, options: CallOptions) -> Result<Array> {
-        within_timeout(&shard.cluster.agency()?, &options, |agency| {
+        within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
             let planned = find_planned(shard, &tree)?;
             let followers = replicas_of(&planned)
@@ -158,7 +160,9 @@ pub mod natives {
     /// ```
     #[options("timeout")]
     fn wait_for_failover(run: &Run, shard: &mut Shard, former: Dynamic, options: CallOptions) -> Result<ServerHandle> {
-        let former = options.within_timeout(&run.control, || Ok(shard.cluster.find(&identifier(&former)?)?))?;
+        let former = options.within_timeout(&run.control, || {
+            shard.cluster.find(&identifier(&former)?).map_err(cluster_error)
+        })?;
         ensure!(
             former.role == Role::DbServer,
             "{} is not a DB-server, so it has not led {shard}",

@@ -7,6 +7,7 @@ use agencysh_runtime::prelude::*;
 use serde_json::{Value, json};
 
 use super::{Cluster, Role, Server, State, port_of};
+use crate::cluster_error;
 
 /// The text that replaces a secret.
 const MASKED: &str = "***";
@@ -16,7 +17,7 @@ const VERSION: i64 = 2;
 /// Secrets are masked unless `with_secrets` is set.
 pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let backend = cluster.backend();
-    let instances = cluster.servers()?;
+    let instances = cluster.servers().map_err(cluster_error)?;
     let options = backend.options();
     let flag = |key, default| options.get(key).and_then(Value::as_bool).unwrap_or(default);
 
@@ -25,7 +26,11 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     let client_facing = if frontends.is_empty() { &agents } else { &frontends };
 
     let uses_tls = instances.first().is_some_and(|server| server.url.starts_with("https:"));
-    let ca_file = if uses_tls { backend.access()?.tls.ca_file } else { None };
+    let ca_file = if uses_tls {
+        backend.access().map_err(cluster_error)?.tls.ca_file
+    } else {
+        None
+    };
     let jwt_secret = Value::from(backend.jwt_secret());
     let jwt_file = options.get("jwt_secret_file").cloned().unwrap_or_default();
     // these members are part of the cluster and of each of its instances

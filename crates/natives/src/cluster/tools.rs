@@ -10,6 +10,7 @@ use agencysh_runtime::argument::as_integer;
 use agencysh_runtime::prelude::*;
 
 use super::{Cluster, Exit};
+use crate::cluster_error;
 use crate::env::inherited_environment;
 use crate::program_arguments::argument_strings;
 
@@ -64,7 +65,7 @@ impl RunningTool {
         };
 
         let process = cluster.start_tool(&call).map_err(|error| match error {
-            ToolError::Cluster(error) => error.into(),
+            ToolError::Cluster(error) => cluster_error(error),
             ToolError::Unknown { .. } => NativeError::bad_parameter(error.to_string()),
             ToolError::NotFound { .. } => {
                 NativeError::arango("cluster.tool_not_found", ErrorCode::FileNotFound, error.to_string())

@@ -12,6 +12,7 @@ use agencysh_runtime::prelude::*;
 use serde_json::json;
 
 use super::{Cluster, Role, Server, State};
+use crate::cluster_error;
 use crate::wait::{Attempt, Wait};
 
 /// The timeout of a read. It is short, so that the client soon turns away from a leader that hangs.
@@ -274,7 +275,7 @@ pub(super) fn wait_in_scope<T>(
     check: impl Fn(&Observation<'_>) -> Verdict<T>,
 ) -> Result<T> {
     let wait = Wait::new(run, goal, options)?;
-    let agency = cluster.agency()?.with_timeout(READ_TIMEOUT);
+    let agency = cluster.agency().map_err(cluster_error)?.with_timeout(READ_TIMEOUT);
     let mut heartbeats = Heartbeats::default();
     let mut cache = CachedTree::default();
 
@@ -283,7 +284,7 @@ pub(super) fn wait_in_scope<T>(
         heartbeats.read(&agency)?;
         let observation = Observation {
             tree: cache.read(&agency, &scope)?,
-            servers: cluster.servers()?,
+            servers: cluster.servers().map_err(cluster_error)?,
             heartbeats: &heartbeats,
             agency: &agency,
         };

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::cluster::Clusters;
+use crate::{cluster_error, dump_error};
 use agencysh_client::AgencyClient;
 use agencysh_client::http::Endpoint;
 use agencysh_cluster::Cluster;
@@ -51,7 +52,7 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
         let url = Endpoint::parse(&agent).map_or_else(|_| agent.clone(), |endpoint| endpoint.url());
         agents.retain(|known| known.name == agent || known.id.as_deref() == Some(&*agent) || known.url == url);
         if agents.is_empty() {
-            return Err(DumpError::UnknownAgent { agent, known }.into());
+            return Err(dump_error(DumpError::UnknownAgent { agent, known }));
         }
     }
 
@@ -63,7 +64,8 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
         &dump,
         &|| run.control.check(),
         &mut |_| {},
-    )?;
+    )
+    .map_err(dump_error)?;
     Ok(to_map(&completed))
 }
 
@@ -210,14 +212,17 @@ impl DumpSource {
             total_timeout,
             ..options.clone()
         };
-        Ok(dump_agency(&client, &agents, secrets, &options, check, &mut |_| {})?)
+        dump_agency(&client, &agents, secrets, &options, check, &mut |_| {}).map_err(dump_error)
     }
 
     /// Returns the client of the agency, and its agents.
     fn agents(&self, control: &RunControl) -> Result<(AgencyClient, Vec<DumpTarget>)> {
         let (client, mut agents) = match self {
             Self::Agency(client) => (client.clone(), Vec::new()),
-            Self::Cluster(cluster) => (cluster.agency()?, cluster.dump_targets()?),
+            Self::Cluster(cluster) => (
+                cluster.agency().map_err(cluster_error)?,
+                cluster.dump_targets().map_err(cluster_error)?,
+            ),
         };
         if agents.is_empty() {
             agents = discover_agents(&client, control.remaining().unwrap_or(Duration::MAX));

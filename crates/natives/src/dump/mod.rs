@@ -16,12 +16,13 @@ use agencysh_runtime::{argument, resolve, stop_error};
 use rhai::serde::to_dynamic;
 
 use crate::cluster::identifier;
+use crate::dump_error;
 use create::COMMON_OPTIONS;
 pub(super) use create::before_shutdown;
 
 /// Reads one file of a dump. `read` gets a callback that tells it when to stop.
 pub(crate) fn read_part<T>(run: &Run, read: impl FnOnce(CancelCheck<'_>) -> Result<T, DumpError>) -> Result<T> {
-    read(&run.control.cancel_check()).map_err(|error| read_error(run, error, NativeError::from))
+    read(&run.control.cancel_check()).map_err(|error| read_error(run, error, dump_error))
 }
 
 /// Explains a cancelled or forbidden read; `convert` is for all other errors.
@@ -35,7 +36,7 @@ fn read_error(run: &Run, error: DumpError, convert: fn(DumpError) -> NativeError
         DumpError::Forbidden { ref path } => run
             .permitted_path(path, FinalSymlink::Follow)
             .err()
-            .unwrap_or_else(|| error.into()),
+            .unwrap_or_else(|| dump_error(error)),
         other => convert(other),
     }
 }
@@ -45,7 +46,7 @@ fn read_error(run: &Run, error: DumpError, convert: fn(DumpError) -> NativeError
 /// # Errors
 /// `dump.unreadable`, `dump.malformed`, `permission.files`.
 pub fn open_dump(run: &Run, path: &str) -> Result<agencysh_dump::Dump> {
-    open_dump_with(run, path, NativeError::from)
+    open_dump_with(run, path, dump_error)
 }
 
 /// Like [`open_dump`]; `convert` decides how errors of the dump itself are reported.

@@ -1,0 +1,63 @@
+//! Converts the errors of clusters and dumps to script errors.
+//!
+//! These are functions because `From` could only be implemented in a crate that defines one of the two types, and
+//! neither of those crates should depend on the other.
+
+use agencysh_client::http::HttpError;
+use agencysh_cluster::ClusterError;
+use agencysh_dump::DumpError;
+use agencysh_dump::source::SourceError;
+use agencysh_runtime::{ErrorCode, ErrorName, NativeError, Permission, with_causes};
+
+/// Converts an error of a cluster or of one of its servers.
+pub fn cluster_error(error: ClusterError) -> NativeError {
+    let converted = NativeError::arango(error.kind(), error.error_code(), with_causes(&error));
+    match error {
+        ClusterError::Stopped(stop) => stop.into(),
+        ClusterError::Agency(error) => error.into(),
+        ClusterError::Dump(error) => dump_error(error),
+        ClusterError::InvalidArgument(message) => NativeError::bad_parameter(message),
+        ClusterError::Request {
+            source: HttpError::HostNotAllowed { endpoint },
+            ..
+        } => Permission::Network.denied(Some(&endpoint)),
+        ClusterError::Request { server, .. } => converted.with_context("server", server),
+        _ => converted,
+    }
+}
+
+/// Converts an error of a command's source. The user names the source, so an unreadable dump is a usage error.
+pub fn source_error(error: SourceError) -> NativeError {
+    match error {
+        SourceError::Client(error) => error.into(),
+        SourceError::Dump(error @ DumpError::UnknownAgent { .. }) => {
+            NativeError::without_number("usage.agent", ErrorName::Error, error.to_string())
+        }
+        SourceError::Dump(error) if !error.is_file_error() => dump_error(error),
+        other => NativeError::without_number("usage.dump", ErrorName::Error, with_causes(&other)),
+    }
+}
+
+/// Converts an error in taking or reading a dump.
+pub fn dump_error(error: DumpError) -> NativeError {
+    let code = match error {
+        DumpError::Stopped(stop) => return stop.into(),
+        DumpError::Client(error) => return error.into(),
+        DumpError::UnknownAgent { .. } => ErrorCode::BadParameter,
+        DumpError::Unreadable { .. } | DumpError::Missing { .. } => ErrorCode::FileNotFound,
+        DumpError::NotADump { .. } | DumpError::Malformed { .. } => ErrorCode::MalformedJson,
+        _ => ErrorCode::CannotWriteFile,
+    };
+
+    let native = NativeError::arango(error.kind(), code, with_causes(&error));
+    match &error {
+        DumpError::Unwritable { path, .. }
+        | DumpError::Exists { path }
+        | DumpError::Unreadable { path, .. }
+        | DumpError::NotADump { path, .. }
+        | DumpError::Missing { path, .. }
+        | DumpError::Malformed { path, .. } => native.with_context("path", path.to_string_lossy().into_owned()),
+        DumpError::UnknownAgent { agent, .. } => native.with_context("agent", agent.clone()),
+        _ => native,
+    }
+}
