@@ -41,7 +41,7 @@ fn run(script: &Path, arguments: &[String], output: impl Fn(&str) + Send + Sync 
         .output(output)
         .build()?;
 
-    let outcome = host.run_file(script, arguments)?;
+    let outcome = host.run_file_with_args(script, arguments)?;
     Ok(u8::try_from(outcome.exit_code.unwrap_or(0)).unwrap_or(u8::MAX))
 }
 

@@ -99,7 +99,7 @@ pub unsafe extern "C" fn agencysh_run_file(
         // SAFETY: as above
         let arguments = unsafe { strings(arguments_json, "arguments") }?;
         // SAFETY: the caller passes NULL or a valid pointer for the number
-        unsafe { store_outcome(&host.run_file(path, &arguments)?, exit_code) }
+        unsafe { store_outcome(&host.run_file_with_args(path, &arguments)?, exit_code) }
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error
     unsafe { with_host(host, error, body) }
@@ -123,7 +123,7 @@ pub unsafe extern "C" fn agencysh_run_str(
         // SAFETY: as above
         let arguments = unsafe { strings(arguments_json, "arguments") }?;
         // SAFETY: the caller passes NULL or a valid pointer for the number
-        unsafe { store_outcome(&host.run_str(name, text, &arguments)?, exit_code) }
+        unsafe { store_outcome(&host.run_str_with_args(name, text, &arguments)?, exit_code) }
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error
     unsafe { with_host(host, error, body) }

@@ -205,7 +205,7 @@ impl Shell {
     ///     report = shell.run("maintenance/report.rhai", "--all")
     #[pyo3(signature = (path, *arguments))]
     fn run<'py>(&self, py: Python<'py>, path: PathBuf, arguments: Vec<String>) -> PyResult<Bound<'py, PyAny>> {
-        self.open(py)?.run(py, |host| host.run_file(path, &arguments))
+        self.open(py)?.run(py, |host| host.run_file_with_args(path, &arguments))
     }
 
     /// Runs the source of a script like `run`; ``name`` is its name in errors::
@@ -219,7 +219,8 @@ impl Shell {
         arguments: Vec<String>,
         name: &str,
     ) -> PyResult<Bound<'py, PyAny>> {
-        self.open(py)?.run(py, |host| host.run_str(name, text, &arguments))
+        self.open(py)?
+            .run(py, |host| host.run_str_with_args(name, text, &arguments))
     }
 
     /// Calls a function of the script that ran last and returns its value.

@@ -225,7 +225,7 @@ pub(super) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> Comman
         if options.is_javascript(Path::new("-")) {
             host.run_javascript(STDIN, text, arguments)
         } else {
-            host.run_str(STDIN, text, arguments)
+            host.run_str_with_args(STDIN, text, arguments)
         }
     });
     let has_failed_tests = host.has_failed_suites();
@@ -377,7 +377,7 @@ fn print_result(
 fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
     let host = options.script_host()?;
     let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
-        host.run_str("<eval>", code, args)
+        host.run_str_with_args("<eval>", code, args)
     });
     note_unsupported(&host);
     Ok(result)
@@ -396,7 +396,7 @@ fn run_code_on_dump(
         options.reporter(),
         || {
             use_dump_as_agency(&host, source)?;
-            host.run_str("<eval>", code, args)
+            host.run_str_with_args("<eval>", code, args)
         },
     ))
 }

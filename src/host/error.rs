@@ -20,7 +20,7 @@ use serde_json::Value;
 ///
 /// ```
 /// let host = agencysh::Host::builder().build()?;
-/// let error = host.run_str("main.rhai", "fn f() {\n  throw \"no\";\n}\nf()", &[] as &[&str]).unwrap_err();
+/// let error = host.run_str("main.rhai", "fn f() {\n  throw \"no\";\n}\nf()").unwrap_err();
 /// assert_eq!((error.kind(), error.message().as_str()), ("script.thrown", "no"));
 /// assert_eq!((error.file(), error.line()), (Some("main.rhai"), Some(2)));
 /// assert_eq!(error.trace()[0].function, "f");

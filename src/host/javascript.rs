@@ -64,7 +64,7 @@ impl Host {
     pub(crate) fn run_javascript(&self, name: &str, text: &str, arguments: &[String]) -> RunResult {
         let script = self.interpreter.resolver.translate(name, text, &Form::Entry);
         let script = script.map_err(|error| self.script_error(error.into()))?;
-        self.run_str(name, &script.text, arguments)
+        self.run_str_with_args(name, &script.text, arguments)
     }
 
     /// Where the translator finds the modules of this host's scripts.

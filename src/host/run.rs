@@ -95,9 +95,16 @@ fn catches_errors(text: &str) -> bool {
 }
 
 impl Host {
-    /// Runs a script file. If no arguments are given, it gets them from
-    /// [`HostBuilder::arguments`](super::HostBuilder::arguments). With the feature `cli`, a file `*.js` is arangosh's
-    /// JavaScript, and is translated in memory.
+    /// Runs a script file, with the arguments from [`HostBuilder::arguments`](super::HostBuilder::arguments). A file
+    /// `*.js` is arangosh's JavaScript, and is translated in memory. That needs the feature `cli`.
+    ///
+    /// # Errors
+    /// The file cannot be read or translated, or the script fails.
+    pub fn run_file(&self, path: impl AsRef<Path>) -> RunResult {
+        self.run_file_with_args(path, &self.builder.arguments)
+    }
+
+    /// As [`Self::run_file`], with arguments for this run. Unless the list is empty, it replaces that of the host.
     ///
     /// ```
     /// let folder = tempfile::tempdir()?;
@@ -105,14 +112,14 @@ impl Host {
     /// std::fs::write(&script, "let n = parse_int(env::args()[0]); if n > 9 { exit(2) } n * 2")?;
     ///
     /// let host = agencysh::Host::builder().build()?;
-    /// assert_eq!(host.run_file(&script, &["4"])?.value.as_int(), Ok(8));
-    /// assert_eq!(host.run_file(&script, &["10"])?.exit_code, Some(2));
+    /// assert_eq!(host.run_file_with_args(&script, &["4"])?.value.as_int(), Ok(8));
+    /// assert_eq!(host.run_file_with_args(&script, &["10"])?.exit_code, Some(2));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     ///
     /// # Errors
     /// The file cannot be read, or the script fails.
-    pub fn run_file(&self, path: impl AsRef<Path>, arguments: &[impl AsRef<str>]) -> RunResult {
+    pub fn run_file_with_args(&self, path: impl AsRef<Path>, arguments: &[impl AsRef<str>]) -> RunResult {
         let text = self.script_text(path.as_ref())?;
         self.run_script(path, &text, arguments)
     }
@@ -149,7 +156,15 @@ impl Host {
     ///
     /// # Errors
     /// The script fails.
-    pub fn run_str(&self, name: &str, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
+    pub fn run_str(&self, name: &str, text: &str) -> RunResult {
+        self.run_str_with_args(name, text, &self.builder.arguments)
+    }
+
+    /// As [`Self::run_str`], with arguments as for [`Self::run_file_with_args`].
+    ///
+    /// # Errors
+    /// The script fails.
+    pub fn run_str_with_args(&self, name: &str, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
         let text = strip_bom_and_shebang(text.to_owned());
         self.run(name, &text, None, arguments)
     }
@@ -165,7 +180,7 @@ impl Host {
     /// # Errors
     /// The code fails.
     pub fn eval(&self, code: &str) -> RunResult {
-        self.run_str("<eval>", code, &[] as &[&str])
+        self.run_str("<eval>", code)
     }
 
     /// As [`Self::eval`], but converts the value to a Rust type.
@@ -280,7 +295,7 @@ impl Host {
     /// ```
     /// use serde_json::json;
     /// let host = agencysh::Host::builder().build()?;
-    /// host.run_str("shards.rhai", "fn plan(db, n) { #{ db: db, shards: n } }", &[] as &[&str])?;
+    /// host.run_str("shards.rhai", "fn plan(db, n) { #{ db: db, shards: n } }")?;
     /// assert_eq!(host.call("plan", json!(["shop", 2]))?, json!({"db": "shop", "shards": 2}));
     /// # Ok::<(), agencysh::HostError>(())
     /// ```

@@ -24,7 +24,7 @@ fn host() -> Host {
 #[test]
 fn errors_have_accessors_for_all_data() {
     let script = "fn load(name) {\n    fs::read(name)\n}\nload(\"/no/such\")";
-    let error = host().run_str("main.rhai", script, &[] as &[&str]).unwrap_err();
+    let error = host().run_str("main.rhai", script).unwrap_err();
     assert_eq!(
         (error.kind(), error.file(), error.line()),
         ("fs.not_found", Some("main.rhai"), Some(2))
@@ -45,7 +45,7 @@ fn errors_have_accessors_for_all_data() {
 #[test]
 fn an_error_as_json_has_all_members() {
     let script = "fn load(name) {\n    fs::read(name)\n}\nload(\"/no/such\")";
-    let error = host().run_str("main.rhai", script, &[] as &[&str]).unwrap_err();
+    let error = host().run_str("main.rhai", script).unwrap_err();
     let object = error.to_json();
     assert_eq!(object["kind"], "fs.not_found");
     assert_eq!(object["name"], "ArangoError");
@@ -104,7 +104,7 @@ fn causes_are_sources_and_not_part_of_the_message() {
         Host::builder().target(target).build().unwrap().agency().is_ok(),
         "it sends no request"
     );
-    let error = host().run_file("/no/such.rhai", &[] as &[&str]).unwrap_err();
+    let error = host().run_file("/no/such.rhai").unwrap_err();
     let object = error.to_json();
     assert_eq!(object["causes"], json!(texts(&error)));
     assert_eq!(object["name"], "Error");
@@ -151,7 +151,7 @@ fn errors_can_be_sent_to_other_threads_and_stored() {
 #[test]
 fn a_failed_assertion_has_the_line_of_the_script() {
     let script = "import \"assert\" as assert;\nlet a = 1;\nassert::equal(a, 2);";
-    let error = host().run_str("main.rhai", script, &[] as &[&str]).unwrap_err();
+    let error = host().run_str("main.rhai", script).unwrap_err();
     assert_eq!((error.file(), error.line()), (Some("main.rhai"), Some(3)));
     let report = error.report();
     assert!(

@@ -9,8 +9,6 @@ use serde_json::json;
 
 use crate::wait::wait_for;
 
-const NO_ARGUMENTS: &[&str] = &[];
-
 fn script_error(result: Result<agencysh::host::ScriptOutcome, HostError>) -> ScriptError {
     match result {
         Err(HostError::Script(error)) => *error,
@@ -30,7 +28,7 @@ fn printing(builder: HostBuilder) -> (Host, Arc<Mutex<String>>) {
 fn a_run_returns_its_value_and_captures_its_output() {
     let (host, printed) = printing(Host::builder());
     let outcome = host
-        .run_str("a", "print(\"x\", env::args()); #{ n: 1.5 }", &["-v"])
+        .run_str_with_args("a", "print(\"x\", env::args()); #{ n: 1.5 }", &["-v"])
         .unwrap();
     assert_eq!(outcome.to_json().unwrap(), json!({"n": 1.5}));
     assert_eq!(*printed.lock().unwrap(), "x [ \"-v\" ]\n");
@@ -56,7 +54,7 @@ fn functions_of_the_last_script_can_be_called() {
         throw_nothing();
         fn throw_nothing() {}
     ";
-    host.run_str("a", script, NO_ARGUMENTS).unwrap();
+    host.run_str("a", script).unwrap();
     assert_eq!(
         host.call("leader", json!({"db": "shop"})).unwrap(),
         json!("leader of shop")
@@ -95,7 +93,7 @@ fn an_error_has_kind_location_number_and_trace() {
         .build()
         .unwrap();
     let script = "fn load(name) {\n    fs::read(name)\n}\nload(\"/no/such\");";
-    let error = script_error(host.run_str("main.rhai", script, NO_ARGUMENTS));
+    let error = script_error(host.run_str("main.rhai", script));
     assert_eq!((error.kind.as_str(), error.error_num), ("fs.not_found", Some(14)));
     assert_eq!(error.context["path"], "/no/such");
 
@@ -217,7 +215,7 @@ fn sh8_hosts_in_one_process_are_isolated() {
     std::thread::scope(|scope| {
         for (host, name) in [(&first, "first"), (&second, "second")] {
             scope.spawn(move || {
-                host.run_str("a", script, &[name]).unwrap();
+                host.run_str_with_args("a", script, &[name]).unwrap();
             });
         }
     });

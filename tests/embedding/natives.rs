@@ -36,8 +36,10 @@ fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
     assert_eq!(eval_json(&host, "own::add(2); own::add(3)"), 2);
     assert_eq!(total.load(Ordering::SeqCst), 5);
 
-    let outcome = host.run_script("a/b.rhai", "own::script()", &[] as &[&str]).unwrap();
-    assert_eq!(outcome.to_json().unwrap(), "a/b.rhai");
+    let script = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&script, "own::script()").unwrap();
+    let outcome = host.run_file(&script).unwrap();
+    assert_eq!(outcome.to_json().unwrap(), script.path().to_str().unwrap());
     assert_eq!(printed.all(), ["seen\n"]);
 }
 

@@ -14,7 +14,7 @@ const NUMBERS: &str = "[random::int32(), random::digits(9), random::choose([1, 2
 fn arguments_of_the_host_are_defaults_for_its_runs() {
     let host = Host::builder().arguments(["-v", "shop"]).build().unwrap();
     assert_eq!(eval_json(&host, "env::args()"), json!(["-v", "shop"]));
-    let outcome = host.run_str("a", "env::args()", &["other"]).unwrap();
+    let outcome = host.run_str_with_args("a", "env::args()", &["other"]).unwrap();
     assert_eq!(outcome.to_json().unwrap(), json!(["other"]));
     assert_eq!(eval_json(&host, "env::args()"), json!(["-v", "shop"]));
 }
@@ -25,7 +25,10 @@ fn a_file_gets_arguments_and_its_functions_can_be_called() {
     let script = folder.path().join("a.rhai");
     std::fs::write(&script, "fn twice(x) { x * 2 }\ntwice(parse_int(env::args()[0]))").unwrap();
     let host = Host::builder().build().unwrap();
-    assert_eq!(host.run_file(&script, &["21"]).unwrap().to_json().unwrap(), 42);
+    assert_eq!(
+        host.run_file_with_args(&script, &["21"]).unwrap().to_json().unwrap(),
+        42
+    );
     assert_eq!(host.call("twice", json!([1.5])).unwrap(), 3.0);
     assert_eq!(
         host.call("twice", json!(4)).unwrap(),
@@ -37,7 +40,7 @@ fn a_file_gets_arguments_and_its_functions_can_be_called() {
         "script.unknown_function"
     );
 
-    let missing = host.run_file(folder.path().join("b.rhai"), &[] as &[&str]).unwrap_err();
+    let missing = host.run_file(folder.path().join("b.rhai")).unwrap_err();
     assert!(missing.message().contains("b.rhai"), "{missing}");
 }
 
@@ -127,7 +130,7 @@ fn exit_returns_its_code_and_no_value() {
 fn a_value_without_a_json_representation_is_an_error() {
     let host = Host::builder().build().unwrap();
     assert!(host.eval("|x| x + 1").unwrap().to_json().is_err());
-    host.run_str("a.rhai", "fn f() { |x| x }", &[] as &[&str]).unwrap();
+    host.run_str("a.rhai", "fn f() { |x| x }").unwrap();
     let error = host.call("f", json!([])).unwrap_err();
     assert_eq!(error.script().map(|error| error.error_num), Some(Some(10)), "{error}");
 }

@@ -72,7 +72,7 @@ fn interrupts_and_deadlines_affect_one_host() {
 #[test]
 fn runs_of_one_host_from_several_threads_are_serialized() {
     let host = Host::builder().deadline(TIMEOUT).build().unwrap();
-    host.run_str("a.rhai", "fn twice(x) { x * 2 }", &[] as &[&str]).unwrap();
+    host.run_str("a.rhai", "fn twice(x) { x * 2 }").unwrap();
     std::thread::scope(|scope| {
         for number in 0..8 {
             let host = &host;

@@ -24,7 +24,7 @@ fn run_on(target: Target, folder: &Path, script: &str) -> Host {
         env!("CARGO_BIN_EXE_agencysh"),
     );
 
-    if let Err(error) = host.run_str("test", &script, &[] as &[&str]) {
+    if let Err(error) = host.run_str("test", &script) {
         panic!("{error}");
     }
     host

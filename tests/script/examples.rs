@@ -145,7 +145,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
 
     let script = format!("{tools}let base_url = {url:?};\n{}\n", doc.example_test);
 
-    match host.run_str("example", &script, &[] as &[&str]) {
+    match host.run_str("example", &script) {
         Ok(_) => Ok(()),
         Err(error) => Err(format!("{}: {error}", doc.full_name())),
     }

@@ -18,7 +18,7 @@ fn run(main: &str, lib: &str) -> (RunResult, String) {
         .output(move |text| sink.lock().unwrap().push_str(text))
         .build()
         .unwrap();
-    let result = host.run_file(folder.path().join("main.rhai"), &[] as &[&str]);
+    let result = host.run_file(folder.path().join("main.rhai"));
 
     (result, output.lock().unwrap().clone())
 }

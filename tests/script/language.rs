@@ -19,7 +19,7 @@ fn printed_by(builder: HostBuilder, script: &str) -> Result<String, HostError> {
         .output(move |text| sink.lock().unwrap().push_str(text))
         .build()?;
 
-    host.run_str("script.rhai", script, &[] as &[&str])?;
+    host.run_str("script.rhai", script)?;
     Ok(output.lock().unwrap().clone())
 }
 

@@ -55,7 +55,7 @@ fn every_example_runs() {
     assert!(examples.len() > 5, "only {} examples", examples.len());
     for (line, text) in examples {
         let name = format!("docs/porting.md:{line}");
-        if let Err(error) = host.run_str(&name, &with_its_tests(&text), &[] as &[&str]) {
+        if let Err(error) = host.run_str(&name, &with_its_tests(&text)) {
             panic!("the example at line {line} fails: {error}");
         }
     }

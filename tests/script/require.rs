@@ -41,7 +41,7 @@ fn run(folder: &TempDir, script: &str) -> Result<String, HostError> {
     let path = folder.path().join("main.rhai");
     std::fs::write(&path, script).unwrap();
 
-    let outcome = Host::builder().build().unwrap().run_file(path, &[] as &[&str])?;
+    let outcome = Host::builder().build().unwrap().run_file(path)?;
     Ok(outcome.value.to_string())
 }
 
@@ -294,7 +294,7 @@ fn require_reads_only_what_import_may_read() {
         .build()
         .unwrap();
 
-    let result = host.run_file(folder.path().join("inner/main.rhai"), &[] as &[&str]);
+    let result = host.run_file(folder.path().join("inner/main.rhai"));
     let Err(HostError::Script(error)) = result else {
         panic!("{result:?}")
     };
@@ -325,7 +325,7 @@ fn the_script_is_not_run_again_when_its_functions_are_called() {
     ]);
 
     let host = Host::builder().build().unwrap();
-    host.run_file(folder.path().join("main.rhai"), &[] as &[&str]).unwrap();
+    host.run_file(folder.path().join("main.rhai")).unwrap();
     assert_eq!(host.call_as::<i64>("runs", ()).unwrap(), 1);
 }
 

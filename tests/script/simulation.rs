@@ -87,7 +87,7 @@ fn run_javascript(seed: u64, script: &str) -> String {
         .output(move |text| sender.send(text.to_owned()).unwrap())
         .build()
         .unwrap();
-    host.run_file(&file, &[] as &[&str])
+    host.run_file(&file)
         .unwrap_or_else(|error| panic!("{}", error.report()));
     printed.try_iter().collect()
 }

@@ -20,7 +20,7 @@ fn run(host: &Host, folder: &tempfile::TempDir, url: &str, script: &str) -> Resu
         "let dir = {:?}; let a = agency::connect(#{{ endpoints: [{url:?}] }});\n{script}",
         folder.path().to_string_lossy()
     );
-    match host.run_str("test", &text, &[] as &[&str]) {
+    match host.run_str("test", &text) {
         Ok(outcome) => Ok(outcome.value.to_string()),
         Err(error) => Err(format!("{}: {error}", error.kind())),
     }
