@@ -399,9 +399,9 @@ impl HostBuilder {
             folders: self.module_folders,
             namespaces: NAMESPACES.iter().map(|(name, _)| *name).collect(),
             on_import: self.on_import,
-            #[cfg(feature = "cli")]
+            #[cfg(feature = "javascript")]
             translator: Some(super::javascript::translate),
-            #[cfg(not(feature = "cli"))]
+            #[cfg(not(feature = "javascript"))]
             translator: None,
             working_dir: self.javascript_working_dir,
         };

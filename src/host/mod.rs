@@ -42,7 +42,7 @@ mod future;
 mod handles;
 mod hints;
 mod interrupt;
-#[cfg(feature = "cli")]
+#[cfg(feature = "javascript")]
 mod javascript;
 mod probe;
 mod run;

@@ -96,7 +96,7 @@ fn catches_errors(text: &str) -> bool {
 
 impl Host {
     /// Runs a script file, with the arguments from [`HostBuilder::arguments`](super::HostBuilder::arguments). A file
-    /// `*.js` is arangosh's JavaScript, and is translated in memory. That needs the feature `cli`.
+    /// `*.js` is arangosh's JavaScript, and is translated in memory. That needs the feature `javascript`.
     ///
     /// # Errors
     /// The file cannot be read or translated, or the script fails.
@@ -242,12 +242,15 @@ impl Host {
     }
 
     /// As [`Self::check_script`], for `script` or one of its modules. Also reports JavaScript without a translation.
-    #[cfg_attr(not(feature = "cli"), expect(unused_variables, reason = "there is no translator"))]
+    #[cfg_attr(
+        not(feature = "javascript"),
+        expect(unused_variables, reason = "there is no translator")
+    )]
     fn check_with_translation(&self, path: &Path, text: &str, script: &Path) -> Result<Vec<ScriptError>, HostError> {
         let findings = self.check_script(path, text)?;
 
         // The places in the modules of a JavaScript file are reported with that file, which may declare their globals.
-        #[cfg(feature = "cli")]
+        #[cfg(feature = "javascript")]
         if self.translation(path).is_some() && (path == script || self.translation(script).is_none()) {
             return Ok([self.untranslated_places(path, script), findings].concat());
         }

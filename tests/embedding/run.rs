@@ -134,3 +134,18 @@ fn a_value_without_a_json_representation_is_an_error() {
     let error = host.call("f", json!([])).unwrap_err();
     assert_eq!(error.script().map(|error| error.error_num), Some(Some(10)), "{error}");
 }
+
+#[test]
+fn the_javascript_of_the_page_on_embedding_runs_without_permissions() {
+    let page = include_str!("../../docs/embedding.md");
+    let code = page.split("```").find_map(|block| block.strip_prefix("js\n")).unwrap();
+    let script = tempfile::NamedTempFile::with_suffix(".js").unwrap();
+    std::fs::write(&script, code).unwrap();
+
+    let printed = CapturedLines::default();
+    let sink = printed.clone();
+    let builder = Host::builder().target(LaunchOptions::embedded(1, 3, 1));
+    let host = builder.output(move |text| sink.push(text)).build().unwrap();
+    host.run_file(&script).unwrap();
+    assert_eq!(printed.all().concat(), "2 followers\n");
+}

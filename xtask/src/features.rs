@@ -5,8 +5,8 @@ use xshell::cmd;
 
 use crate::workspace;
 
-/// `cli` includes `emulator`, so there are no other combinations.
-const COMBINATIONS: [&str; 3] = ["", "emulator", "cli"];
+/// `cli` includes the other two, so there are no further combinations.
+const COMBINATIONS: [&str; 5] = ["", "emulator", "javascript", "emulator,javascript", "cli"];
 
 pub(crate) fn run() -> Result<()> {
     let sh = workspace::shell()?;

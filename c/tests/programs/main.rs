@@ -30,6 +30,7 @@ macro_rules! program_tests {
 program_tests! {
     values_come_and_go_as_json: "values", scripts_of_values;
     errors_are_objects: "errors", script_that_throws;
+    javascript_uses_the_agency_manager: "javascript", javascript_that_sets_a_key;
     scripts_call_functions_of_the_program: "natives";
     callbacks_run_on_the_thread_of_the_caller_and_children_own_nothing: "caller";
     output_notes_and_log_lines_go_to_functions_of_the_program: "sinks";
@@ -43,6 +44,11 @@ program_tests! {
 fn script_that_throws(program: &Program) -> [String; 1] {
     let script = "fn look() {\n    // nothing\n    throw \"no such account\";\n}\nlook();\n";
     [program.file("throws.rhai", script)]
+}
+
+fn javascript_that_sets_a_key(program: &Program) -> [String; 1] {
+    let script = "global.instanceManager.agencyMgr.set('Plan/Shop', [1, 2].map((n) => n * 2));";
+    [program.file("shop.js", script)]
 }
 
 fn directory_with_tests(program: &Program) -> [PathBuf; 1] {

@@ -122,7 +122,9 @@ impl Resolver {
         }
 
         let Some(translator) = self.search.translator else {
-            let message = format!("cannot run '{name}': this program was built without JavaScript");
+            let message = format!(
+                "cannot run '{name}': agencysh was built without JavaScript; enable its Cargo feature `javascript`"
+            );
             return Err(NativeError::without_number(
                 "port.not_translated",
                 ErrorName::Error,
