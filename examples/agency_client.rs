@@ -1,4 +1,4 @@
-//! The library without scripts: a cluster, a client of its agency, and the agency's tree on its own.
+//! The library without scripts: a cluster, and a client of its agency.
 //!
 //! ```sh
 //! cargo run --example agency_client
@@ -8,9 +8,7 @@
 
 use std::time::Duration;
 
-use agencysh::client::{ClientError, Endpoint, Outcome, RunControl, Transaction};
-use agencysh::store::{self, Store, Value as AgencyValue};
-use agencysh::{AgencyClient, Cluster, LaunchOptions};
+use agencysh::{AgencyClient, ClientError, Cluster, Endpoint, LaunchOptions, Outcome, RunControl, Transaction};
 use serde_json::json;
 
 type AnyError = Box<dyn std::error::Error>;
@@ -46,28 +44,13 @@ fn use_client(agency: &AgencyClient) -> Result<i64, AnyError> {
     Ok(next.and_then(|next| next.as_i64()).unwrap_or_default())
 }
 
-/// The tree of an agent as a data structure, without server or threads.
-fn use_store() -> Result<AgencyValue, AnyError> {
-    let mut store = Store::default();
-    let initial = store::parse(br#"{"/a/b": {"op": "set", "new": 1}, "/a/c": {"op": "push", "new": "x"}}"#)?;
-    store.apply(initial.as_object().ok_or("no operations")?)?;
-
-    // copies are cheap, and later writes do not change them
-    let before = store.clone();
-    let increment = store::parse(br#"{"/a/b": {"op": "increment"}}"#)?;
-    store.apply(increment.as_object().ok_or("no operations")?)?;
-    assert_ne!(before, store);
-
-    Ok(store.get("/a/b").cloned().ok_or("key not found")?)
-}
-
 fn main() -> Result<(), AnyError> {
     let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0))?;
     let endpoints: Vec<String> = cluster.servers()?.into_iter().map(|agent| agent.endpoint).collect();
     let agency = connect(&endpoints)?;
     let next = use_client(&agency)?;
 
-    println!("the next job is {next}; the store has {:?}", use_store()?);
+    println!("the next job is {next}");
     assert_eq!(next, 6);
     Ok(())
 }
@@ -79,10 +62,5 @@ mod tests {
     #[test]
     fn the_example_runs() {
         main().unwrap();
-    }
-
-    #[test]
-    fn the_store_increments() {
-        assert_eq!(use_store().unwrap(), AgencyValue::from(2));
     }
 }

@@ -10,10 +10,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use agencysh::host::HostError;
-use agencysh::natives::{self, NativeContext, NativeError, NativeResult};
 use agencysh::rhai::{Module, NativeCallContext};
-use agencysh::{Host, Target};
+use agencysh::{Host, HostError, NativeContext, NativeError, Target, native_call};
 
 /// Number of pieces by article; shared between scripts and program.
 type Stock = Arc<Mutex<BTreeMap<String, i64>>>;
@@ -24,16 +22,16 @@ fn module(stock: &Stock) -> Module {
     let shelf = Arc::clone(stock);
     module.set_native_fn(
         "take",
-        // `natives::call` adds the location of the call to errors
+        // `native_call` adds the location of the call to errors
         move |call: NativeCallContext, article: &str, number: i64| {
-            natives::call(&call, "stock::take", |run| take(run, &shelf, article, number))
+            native_call(&call, "stock::take", |run| take(run, &shelf, article, number))
         },
     );
     module
 }
 
 /// Waits a moment, but not beyond the deadline of the script; then takes the pieces from stock.
-fn take(run: &NativeContext, shelf: &Stock, article: &str, number: i64) -> NativeResult<i64> {
+fn take(run: &NativeContext, shelf: &Stock, article: &str, number: i64) -> Result<i64, NativeError> {
     run.control.sleep(Duration::from_millis(1))?;
 
     let mut shelf = shelf.lock().unwrap_or_else(PoisonError::into_inner);

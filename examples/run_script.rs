@@ -10,8 +10,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use agencysh::host::HostError;
-use agencysh::{Host, LaunchOptions, Permissions};
+use agencysh::{Host, HostError, LaunchOptions, Permissions};
 
 /// The exit code of timeout(1).
 const EXIT_DEADLINE: u8 = 124;

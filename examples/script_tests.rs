@@ -7,7 +7,7 @@
 
 use std::process::ExitCode;
 
-use agencysh::host::testing::Harness;
+use agencysh::Harness;
 
 fn main() -> ExitCode {
     Harness::new("examples/scripts").main()

@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    agencysh::cli::run(std::env::args_os())
+    agencysh::run_command_line(std::env::args_os()).into()
 }

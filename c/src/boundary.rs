@@ -3,8 +3,7 @@
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use agencysh_rs::HostError;
-use agencysh_rs::host::ScriptError;
+use agencysh_rs::{HostError, ScriptError};
 
 /// An error of the C interface itself.
 pub(crate) fn failure(kind: &str, message: String) -> HostError {

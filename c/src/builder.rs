@@ -4,8 +4,7 @@ use std::ffi::{c_char, c_void};
 use std::ptr::null_mut;
 use std::sync::{Mutex, PoisonError};
 
-use agencysh_rs::HostError;
-use agencysh_rs::host::{HostBuilder, HostSettings};
+use agencysh_rs::{HostBuilder, HostError};
 
 use crate::boundary::{deref, free, invalid};
 use crate::callback::{HostId, UserPointer};
@@ -34,12 +33,12 @@ impl HostConfig {
         // SAFETY: guaranteed by the caller
         let settings = unsafe { json(settings_json, "settings") }?;
         let settings = match settings {
-            Some(object) => HostSettings::from_json(&object)?,
-            None => HostSettings::default(),
+            Some(object) => HostBuilder::from_json(&object)?,
+            None => HostBuilder::default(),
         };
 
         Ok(Self {
-            settings: settings.builder()?,
+            settings,
             output: None,
             notes: None,
             log: None,

@@ -4,8 +4,7 @@ use std::cell::RefCell;
 use std::ffi::c_void;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use agencysh_rs::HostError;
-use agencysh_rs::host::on_caller_stack;
+use agencysh_rs::{Host, HostError};
 
 use crate::boundary::failure;
 
@@ -43,7 +42,7 @@ impl HostId {
     /// Runs a callback of this host.
     pub(crate) fn run_callback(self, callback: impl FnOnce() + Send) {
         ACTIVE.with_borrow_mut(|active| active.push(self));
-        on_caller_stack(callback);
+        Host::on_caller_stack(callback);
         ACTIVE.with_borrow_mut(Vec::pop);
     }
 

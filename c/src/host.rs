@@ -3,8 +3,7 @@
 use std::ffi::c_char;
 use std::ptr::null_mut;
 
-use agencysh_rs::HostError;
-use agencysh_rs::host::{InterruptHandle, ScriptOutcome};
+use agencysh_rs::{HostError, InterruptHandle, ScriptOutcome};
 use serde_json::Value;
 
 use crate::boundary::{catch_panic, deref, invalid};

@@ -1,6 +1,6 @@
 //! Interrupter handles.
 
-use agencysh_rs::host::InterruptHandle;
+use agencysh_rs::InterruptHandle;
 
 use crate::boundary::{catch_panic, deref, free};
 use crate::error::{Error, guarded};

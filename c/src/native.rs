@@ -5,10 +5,8 @@ use std::ffi::{CString, c_char, c_void};
 use std::ptr::null;
 use std::sync::{Mutex, PoisonError};
 
-use agencysh_rs::HostError;
-use agencysh_rs::client::RunControl;
-use agencysh_rs::host::ErrorName;
-use agencysh_rs::natives::{NativeContext, NativeError, NativeResult, from_json, to_json};
+use agencysh_natives::{ErrorName, NativeResult};
+use agencysh_rs::{HostError, NativeContext, NativeError, RunControl, from_json, to_json};
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc};
 use serde_json::Value;
 

@@ -3,7 +3,7 @@
 use std::ffi::{c_char, c_void};
 use std::time::UNIX_EPOCH;
 
-use agencysh_rs::host::{LogLevel as ScriptLogLevel, LogRecord};
+use agencysh_rs::{LogLevel as ScriptLogLevel, LogRecord};
 
 use crate::callback::UserPointer;
 use crate::text::to_c;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use agencysh_rs::HostError;
-use agencysh_rs::host::positive_seconds;
-use agencysh_rs::host::testing::{FileTags, Glob, Selection, TestSettings, TestShard, validate_isolation_check};
+use agencysh_control::positive_seconds;
+use agencysh_rs::{Glob, HostError, Selection, TestSettings};
+use agencysh_testing::{FileTags, TestShard, validate_isolation_check};
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -3,8 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use agencysh::AgencyClient;
-use agencysh::client::{Agent, ClientError, RunControl};
+use agencysh::{AgencyClient, Agent, ClientError, RunControl};
 use agencysh_agency::path::{absolute_path, segments};
 use agencysh_client::json_excerpt;
 use pyo3::exceptions::PyValueError;

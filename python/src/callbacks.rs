@@ -4,9 +4,7 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use agencysh::client::RunControl;
-use agencysh::host::{HostError, InterruptHandle, Stop, on_caller_stack};
-use agencysh::natives::NativeError;
+use agencysh::{Host, HostError, InterruptHandle, NativeError, RunControl, Stop};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
 
@@ -85,7 +83,7 @@ impl Callbacks {
     fn call<T>(&self, function: impl FnOnce(Python<'_>) -> PyResult<T> + Send) -> Option<PyResult<T>> {
         ACTIVE.with_borrow_mut(|active| active.push(self.shell));
         let guard = ActiveGuard;
-        let result = on_caller_stack(|| attach_unless_exiting(function).ok());
+        let result = Host::on_caller_stack(|| attach_unless_exiting(function).ok());
         drop(guard);
         result
     }
@@ -120,7 +118,7 @@ impl Callbacks {
             Err(error) => error,
         };
 
-        let inspected = on_caller_stack(|| {
+        let inspected = Host::on_caller_stack(|| {
             attach_unless_exiting(|py| (errors::describe(py, &error), errors::ends_run(py, &error))).ok()
         });
         let (described, ends_run) = inspected.ok_or_else(python_has_ended)?;

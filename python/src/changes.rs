@@ -6,9 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientError, RunControl};
-use agencysh::host::Stop;
+use agencysh::{AgencyClient, ClientError, RunControl, Stop};
 use agencysh_os::OwnerProcess;
 use pyo3::prelude::*;
 use serde_json::Value;

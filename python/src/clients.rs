@@ -3,8 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use agencysh::client::RunControl;
-use agencysh::{AgencyClient, Cluster};
+use agencysh::{AgencyClient, Cluster, RunControl};
 use agencysh_control::Environment;
 use agencysh_os::OwnerProcess;
 

@@ -4,9 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Instant;
 
-use agencysh::Cluster as Servers;
-use agencysh::cluster::{ClusterError, Fault};
-use agencysh::host::{Host, HostError};
+use agencysh::{Cluster as Servers, ClusterError, Fault, Host, HostError};
 use agencysh_os::OwnerProcess;
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;

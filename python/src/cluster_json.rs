@@ -1,6 +1,7 @@
 //! Servers and crashes as JSON.
 
-use agencysh::cluster::{Crash, Exit, Server};
+use agencysh::Server;
+use agencysh_cluster::{Crash, Exit};
 use serde_json::{Value, json};
 
 pub(crate) fn server_json(server: &Server) -> Value {

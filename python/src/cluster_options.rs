@@ -2,8 +2,7 @@
 
 use std::path::PathBuf;
 
-use agencysh::LaunchOptions;
-use agencysh::host::HostError;
+use agencysh::{HostError, LaunchOptions};
 use pyo3::prelude::*;
 use pyo3::types::PyDict;
 use serde_json::{Map, Value, json};
@@ -43,7 +42,7 @@ pub(crate) fn launch_options(
         options.extend(known);
     }
 
-    LaunchOptions::from_map(&options).map_err(|error| errors::of_host(py, &HostError::Launch(error)))
+    LaunchOptions::from_map(&options).map_err(|error| errors::of_host(py, &HostError::from(error)))
 }
 
 /// Checks the arguments of `Cluster` without starting it; raises the same exceptions.

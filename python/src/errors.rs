@@ -1,8 +1,7 @@
 //! Conversion of errors to Python exceptions; the classes are in `_errors.py`.
 
-use agencysh::client::ClientError;
-use agencysh::host::{ErrorName, HostError};
-use agencysh::natives::NativeError;
+use agencysh::{ClientError, HostError, NativeError};
+use agencysh_natives::ErrorName;
 use agencysh_os::OwnerProcess;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;

@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
 use std::time::Duration;
 
-use agencysh::Host;
-use agencysh::host::{HostError, InterruptHandle, RunGuard, RunLock, ScriptOutcome, Stop};
+use agencysh::{Host, HostError, InterruptHandle, ScriptOutcome, Stop};
+use agencysh_control::{RunGuard, RunLock};
 use pyo3::prelude::*;
 
 use crate::callbacks::Callbacks;

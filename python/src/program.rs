@@ -24,7 +24,7 @@ pub(crate) fn server_program(py: Python<'_>) -> PyResult<Option<PathBuf>> {
 #[pyfunction]
 pub(crate) fn command_line(py: Python<'_>, argv: Vec<OsString>) -> u8 {
     py.detach(|| {
-        let code = agencysh::cli::exit_code(argv);
+        let code = agencysh::run_command_line(argv);
         // Rust does not flush at exit of a Python process; a closed output is not an error
         let _ = std::io::stdout().flush();
         code

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh::Target;
-use agencysh::host::{HostBuilder, HostError, HostSettings};
+use agencysh::{HostBuilder, Target};
 use pyo3::prelude::*;
 use serde_json::{Map, Value};
 
@@ -14,7 +13,7 @@ use crate::{errors, functions, program, signals, sinks, values};
 
 /// Keyword arguments of `Shell`.
 pub(crate) struct ShellSettings<'a, 'py> {
-    /// Members of [`HostSettings`].
+    /// The settings for [`HostBuilder::from_json`].
     pub(crate) host: Vec<(&'static str, Option<Bound<'py, PyAny>>)>,
     pub(crate) cluster: Option<&'a Bound<'py, Cluster>>,
     pub(crate) functions: Option<Bound<'py, PyAny>>,
@@ -33,9 +32,8 @@ impl ShellSettings<'_, '_> {
         let settings = given
             .map(|(name, value)| Ok((name.to_owned(), setting(name, &value)?)))
             .collect::<PyResult<Map<String, Value>>>()?;
-        let mut builder = HostSettings::from_json(&Value::Object(settings))
-            .and_then(HostSettings::builder)
-            .map_err(|error| errors::of_host(py, &HostError::from(error)))?;
+        let mut builder =
+            HostBuilder::from_json(&Value::Object(settings)).map_err(|error| errors::of_host(py, &error))?;
 
         if let Some(program) = program::server_program(py)? {
             builder = builder.server_program(program);

@@ -5,8 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::ThreadId;
 use std::time::Duration;
 
-use agencysh::host::HostError;
-use agencysh::{AgencyClient, Host};
+use agencysh::{AgencyClient, Host, HostError};
 use agencysh_os::OwnerProcess;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;

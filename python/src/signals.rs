@@ -8,8 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use agencysh::client::RunControl;
-use agencysh::host::on_caller_stack;
+use agencysh::{Host, RunControl};
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 
@@ -51,7 +50,7 @@ pub(crate) fn check_signals() {
     }
 
     LAST_CHECK.set(Some(Instant::now()));
-    let handled = on_caller_stack(|| Python::try_attach(|py| py.check_signals()));
+    let handled = Host::on_caller_stack(|| Python::try_attach(|py| py.check_signals()));
     let Some(Err(error)) = handled else { return };
 
     let interrupt = BLOCKING_CALLS.with_borrow_mut(|calls| {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh::host::{HostBuilder, LogLevel, LogRecord};
+use agencysh::{HostBuilder, LogLevel, LogRecord};
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 

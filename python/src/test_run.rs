@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use agencysh::host::HostError;
-use agencysh::host::testing::{Event, Glob, Observer, Selection, TestRun as Run, TestSettings, Verdict};
+use agencysh::{Event, Glob, HostError, Observer, Selection, TestRun as Run, TestSettings, Verdict};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyString};
@@ -128,7 +127,7 @@ impl From<Run> for TestRun {
 /// Returns names and lines of the tests in a script file, without running it.
 #[pyfunction]
 pub(crate) fn tests_of(py: Python<'_>, path: PathBuf) -> PyResult<Vec<(String, usize)>> {
-    let tests = py.detach(|| agencysh::host::testing::list_tests(&path));
+    let tests = py.detach(|| agencysh::Host::list_tests(&path));
     tests.map_err(|error| errors::of_host(py, &HostError::Script(error)))
 }
 

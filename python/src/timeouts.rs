@@ -14,7 +14,7 @@ pub(crate) const MAX_TIMEOUT: Duration = Duration::from_secs(100 * 365 * 86_400)
 /// # Errors
 /// It is not above 0.
 pub(crate) fn seconds(name: &str, number: f64) -> PyResult<Duration> {
-    agencysh::host::positive_seconds(name, number).map_err(|error| PyValueError::new_err(error.to_string()))
+    agencysh_control::positive_seconds(name, number).map_err(PyValueError::new_err)
 }
 
 /// Converts a timeout in seconds; None means no timeout.

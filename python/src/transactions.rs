@@ -1,7 +1,6 @@
 //! Transactions of `Agency.transact`.
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientError, Transaction};
+use agencysh::{AgencyClient, ClientError, Transaction};
 use pyo3::prelude::*;
 use serde_json::{Map, Value};
 

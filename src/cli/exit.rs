@@ -7,38 +7,38 @@ use crate::host::{HostError, ScriptError, ScriptOutcome};
 
 /// Exit code of the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ExitCode(pub u8);
+pub(super) struct ExitCode(pub(super) u8);
 
 impl ExitCode {
-    pub const OK: Self = Self(0);
+    pub(super) const OK: Self = Self(0);
     /// A script or a test failed.
-    pub const FAILED: Self = Self(1);
+    pub(super) const FAILED: Self = Self(1);
     /// The command line is invalid, or a file it names cannot be used.
-    pub const USAGE: Self = Self(2);
+    pub(super) const USAGE: Self = Self(2);
     /// No connection, or no leader.
-    pub const UNREACHABLE: Self = Self(3);
+    pub(super) const UNREACHABLE: Self = Self(3);
     /// Authentication or certificate verification failed.
-    pub const UNAUTHORIZED: Self = Self(4);
+    pub(super) const UNAUTHORIZED: Self = Self(4);
     /// A comparison has found differences, or a health check has found problems.
-    pub const FINDINGS: Self = Self(5);
+    pub(super) const FINDINGS: Self = Self(5);
     /// A precondition of a write did not hold.
-    pub const PRECONDITION_FAILED: Self = Self(6);
+    pub(super) const PRECONDITION_FAILED: Self = Self(6);
     /// There was no test to run.
-    pub const NO_TESTS: Self = Self(7);
+    pub(super) const NO_TESTS: Self = Self(7);
     /// No test has failed, but some need what the emulator does not support.
-    pub const UNSUPPORTED: Self = Self(8);
+    pub(super) const UNSUPPORTED: Self = Self(8);
     /// The deadline has passed.
-    pub const DEADLINE: Self = Self(124);
+    pub(super) const DEADLINE: Self = Self(124);
     /// Interrupted by Ctrl-C.
-    pub const INTERRUPTED: Self = Self(130);
+    pub(super) const INTERRUPTED: Self = Self(130);
 
     /// The low byte of a number, like POSIX `exit`.
-    pub fn low_byte(number: i64) -> Self {
+    pub(super) fn low_byte(number: i64) -> Self {
         Self(number.to_le_bytes()[0])
     }
 
     /// The code for a script's value: 1 for false, else 0; the code passed to `exit` has priority.
-    pub fn of_value(outcome: &ScriptOutcome) -> Self {
+    pub(super) fn of_value(outcome: &ScriptOutcome) -> Self {
         match (outcome.exit_code, outcome.value.as_bool()) {
             (Some(code), _) => Self::low_byte(code),
             (None, Ok(false)) => Self::FAILED,
@@ -47,7 +47,7 @@ impl ExitCode {
     }
 
     /// Like [`Self::of_value`], but an integer is the code. Only 0 is success: 256, whose low byte is 0, fails.
-    pub fn of_integer(outcome: &ScriptOutcome) -> Self {
+    pub(super) fn of_integer(outcome: &ScriptOutcome) -> Self {
         match (outcome.exit_code, outcome.value.as_int()) {
             (None, Ok(number)) if number != 0 && number % 256 == 0 => Self::FAILED,
             (None, Ok(number)) => Self::low_byte(number),
@@ -56,7 +56,7 @@ impl ExitCode {
     }
 
     /// The code that the script passed to `exit`, or 0 if it did not call `exit`. The script's value is ignored.
-    pub fn of_exit_call(outcome: &ScriptOutcome) -> Self {
+    pub(super) fn of_exit_call(outcome: &ScriptOutcome) -> Self {
         outcome.exit_code.map_or(Self::OK, Self::low_byte)
     }
 
@@ -69,7 +69,7 @@ impl ExitCode {
     }
 
     /// The code for an aborted run.
-    pub fn of_error(error: &HostError) -> Self {
+    pub(super) fn of_error(error: &HostError) -> Self {
         match error {
             HostError::Script(error) => Self::of_script_error(error),
             _ => Self::FAILED,
@@ -77,7 +77,7 @@ impl ExitCode {
     }
 
     /// The code for a run that was ended.
-    pub fn of_stop(stop: &Stop) -> Self {
+    pub(super) fn of_stop(stop: &Stop) -> Self {
         match stop {
             Stop::Interrupted => Self::INTERRUPTED,
             Stop::TooMuchOutput { .. } | Stop::TooManyOperations { .. } | Stop::TooMuchMemory { .. } => Self::FAILED,

@@ -237,13 +237,10 @@ enum Command {
     },
 }
 
-/// Runs the command line; `argv` starts with the program's name.
-pub fn run(argv: impl IntoIterator<Item = OsString>) -> std::process::ExitCode {
-    exit_code(argv).into()
-}
-
-/// Like [`run()`], for callers that end the process themselves.
-pub fn exit_code(argv: impl IntoIterator<Item = OsString>) -> u8 {
+/// Runs the program `agencysh`, and returns its exit code; `argv` starts with the program's name.
+///
+/// Unlike the rest of the library, it prints, handles signals and may end the process.
+pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
     let argv: Vec<OsString> = argv.into_iter().collect();
     if argv.get(1).is_some_and(|arg| arg == "arangod") {
         // some of arangod's options are spelled like ours

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_control::{Backoff, RunControl};
+use agencysh_control::{Backoff, RunControl, RunLock};
 use agencysh_natives::ChildShell;
 use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
 use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
 use agencysh_natives::test::TestRegistry;
-use agencysh_natives::{MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeResult, Permissions};
+use agencysh_natives::{MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeError, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -19,7 +19,6 @@ use agencysh_runtime::script::resolver::{ImportHook, ModuleSearch};
 use rhai::{Module, Shared};
 
 use super::interrupt::TestRunCancelHandle;
-use super::run_lock::RunLock;
 use super::script_stack::ScriptStack;
 use super::target_settings::SharedTargetSettings;
 use super::testing::services::HostTestServices;
@@ -91,7 +90,7 @@ impl HostBuilder {
     /// Timeout of one operation on embedded agents, including retries, and of one request of `arango`; 30 s and 1200 s
     /// by default.
     ///
-    /// For running agents [`ClientOptions`](crate::client::ClientOptions) contains the timeout of operations.
+    /// For running agents [`ClientOptions`](crate::ClientOptions) contains the timeout of operations.
     pub fn operation_timeout(mut self, timeout: impl Into<Option<Duration>>) -> Self {
         self.target_settings.operation_timeout = timeout.into();
         self
@@ -201,7 +200,7 @@ impl HostBuilder {
     ///
     /// # Errors
     /// Unknown topic or level.
-    pub fn log_level(self, spec: &str) -> NativeResult<Self> {
+    pub fn log_level(self, spec: &str) -> Result<Self, NativeError> {
         self.log_levels.set(spec)?;
         Ok(self)
     }
@@ -228,7 +227,7 @@ impl HostBuilder {
 
     /// Called when a script imports a file, with the paths of both, before the file is read. Also called with files
     /// that do not exist but would take precedence, so that the caller can watch all files that a run depends on.
-    pub fn on_import(mut self, hook: impl Fn(&Path, &Path) + Send + Sync + 'static) -> Self {
+    pub(crate) fn on_import(mut self, hook: impl Fn(&Path, &Path) + Send + Sync + 'static) -> Self {
         self.on_import = Some(Arc::new(hook));
         self
     }
@@ -255,19 +254,17 @@ impl HostBuilder {
     /// Adds functions: scripts call those of `module` as `name::…`.
     ///
     /// A function whose first parameter is a [`NativeCallContext`](rhai::NativeCallContext) can access the `RunControl`
-    /// and output of its run with [`natives::call`](crate::natives::call), which also adds the location of the call to
+    /// and output of its run with [`native_call`](crate::native_call), which also adds the location of the call to
     /// errors. Functions that wait must check that control, so that they can be interrupted.
     ///
     /// ```
     /// use std::time::Duration;
     ///
-    /// use agencysh::natives::{self, NativeError};
-    ///
-    /// use agencysh::rhai;
+    /// use agencysh::{NativeError, native_call, rhai};
     ///
     /// let mut module = rhai::Module::new();
     /// module.set_native_fn("half", |call: rhai::NativeCallContext, number: i64| {
-    ///     natives::call(&call, "math::half", |run| {
+    ///     native_call(&call, "math::half", |run| {
     ///         run.control.sleep(Duration::from_millis(1))?;
     ///         match number % 2 {
     ///             0 => Ok(number / 2),
@@ -318,8 +315,7 @@ impl HostBuilder {
     }
 
     /// Leaks the data of scripts instead of freeing it, which is faster for programs that exit after a run.
-    #[doc(hidden)]
-    pub fn leak_data(mut self) -> Self {
+    pub(crate) fn leak_data(mut self) -> Self {
         self.leaks_data = true;
         self
     }

@@ -32,25 +32,12 @@ use serde_json::Value;
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum HostError {
-    /// The cluster options are invalid.
-    #[cfg(feature = "emulator")]
-    #[error(transparent)]
-    Launch(LaunchError),
     /// The script failed.
     #[error(transparent)]
     Script(Box<ScriptError>),
-    /// The script file cannot be read.
-    #[error(transparent)]
-    File(#[from] ScriptFileError),
-    /// A call of the library failed outside of any script.
+    /// A call of the library failed outside of any script, for example because of invalid settings or a missing file.
     #[error(transparent)]
     Native(Box<ScriptError>),
-    /// The settings are invalid.
-    #[error(transparent)]
-    Settings(#[from] SettingsError),
-    /// The test files cannot be found.
-    #[error(transparent)]
-    Discovery(#[from] DiscoveryError),
     /// The host has no target.
     #[error("this host has no agency: give it a target")]
     NoTarget,
@@ -71,7 +58,11 @@ pub enum HostError {
     Busy,
     /// The host or cluster is used in a forked child.
     #[error(transparent)]
-    Forked(#[from] ForkedError),
+    Forked(
+        #[doc(hidden)]
+        #[from]
+        ForkedError,
+    ),
     /// A function was called before any script was run.
     #[error("no script has been run that could define '{function}'")]
     NothingToCall { function: String },
@@ -82,11 +73,6 @@ impl HostError {
     pub fn kind(&self) -> &str {
         match self {
             Self::Script(error) | Self::Native(error) => &error.kind,
-            Self::File(error) => error.kind(),
-            #[cfg(feature = "emulator")]
-            Self::Launch(error) => error.kind(),
-            Self::Settings(error) => error.kind(),
-            Self::Discovery(_) => "test.not_found",
             Self::NoTarget => "agency.no_target",
             Self::NameTaken { .. } => "host.name_taken",
             Self::NoEndpoints => "agency.no_endpoints",
@@ -182,12 +168,40 @@ impl HostError {
     pub(super) fn as_script_error(&self) -> Cow<'_, ScriptError> {
         match self {
             Self::Script(error) | Self::Native(error) => Cow::Borrowed(error),
-            other => {
-                let mut error = ScriptError::new(self.kind(), self.to_string());
-                error.cause = Cause::chain(causes(other).collect::<Vec<_>>());
-                Cow::Owned(error)
-            }
+            other => Cow::Owned(describe(other.kind(), other)),
         }
+    }
+}
+
+/// Keeps the message and the causes of an error, but not its type, which users of the library may be unable to name.
+fn describe(kind: &str, source: &(dyn std::error::Error + 'static)) -> ScriptError {
+    let mut error = ScriptError::new(kind, source.to_string());
+    error.cause = Cause::chain(causes(source).collect::<Vec<_>>());
+    error
+}
+
+#[cfg(feature = "emulator")]
+impl From<LaunchError> for HostError {
+    fn from(error: LaunchError) -> Self {
+        Self::Native(Box::new(describe(error.kind(), &error)))
+    }
+}
+
+impl From<ScriptFileError> for HostError {
+    fn from(error: ScriptFileError) -> Self {
+        Self::Native(Box::new(describe(error.kind(), &error)))
+    }
+}
+
+impl From<SettingsError> for HostError {
+    fn from(error: SettingsError) -> Self {
+        Self::Native(Box::new(describe(error.kind(), &error)))
+    }
+}
+
+impl From<DiscoveryError> for HostError {
+    fn from(error: DiscoveryError) -> Self {
+        Self::Native(Box::new(describe("test.not_found", &error)))
     }
 }
 
@@ -214,9 +228,7 @@ impl From<ScriptError> for HostError {
 
 /// Errors in [`HostSettings`](super::HostSettings).
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-#[allow(missing_docs, reason = "the messages name the fields")]
-pub enum SettingsError {
+pub(crate) enum SettingsError {
     /// A setting is unknown or has the wrong type; names of nested settings contain dots.
     #[error("invalid setting '{setting}'")]
     Malformed { setting: String, source: serde_json::Error },
@@ -255,7 +267,7 @@ pub enum SettingsError {
 
 impl SettingsError {
     /// Error kind, such as `host.settings`.
-    pub fn kind(&self) -> &'static str {
+    fn kind(&self) -> &'static str {
         match self {
             Self::Topology { .. } => "cluster.topology",
             #[cfg(feature = "emulator")]

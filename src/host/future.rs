@@ -26,8 +26,7 @@ pub(super) fn is_dropped() -> bool {
 }
 
 /// Result of [`Host::run_async`]. Dropping it interrupts the run.
-#[must_use = "dropping it interrupts the run"]
-pub struct HostFuture<T> {
+struct HostFuture<T> {
     result: oneshot::Receiver<thread::Result<T>>,
     host: Weak<Host>,
     thread: ThreadId,
@@ -36,7 +35,7 @@ pub struct HostFuture<T> {
 
 impl Host {
     /// Runs `work` on a new thread, for programs that must not block. Added functions and callbacks run on that thread,
-    /// too. The runs of one host take place one after the other.
+    /// too. The runs of one host take place one after the other. Dropping the future interrupts the run.
     ///
     /// ```
     /// # use std::sync::Arc;
@@ -52,10 +51,10 @@ impl Host {
     ///
     /// # Errors
     /// The thread cannot be started.
-    pub fn run_async<T: Send + 'static>(
+    pub fn run_async<T: Send + 'static, F: FnOnce(&Self) -> T + Send + 'static>(
         self: &Arc<Self>,
-        work: impl FnOnce(&Self) -> T + Send + 'static,
-    ) -> Result<HostFuture<T>, HostError> {
+        work: F,
+    ) -> Result<impl Future<Output = T> + Send + Unpin + use<T, F>, HostError> {
         let (sender, result) = oneshot::channel();
         let dropped = Arc::new(AtomicBool::new(false));
         let host = Arc::clone(self);

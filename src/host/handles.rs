@@ -15,6 +15,7 @@ use super::{Host, HostError, InterruptHandle};
 
 impl Host {
     /// Servers of the run's clusters that have crashed so far.
+    #[doc(hidden)]
     pub fn crashes(&self) -> Vec<Crash> {
         self.context.extension::<Clusters>().crashes()
     }
@@ -106,8 +107,7 @@ impl Host {
     /// [`TestSettings::ends_at`].
     ///
     /// ```
-    /// use agencysh::Host;
-    /// use agencysh::host::testing::{Selection, TestSettings, Verdict};
+    /// use agencysh::{Host, Selection, TestSettings, Verdict};
     ///
     /// let folder = tempfile::tempdir()?;
     /// let file = folder.path().join("sum_test.rhai");

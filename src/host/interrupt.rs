@@ -67,7 +67,7 @@ impl InterruptHandle {
 
 /// Interrupts all running tests and starts no others. Clones cancel the same run.
 #[derive(Debug, Clone, Default)]
-pub struct TestRunCancelHandle(Arc<CancelState>);
+pub(crate) struct TestRunCancelHandle(Arc<CancelState>);
 
 #[derive(Debug, Default)]
 struct CancelState {
@@ -77,7 +77,7 @@ struct CancelState {
 
 impl TestRunCancelHandle {
     /// Cancels the run.
-    pub fn cancel(&self) {
+    pub(crate) fn cancel(&self) {
         self.0.is_set.store(true, Ordering::SeqCst);
         lock(&self.0.hosts)
             .iter()
@@ -96,7 +96,7 @@ impl TestRunCancelHandle {
     }
 
     /// Returns whether the run has been cancelled.
-    pub fn is_set(&self) -> bool {
+    pub(crate) fn is_set(&self) -> bool {
         self.0.is_set.load(Ordering::SeqCst)
     }
 

@@ -4,29 +4,12 @@
 //! output and log messages. It prints nothing, has no global state, and installs no signal handler, logger or panic
 //! hook. It never exits the process or changes environment variables. So several hosts in one process are independent.
 //!
-//! | Task | API |
-//! |---|---|
-//! | create a host | [`Host::builder`]; [`HostSettings`] from JSON |
-//! | run scripts | [`Host::run_file`], [`Host::run_str`], [`Host::eval`], [`Host::call`] |
-//! | run scripts, with types of the program | [`Host::eval_as`], [`Host::call_as`] |
-//! | run script tests | [`Host::tests`]; [`testing::Harness`] under `cargo test` |
-//! | stop a run | [`HostBuilder::deadline`], [`Host::interrupt_handle`], [`HostBuilder::while_waiting`] |
-//! | handle errors | [`HostError`], [`ScriptError`] |
-//! | run scripts in async programs | [`Host::run_async`] |
-//! | use the agency without a script | [`Host::agency`], [`AgencyClient`] |
-//! | control its servers | [`Host::cluster`], `Cluster` |
-//! | add functions and modules | [`HostBuilder::module`], [`HostBuilder::module_source`] |
-//! | use the functions in a Rhai engine of the program | [`Host::register_functions`] |
-//!
-//! Every wait ends at the deadline of the run, after an interrupt from another thread, or when a hook on the waiting
-//! thread requests it. Scripts cannot catch that. [`HostError::stop`] returns the reason.
-//!
 //! Modules:
 //!
 //! * `builder`, `settings`: configuration of a host, in Rust and as JSON
 //! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
 //! * `clusters`: creates the clusters of a run, within its permissions
-//! * `run`: runs of scripts; `run_lock`: one at a time; `script_stack`: their stack
+//! * `run`: runs of scripts; `script_stack`: their stack
 //! * `javascript`: JavaScript, translated in memory
 //! * `future`: runs for async programs; `hints`: hints for embedding programs
 //! * `handles`: the agency, the cluster and test runs of a host; `interrupt`: ends runs from other threads
@@ -46,45 +29,42 @@ mod interrupt;
 mod javascript;
 mod probe;
 mod run;
-mod run_lock;
 mod script_stack;
+#[cfg(feature = "cli")]
 mod session;
 mod settings;
 mod target;
 mod target_settings;
-pub mod testing;
+pub(crate) mod testing;
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
+use agencysh_control::{RunGuard, RunLock};
 use agencysh_os::{OwnerProcess, lock};
 
 use agencysh_natives::{Invocation, NativeContext};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
 
-pub use agencysh_control::Stop;
-pub use agencysh_natives::log::{LogLevel, LogRecord};
-pub use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
-pub use agencysh_runtime::script::{
-    Cause, Frame, Location, ScriptError, ScriptFileError, read_script, read_script_from, stdlib,
-};
-pub use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
+pub(crate) use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
+pub(crate) use agencysh_runtime::script::{ScriptError, ScriptFileError, read_script, read_script_from, stdlib};
+pub(crate) use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
-pub use error::{HostError, SettingsError};
-pub use future::HostFuture;
+pub use error::HostError;
+pub(crate) use error::SettingsError;
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
 #[cfg(feature = "cli")]
 pub(crate) use javascript::TranslatedEntry;
-pub use probe::TargetProbe;
-pub use run::{RunResult, ScriptOutcome};
-pub use run_lock::{RunGuard, RunLock};
-pub use script_stack::on_caller_stack;
-pub use session::{FunctionSignature, PredefinedVariable, Session};
-pub use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings, positive_seconds};
+pub(crate) use probe::TargetProbe;
+pub(crate) use run::RunResult;
+pub use run::ScriptOutcome;
+#[cfg(feature = "cli")]
+pub(crate) use session::Session;
+pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings};
 pub use target::Target;
 
 /// Runs scripts, one at a time.
@@ -197,7 +177,7 @@ impl Host {
     /// This thread runs one, or the host belongs to another process.
     fn lock_run(&self) -> Result<RunGuard<'_>, HostError> {
         self.owner.check()?;
-        let guard = self.run_lock.lock()?;
+        let guard = self.run_lock.lock().ok_or(HostError::Busy)?;
         agencysh_runtime::log::log_on_this_thread(&self.context);
         Ok(guard)
     }

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 /// Sends requests to the target of a session from any thread. It neither disturbs a running script nor starts servers.
 #[derive(Clone)]
-pub struct TargetProbe {
+pub(crate) struct TargetProbe {
     agency: Arc<AgencyTarget>,
     arango: Arc<ArangoTarget>,
     clusters: Arc<Clusters>,
@@ -35,7 +35,7 @@ impl TargetProbe {
     }
 
     /// Returns a client of the agency with this timeout; `None` if there is no agency, or it has not been started.
-    pub fn client(&self, timeout: Duration) -> Option<AgencyClient> {
+    pub(crate) fn client(&self, timeout: Duration) -> Option<AgencyClient> {
         let client = match self.agency.existing_client() {
             Some(client) => client,
             // Scripts get this client too. It needs their `RunControl`, or Ctrl-C would not stop their requests.
@@ -46,7 +46,7 @@ impl TargetProbe {
     }
 
     /// Returns whether the target is simulated, so that waiting for a response advances its clock.
-    pub fn is_simulated(&self) -> bool {
+    pub(crate) fn is_simulated(&self) -> bool {
         self.control.environment().simulation().is_some()
     }
 
@@ -55,18 +55,18 @@ impl TargetProbe {
     }
 
     /// Returns the connection of `arango` and `db`; `None` if there is no server, or it has not been started.
-    pub fn connection(&self) -> Option<Arc<Connection>> {
+    pub(crate) fn connection(&self) -> Option<Arc<Connection>> {
         let connect = || self.may_connect.then(|| self.arango.current(&self.control).ok())?;
         self.arango.existing().or_else(connect)
     }
 
     /// Returns whether a script has connected `arango` and `db` to a server of its own choice.
-    pub fn has_reconnected(&self) -> bool {
+    pub(crate) fn has_reconnected(&self) -> bool {
         self.arango.has_reconnected()
     }
 
     /// Returns the body of the response to `GET path` on [`Self::connection`], if there is one in time.
-    pub fn get(&self, path: &str, timeout: Duration) -> Option<Value> {
+    pub(crate) fn get(&self, path: &str, timeout: Duration) -> Option<Value> {
         let control = self.control.independent_after(timeout);
         let request = ServerRequest::new("GET", path);
         let response = self
@@ -76,7 +76,7 @@ impl TargetProbe {
     }
 
     /// Returns the names that the session's own cluster has for its servers, such as `dbserver1`.
-    pub fn server_names(&self, timeout: Duration) -> Vec<String> {
+    pub(crate) fn server_names(&self, timeout: Duration) -> Vec<String> {
         let cluster = self.clusters.current().ok().filter(|_| self.client(timeout).is_some());
         let cluster = cluster.map(|cluster| cluster.with_control(self.control.independent_after(timeout)));
         let servers = cluster.and_then(|cluster| cluster.servers().ok());

@@ -35,7 +35,7 @@ fn without_objects(value: Dynamic) -> Dynamic {
 }
 
 /// Result of a run, or the error that ended it.
-pub type RunResult = Result<ScriptOutcome, HostError>;
+pub(crate) type RunResult = Result<ScriptOutcome, HostError>;
 
 impl ScriptOutcome {
     /// The value as JSON. `()` becomes null, and a blob becomes an array of its bytes.
@@ -100,7 +100,7 @@ impl Host {
     ///
     /// # Errors
     /// The file cannot be read or translated, or the script fails.
-    pub fn run_file(&self, path: impl AsRef<Path>) -> RunResult {
+    pub fn run_file(&self, path: impl AsRef<Path>) -> Result<ScriptOutcome, HostError> {
         self.run_file_with_args(path, &self.builder.arguments)
     }
 
@@ -119,7 +119,11 @@ impl Host {
     ///
     /// # Errors
     /// The file cannot be read, or the script fails.
-    pub fn run_file_with_args(&self, path: impl AsRef<Path>, arguments: &[impl AsRef<str>]) -> RunResult {
+    pub fn run_file_with_args(
+        &self,
+        path: impl AsRef<Path>,
+        arguments: &[impl AsRef<str>],
+    ) -> Result<ScriptOutcome, HostError> {
         let text = self.script_text(path.as_ref())?;
         self.run_script(path, &text, arguments)
     }
@@ -146,8 +150,7 @@ impl Host {
     ///
     /// # Errors
     /// The script fails.
-    #[doc(hidden)]
-    pub fn run_script(&self, path: impl AsRef<Path>, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
+    pub(crate) fn run_script(&self, path: impl AsRef<Path>, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
         let path = path.as_ref();
         self.run(&path.to_string_lossy(), text, Some(path), arguments)
     }
@@ -156,7 +159,7 @@ impl Host {
     ///
     /// # Errors
     /// The script fails.
-    pub fn run_str(&self, name: &str, text: &str) -> RunResult {
+    pub fn run_str(&self, name: &str, text: &str) -> Result<ScriptOutcome, HostError> {
         self.run_str_with_args(name, text, &self.builder.arguments)
     }
 
@@ -164,7 +167,12 @@ impl Host {
     ///
     /// # Errors
     /// The script fails.
-    pub fn run_str_with_args(&self, name: &str, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
+    pub fn run_str_with_args(
+        &self,
+        name: &str,
+        text: &str,
+        arguments: &[impl AsRef<str>],
+    ) -> Result<ScriptOutcome, HostError> {
         let text = strip_bom_and_shebang(text.to_owned());
         self.run(name, &text, None, arguments)
     }
@@ -179,7 +187,7 @@ impl Host {
     ///
     /// # Errors
     /// The code fails.
-    pub fn eval(&self, code: &str) -> RunResult {
+    pub fn eval(&self, code: &str) -> Result<ScriptOutcome, HostError> {
         self.run_str("<eval>", code)
     }
 
@@ -284,7 +292,7 @@ impl Host {
 
     /// Returns the name and source text of the module that the script `importer` imports as `path`; `None` if it cannot
     /// be read.
-    pub fn module_text(&self, importer: impl AsRef<Path>, path: &str) -> Option<(String, String)> {
+    pub(crate) fn module_text(&self, importer: impl AsRef<Path>, path: &str) -> Option<(String, String)> {
         self.interpreter
             .resolver
             .read_module(&importer.as_ref().to_string_lossy(), path)
@@ -390,8 +398,7 @@ impl Host {
     ///
     /// # Errors
     /// As [`Self::call`].
-    #[doc(hidden)]
-    pub fn call_function(&self, function: &str, arguments: Vec<Dynamic>) -> RunResult {
+    pub fn call_function(&self, function: &str, arguments: Vec<Dynamic>) -> Result<ScriptOutcome, HostError> {
         self.call_with_timeout(function, arguments, self.timeout)
     }
 
@@ -399,8 +406,7 @@ impl Host {
     ///
     /// # Errors
     /// There is no such function, or it fails.
-    #[doc(hidden)]
-    pub fn call_in(&self, name: &str, text: &str, function: &str, arguments: Vec<Dynamic>) -> RunResult {
+    pub(crate) fn call_in(&self, name: &str, text: &str, function: &str, arguments: Vec<Dynamic>) -> RunResult {
         self.load(Path::new(name), text)?;
         self.call_function(function, arguments)
     }

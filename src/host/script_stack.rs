@@ -11,7 +11,7 @@ use agencysh_os::lock;
 use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
 
-use super::HostError;
+use super::{Host, HostError};
 
 /// [`MAX_CALL_DEPTH`](super::MAX_CALL_DEPTH) nested calls fit, even with the deepest expressions.
 const STACK_BYTES: usize = 256 << 20;
@@ -81,19 +81,21 @@ pub(super) fn pause() {
     }
 }
 
-/// Runs a function of the embedding program on the stack from which it called the host. Runtimes that check the bounds
-/// of their stack, such as Python's, need this.
-pub fn on_caller_stack<T>(function: impl FnOnce() -> T + Send) -> T {
-    if !IS_ON_SCRIPT_STACK.get() {
-        return function();
-    }
-    CALLER.with(|caller| {
-        caller.on_parent_stack(|| {
-            // the function may run scripts, or call this again
-            let _left = StackSwitch::to(false);
-            function()
+impl Host {
+    /// Runs a part of a callback or an added function on the stack from which the program called the host. Scripts have
+    /// a stack of their own, on which runtimes that check the bounds of their stack, such as Python's, cannot run.
+    pub fn on_caller_stack<T>(function: impl FnOnce() -> T + Send) -> T {
+        if !IS_ON_SCRIPT_STACK.get() {
+            return function();
+        }
+        CALLER.with(|caller| {
+            caller.on_parent_stack(|| {
+                // the function may run scripts, or call this again
+                let _left = StackSwitch::to(false);
+                function()
+            })
         })
-    })
+    }
 }
 
 /// Restores `IS_ON_SCRIPT_STACK` when dropped.

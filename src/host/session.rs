@@ -22,11 +22,11 @@ use super::{Host, HostError, InterruptHandle, RunResult, ScriptOutcome, TargetPr
 
 /// A variable that inputs can use without a declaration. It is declared on first use, which may start servers.
 #[derive(Debug, Clone, Copy)]
-pub struct PredefinedVariable {
+pub(crate) struct PredefinedVariable {
     /// Its name.
-    pub name: &'static str,
+    pub(crate) name: &'static str,
     /// The namespace or module that documents its methods.
-    pub namespace: &'static str,
+    pub(crate) namespace: &'static str,
 }
 
 impl PredefinedVariable {
@@ -50,7 +50,7 @@ const PREDEFINED_VARIABLES: [(&str, &str); 5] = [
 ];
 
 /// A REPL session.
-pub struct Session {
+pub(crate) struct Session {
     host: Host,
     scope: Arc<Mutex<Scope<'static>>>,
     functions: AST,
@@ -61,18 +61,18 @@ pub struct Session {
 
 /// Signature of a function that was defined or imported in the session.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct FunctionSignature {
+pub(crate) struct FunctionSignature {
     /// Alias of its module; `None` if the session defines it.
-    pub module: Option<String>,
+    pub(crate) module: Option<String>,
     /// Function name.
-    pub name: String,
+    pub(crate) name: String,
     /// Parameter names.
-    pub parameters: Vec<String>,
+    pub(crate) parameters: Vec<String>,
 }
 
 impl Session {
     /// Creates an empty session.
-    pub fn new(host: Host) -> Self {
+    pub(crate) fn new(host: Host) -> Self {
         let mut scope = Scope::new();
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         let scope = Arc::new(Mutex::new(scope));
@@ -86,12 +86,12 @@ impl Session {
     }
 
     /// Handle that interrupts the running input.
-    pub fn interrupt_handle(&self) -> InterruptHandle {
+    pub(crate) fn interrupt_handle(&self) -> InterruptHandle {
         self.host.interrupt_handle()
     }
 
     /// Quick requests to the session's target; `may_connect` allows the first connection.
-    pub fn probe(&self, may_connect: bool) -> TargetProbe {
+    pub(crate) fn probe(&self, may_connect: bool) -> TargetProbe {
         TargetProbe::new(&self.host.context, may_connect)
     }
 
@@ -99,7 +99,7 @@ impl Session {
     ///
     /// # Errors
     /// The options are invalid. The servers are not contacted yet.
-    pub fn connect(&mut self, agency: ClientOptions) -> Result<(), HostError> {
+    pub(crate) fn connect(&mut self, agency: ClientOptions) -> Result<(), HostError> {
         let context = &self.host.context;
         let connection = first_connection(&agency, None);
         let client = AgencyClient::new(agency.clone(), context.control.clone()).map_err(NativeError::from)?;
@@ -124,35 +124,35 @@ impl Session {
     }
 
     /// The host that runs the inputs.
-    pub fn host(&self) -> &Host {
+    pub(crate) fn host(&self) -> &Host {
         &self.host
     }
 
     /// Returns the first syntax error or undeclared name of an input.
-    pub fn parse_error(&self, text: &str) -> Option<ParseError> {
+    pub(crate) fn parse_error(&self, text: &str) -> Option<ParseError> {
         self.parse(text).ok()?.1.err()
     }
 
     /// Returns whether the input is incomplete, such as an open block or string.
-    pub fn is_incomplete(&self, text: &str) -> bool {
+    pub(crate) fn is_incomplete(&self, text: &str) -> bool {
         self.parse_error(text)
             .is_some_and(|error| is_error_at_end(text, &error))
     }
 
     /// Returns whether inputs can call a function of this name without a namespace.
-    pub fn has_function(&self, name: &str) -> bool {
+    pub(crate) fn has_function(&self, name: &str) -> bool {
         self.functions.iter_functions().any(|function| function.name == name) || self.host.linter().has_function(name)
     }
 
     /// The variables that [`Self::missing_declarations`] declares.
-    pub fn predefined_variables() -> impl Iterator<Item = PredefinedVariable> {
+    pub(crate) fn predefined_variables() -> impl Iterator<Item = PredefinedVariable> {
         let variables = PREDEFINED_VARIABLES.into_iter();
         variables.map(|(name, namespace)| PredefinedVariable { name, namespace })
     }
 
     /// Returns the inputs that must run before `text`: a declaration for each undeclared predefined variable that it
     /// uses.
-    pub fn missing_declarations(&self, text: &str) -> Vec<String> {
+    pub(crate) fn missing_declarations(&self, text: &str) -> Vec<String> {
         let (globals, _) = self.parse(text).unwrap_or((Vec::new(), Ok(())));
         let used = Self::predefined_variables().filter(|variable| globals.contains(&variable.name));
         used.map(PredefinedVariable::declaration).collect()
@@ -189,7 +189,7 @@ impl Session {
     ///
     /// # Errors
     /// Fails if the input does. Definitions that it made before the error are kept.
-    pub fn eval(&mut self, text: &str) -> RunResult {
+    pub(crate) fn eval(&mut self, text: &str) -> RunResult {
         let name = self.next_input_name();
         self.input_count += 1;
         self.run(&name, text, None)
@@ -200,12 +200,12 @@ impl Session {
     ///
     /// # Errors
     /// The code fails.
-    pub fn eval_aside(&mut self, text: &str) -> RunResult {
+    pub(crate) fn eval_aside(&mut self, text: &str) -> RunResult {
         self.run("<shell>", text, None)
     }
 
     /// The name under which the next input will appear in errors.
-    pub fn next_input_name(&self) -> String {
+    pub(crate) fn next_input_name(&self) -> String {
         format!("<input {}>", self.input_count + 1)
     }
 
@@ -213,14 +213,13 @@ impl Session {
     ///
     /// # Errors
     /// Fails if the file cannot be read or its code fails. Definitions that it made before the error are kept.
-    pub fn run_file(&mut self, path: &Path) -> RunResult {
+    pub(crate) fn run_file(&mut self, path: &Path) -> RunResult {
         let text = self.host.script_text(path)?;
         let result = self.run(&path.to_string_lossy(), &text, Some(path));
         result.inspect(|outcome| self.set_last_value(outcome))
     }
 
     /// Resolves a path that a command of the REPL names, and fails unless a script could access it, too.
-    #[cfg(feature = "cli")]
     pub(crate) fn permitted_path(&self, path: &Path) -> Result<std::path::PathBuf, HostError> {
         let permitted = self
             .host
@@ -291,7 +290,7 @@ impl Session {
     }
 
     /// Variables and their values, by name.
-    pub fn variables(&self) -> Vec<(String, Dynamic)> {
+    pub(crate) fn variables(&self) -> Vec<(String, Dynamic)> {
         // a later variable shadows an earlier one
         let scope = lock(&self.scope);
         let visible: BTreeMap<&str, Dynamic> = scope.iter().map(|(name, _, value)| (name, value)).collect();
@@ -302,13 +301,13 @@ impl Session {
     }
 
     /// Value of a variable.
-    pub fn variable(&self, name: &str) -> Option<Dynamic> {
+    pub(crate) fn variable(&self, name: &str) -> Option<Dynamic> {
         let name = if name == "_" { LAST_VALUE_VARIABLE } else { name };
         lock(&self.scope).get(name).map(Dynamic::flatten_clone)
     }
 
     /// Functions defined in the session and those of imported modules.
-    pub fn functions(&self) -> Vec<FunctionSignature> {
+    pub(crate) fn functions(&self) -> Vec<FunctionSignature> {
         let entered = self.functions.iter_functions().map(|function| FunctionSignature {
             module: None,
             name: function.name.to_owned(),
@@ -334,12 +333,11 @@ impl Session {
     }
 
     /// Aliases of imported modules.
-    pub fn modules(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn modules(&self) -> impl Iterator<Item = &str> {
         self.modules.keys().map(String::as_str)
     }
 
     /// The names that are visible to JavaScript that continues this session.
-    #[cfg(feature = "cli")]
     pub(crate) fn names(&self) -> agencysh_port::SessionNames {
         let scope = lock(&self.scope);
         let names_where = |test: fn(&Dynamic) -> bool| -> Vec<String> {
@@ -375,7 +373,7 @@ impl Session {
     }
 
     /// Name of the value's type in scripts.
-    pub fn type_name<'a>(&'a self, value: &'a Dynamic) -> &'a str {
+    pub(crate) fn type_name<'a>(&'a self, value: &'a Dynamic) -> &'a str {
         self.host.interpreter.engine.map_type_name(value.type_name())
     }
 }
@@ -417,4 +415,50 @@ fn imports(ast: &AST) -> Vec<(String, String)> {
         true
     });
     imports
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_inputs_of_a_session_are_one_script() {
+        let pool = r#"
+            import "other" as util;
+            const LIMIT = "pool";
+            fn run(f) { f.call() }
+            fn encoded() { json::stringify([1]) }
+        "#;
+        let builder = Host::builder()
+            .module_source("pool", pool)
+            .module_source("other", r#"fn name() { "other" }"#)
+            .module_source("mine", r#"fn name() { "mine" }"#);
+        let mut session = Session::new(builder.build().unwrap());
+        for input in [
+            r#"import "pool" as pool; import "mine" as util; const LIMIT = "mine";
+               fn mine() { `${global::LIMIT} ${util::name()}` }"#,
+            r#"import "mine" as json;"#,
+            "let f = || `${mine()} ${json::name()}`;",
+        ] {
+            session.eval(input).unwrap();
+        }
+
+        let mut value = |input| session.eval(input).unwrap().value.to_string();
+        assert_eq!(value("pool::run(f)"), "mine mine mine");
+        assert_eq!(value("pool::encoded() + pool::util::name()"), "[1]other");
+        assert_eq!(value(r#"const LIMIT = "new"; pool::run(f)"#), "new mine mine");
+    }
+
+    #[test]
+    fn the_state_of_modules_belongs_to_the_host_and_lasts_for_a_session() {
+        let module = "let globals = js::globals(); globals.loads = (globals.loads ?? 0) + 1;";
+        for _ in 0..2 {
+            let mut session = Session::new(Host::builder().module_source("shapes", module).build().unwrap());
+            session
+                .eval(r#"let shapes = js::require("shapes"); let own = js::current_module();"#)
+                .unwrap();
+            let code = r#"`${shapes == js::require("shapes")} ${own == js::current_module()} ${js::globals().loads}`"#;
+            assert_eq!(session.eval(code).unwrap().value.to_string(), "true true 1");
+        }
+    }
 }

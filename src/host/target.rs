@@ -72,7 +72,7 @@ impl Target {
     pub(super) fn check(&self) -> Result<(), HostError> {
         match self {
             #[cfg(feature = "emulator")]
-            Self::Launched(options) => options.check().map_err(HostError::Launch),
+            Self::Launched(options) => options.check().map_err(HostError::from),
             #[cfg(feature = "emulator")]
             Self::Shared(cluster) => Ok(cluster.check_owner()?),
             Self::Running { agency, .. } if agency.endpoints.is_empty() => Err(HostError::NoEndpoints),

@@ -4,10 +4,8 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh::client::{ClientError, Endpoint, Request, RunControl};
-use agencysh::cluster::Role;
-use agencysh::{AgencyClient, Cluster, LaunchOptions};
-use agencysh_client::http::{HttpClient, HttpOptions};
+use agencysh::{AgencyClient, ClientError, Cluster, Endpoint, LaunchOptions, Role, RunControl};
+use agencysh_client::http::{HttpClient, HttpOptions, Request};
 use agencysh_cluster::EmulatorSettings;
 use agencysh_dump::source::{Source, SourceError};
 use agencysh_model::{Revision, Tree};

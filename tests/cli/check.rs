@@ -1,6 +1,6 @@
 //! `check`: static analysis of scripts.
 
-use agencysh::host::{Host, HostError, Permissions};
+use agencysh::{Host, HostError, Permissions};
 use agencysh_natives::reference::reference;
 
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains};

@@ -3,8 +3,7 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
-use agencysh::cluster::Role;
-use agencysh::{AgencyClient, LaunchOptions};
+use agencysh::{AgencyClient, LaunchOptions, Role};
 use serde_json::{Value, json};
 
 use crate::support::{Folder, ProgramOutput, output_of, program};

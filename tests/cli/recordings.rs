@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use agencysh::client::RunControl;
+use agencysh::RunControl;
 use agencysh_doctor::{Impact, Problem, Severity, diagnose, overview};
 use agencysh_dump::Dump;
 use agencysh_dump::source::Source;

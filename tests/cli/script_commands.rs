@@ -1,7 +1,6 @@
 //! Commands of the standard library: output in each format, exit codes, usage errors.
 
-use agencysh::Cluster;
-use agencysh::cluster::Role;
+use agencysh::{Cluster, Role};
 use serde_json::{Value, json};
 
 use crate::files::recorded;

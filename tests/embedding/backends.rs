@@ -4,10 +4,8 @@
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use agencysh::client::{HttpError, Request, Response};
-use agencysh::cluster::{BackendKind, ClusterError, Fault, Role, State};
-use agencysh::{AgencyClient, Cluster, LaunchOptions};
-use agencysh_client::http::{HttpClient, HttpOptions};
+use agencysh::{AgencyClient, BackendKind, Cluster, ClusterError, Fault, LaunchOptions, Role, State};
+use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response};
 use agencysh_cluster::EmulatorSettings;
 use agencysh_emulator::agent::{AgentConfig, CompactionRule};
 use agencysh_emulator::environment::Simulation;

@@ -7,8 +7,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::Duration;
 
-use agencysh::natives::{self, NativeError};
-use agencysh::{Host, HostError, LaunchOptions};
+use agencysh::{Host, HostError, LaunchOptions, NativeError, native_call};
 use rhai::{EvalAltResult, Module, NativeCallContext};
 use serde_json::json;
 
@@ -106,7 +105,7 @@ fn errors_name_settings_instead_of_options() {
 fn errors_of_functions_have_the_line_of_their_call() {
     let mut module = Module::new();
     module.set_native_fn("fail", |call: NativeCallContext| {
-        natives::call::<()>(&call, "own::fail", |_| Err(NativeError::bad_parameter("broken")))
+        native_call::<()>(&call, "own::fail", |_| Err(NativeError::bad_parameter("broken")))
     });
     let host = Host::builder().module("own", module).build().unwrap();
     let error = host.eval("let x = 1;\nown::fail();").unwrap_err();

@@ -3,9 +3,8 @@
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use agencysh::client::Request;
-use agencysh::cluster::{BackendKind, Role, State};
-use agencysh::{Cluster, Host, HostError, LaunchOptions, Target};
+use agencysh::{BackendKind, Cluster, Host, HostError, LaunchOptions, Role, State, Target};
+use agencysh_client::http::Request;
 use serde_json::json;
 
 use crate::{eval_json, wait_until};

@@ -2,8 +2,8 @@
 
 use std::error::Error;
 
-use agencysh::host::{ErrorName, HostError, Permissions};
-use agencysh::{Host, Target};
+use agencysh::{Host, HostError, Permissions, Target};
+use agencysh_natives::ErrorName;
 use serde_json::json;
 
 /// Returns the messages of all sources of an error.
@@ -83,22 +83,22 @@ fn causes_are_sources_and_not_part_of_the_message() {
     );
 
     // the same for errors outside of scripts
-    let endpoint = agencysh::client::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
-    let options = agencysh::client::ClientOptions {
+    let endpoint = agencysh::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
+    let options = agencysh::ClientOptions {
         endpoints: vec![endpoint],
         connect_timeout: std::time::Duration::from_millis(100),
         ..Default::default()
     };
     let client = agencysh::AgencyClient::new(options, Default::default()).unwrap();
     let error = client.get("x").unwrap_err();
-    let error = HostError::from(agencysh::natives::NativeError::from(error));
+    let error = HostError::from(agencysh::NativeError::from(error));
     let sources = texts(&error);
     assert!(!sources.is_empty(), "{error:?}");
     assert_eq!(error.to_json()["causes"], json!(sources));
     assert!(!error.message().contains(&sources[0]), "{error}");
 
     // and for errors without a request
-    let endpoint = agencysh::client::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
+    let endpoint = agencysh::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
     let target = Target::agency(vec![endpoint], Default::default());
     assert!(
         Host::builder().target(target).build().unwrap().agency().is_ok(),

@@ -1,8 +1,6 @@
 //! Script tests as a test target of Cargo.
 
-use agencysh::Host;
-use agencysh::host::Permissions;
-use agencysh::host::testing::{Harness, TestSettings};
+use agencysh::{Harness, Host, Permissions, TestSettings};
 
 const SCRIPT: &str = "
     fn test_one() { print(\"hello\"); }

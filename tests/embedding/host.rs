@@ -3,13 +3,12 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh::LaunchOptions;
-use agencysh::host::{Host, HostBuilder, HostError, Permission, Permissions, ScriptError, Stop, Target};
+use agencysh::{Host, HostBuilder, HostError, LaunchOptions, Permission, Permissions, ScriptError, Stop, Target};
 use serde_json::json;
 
 use crate::wait::wait_for;
 
-fn script_error(result: Result<agencysh::host::ScriptOutcome, HostError>) -> ScriptError {
+fn script_error(result: Result<agencysh::ScriptOutcome, HostError>) -> ScriptError {
     match result {
         Err(HostError::Script(error)) => *error,
         other => panic!("{other:?}"),
@@ -329,7 +328,7 @@ fn invalid_targets_are_rejected() {
         .unwrap_err();
     assert_eq!(even.kind(), "usage.agency_size");
     assert!(even.message().contains("must be odd"), "{even}");
-    let none = Target::agency(Vec::new(), agencysh::client::ClientAuth::None);
+    let none = Target::agency(Vec::new(), agencysh::ClientAuth::None);
     let none = Host::builder().target(none).build().unwrap_err();
     assert_eq!(none.kind(), "agency.no_endpoints");
 }

@@ -1,6 +1,6 @@
 //! The library in a program that embeds it.
 //!
-//! There is a file for each subject. The tests use the public API of `agencysh` only.
+//! There is a file for each subject.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
@@ -9,6 +9,7 @@ mod backends;
 mod caller;
 mod clusters;
 mod errors;
+mod exports;
 mod harness;
 mod host;
 #[cfg(target_os = "linux")]

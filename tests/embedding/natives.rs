@@ -4,9 +4,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
-use agencysh::Host;
-use agencysh::host::HostError;
-use agencysh::natives::{self, NativeContext, NativeError};
+use agencysh::{Host, HostError, NativeContext, NativeError, native_call};
 use rhai::{Module, NativeCallContext};
 use serde_json::json;
 
@@ -47,7 +45,7 @@ fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
 fn errors_of_own_functions_have_the_same_members() {
     let mut module = Module::new();
     module.set_native_fn("open", |call: NativeCallContext, name: &str| {
-        natives::call(&call, "own::open", |_| -> Result<(), _> {
+        native_call(&call, "own::open", |_| -> Result<(), _> {
             let error = NativeError::arango("own.locked", 11, format!("{name} is locked"));
             Err(error.with_context("name", name.to_owned()))
         })
@@ -88,7 +86,7 @@ fn an_interrupt_ends_a_blocking_function() {
     let (begins, begun) = mpsc::channel();
     let mut module = Module::new();
     module.set_native_fn("wait", move |call: NativeCallContext| {
-        natives::call(&call, "own::wait", |run| {
+        native_call(&call, "own::wait", |run| {
             let _ = begins.send(());
             Ok(run.control.sleep(TIMEOUT * 10)?)
         })

@@ -4,9 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use agencysh::host::HostBuilder;
-use agencysh::host::testing::{TestRun, Verdict};
-use agencysh::{Host, HostError};
+use agencysh::{Host, HostBuilder, HostError, TestRun, Verdict};
 use rhai::Module;
 
 use crate::eval_json;

@@ -1,7 +1,6 @@
 //! A host does not change the state of the process.
 
-use agencysh::host::{HostSettings, Permissions};
-use agencysh::{Host, LaunchOptions};
+use agencysh::{Host, LaunchOptions, Permissions};
 
 /// Returns the masks of caught and ignored signals on Linux.
 fn signals() -> Vec<String> {
@@ -34,11 +33,4 @@ fn a_run_changes_no_signals_logger_folder_or_environment_of_the_process() {
     drop(host);
     assert_eq!(state(), before);
     assert!(!tracing::dispatcher::has_been_set());
-}
-
-#[test]
-fn debug_output_of_settings_has_no_secrets() {
-    let settings = serde_json::json!({"endpoints": ["tcp://h:1"], "jwt_secret": "sesame"});
-    let settings = HostSettings::from_json(&settings).unwrap();
-    assert!(!format!("{settings:?}").contains("sesame"));
 }

@@ -3,8 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::host::{LogLevel, LogRecord};
-use agencysh::{Host, LaunchOptions, Permissions, Target};
+use agencysh::{Host, LaunchOptions, LogLevel, LogRecord, Permissions, Target};
 
 use crate::eval_json;
 
@@ -120,7 +119,7 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
 
 #[test]
 fn debug_shows_compactions_and_snapshots() {
-    use agencysh::client::RunControl;
+    use agencysh::RunControl;
     use agencysh_cluster::EmulatorSettings;
     use agencysh_emulator::agent::{AgentConfig, CompactionRule};
 

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::host::Stop;
-use agencysh::{Host, LaunchOptions};
+use agencysh::{Host, LaunchOptions, Stop};
 use serde_json::json;
 
 use crate::{CapturedLines, eval_json};

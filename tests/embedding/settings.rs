@@ -1,9 +1,8 @@
-//! `HostSettings`: a host configured with JSON.
+//! `HostBuilder::from_json`: a host configured with JSON.
 
 use std::time::{Duration, Instant};
 
-use agencysh::host::{HostError, HostSettings};
-use agencysh::{Cluster, Host, LaunchOptions};
+use agencysh::{Cluster, Host, HostBuilder, HostError, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::{CapturedLines, eval_json};
@@ -13,7 +12,7 @@ fn host(settings: Value) -> Host {
 }
 
 fn try_host(settings: Value) -> Result<Host, HostError> {
-    HostSettings::from_json(&settings)?.builder()?.build()
+    HostBuilder::from_json(&settings)?.build()
 }
 
 /// Returns kind and report of the error for invalid settings.
@@ -160,7 +159,7 @@ fn output_and_log_settings_are_applied() {
     let (printed, logged) = (CapturedLines::default(), CapturedLines::default());
     let (print, log) = (printed.clone(), logged.clone());
     let settings = json!({"pretty": true, "color": true, "log_levels": ["agency=trace"]});
-    let builder = HostSettings::from_json(&settings).unwrap().builder().unwrap();
+    let builder = HostBuilder::from_json(&settings).unwrap();
     let host = builder
         .output(move |text| print.push(text))
         .log_sink(move |record| log.push(&record.message))
@@ -259,13 +258,6 @@ fn limits_are_enforced() {
 
     let (kind, report) = rejected(json!({"limits": {"depth": 1}}));
     assert!(kind == "host.settings" && report.contains("depth"), "{report}");
-}
-
-#[test]
-fn limits_that_are_null_have_their_defaults() {
-    let settings = json!({"limits": {"operations": null, "call_depth": null, "memory": null}});
-    let settings = HostSettings::from_json(&settings).unwrap();
-    assert_eq!(settings.limits, agencysh::host::Limits::default());
 }
 
 #[test]

@@ -2,9 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::cluster::State;
-use agencysh::host::Permission;
-use agencysh::{Cluster, Host, LaunchOptions, Permissions, Target};
+use agencysh::{Cluster, Host, LaunchOptions, Permission, Permissions, State, Target};
 use serde_json::json;
 
 use crate::eval_json;

@@ -4,9 +4,10 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
-use agencysh::client::Endpoint;
-use agencysh::host::testing::{Event, Glob, Observer, Selection, StopReason, TestRun, TestSettings, Verdict};
-use agencysh::{Host, LaunchOptions, Target};
+use agencysh::{
+    Endpoint, Event, Glob, Host, LaunchOptions, Observer, Selection, Target, TestRun, TestSettings, Verdict,
+};
+use agencysh_testing::StopReason;
 
 use crate::TIMEOUT;
 

@@ -110,9 +110,7 @@ fn a_client_created_after_a_deadline_is_usable() {
         .build()
         .unwrap();
     let agents = agent.agency().unwrap().endpoints();
-    let endpoints = agents
-        .iter()
-        .map(|text| agencysh::client::Endpoint::parse(text).unwrap());
+    let endpoints = agents.iter().map(|text| agencysh::Endpoint::parse(text).unwrap());
     let target = Target::agency(endpoints.collect(), Default::default());
     let host = Host::builder()
         .target(target)

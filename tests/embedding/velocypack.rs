@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::client::{HttpError, RunControl};
-use agencysh::{Host, LaunchOptions, Permissions, Target};
+use agencysh::{Host, LaunchOptions, Permissions, RunControl, Target};
 use agencysh_agency::vpack;
+use agencysh_client::http::HttpError;
 use agencysh_client::simulation::SimulatedNetwork;
 use agencysh_control::Simulation;
 use serde_json::{Value, json};

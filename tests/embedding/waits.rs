@@ -5,9 +5,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::thread::ThreadId;
 use std::time::Duration;
 
-use agencysh::client::RunControl;
-use agencysh::host::{InterruptHandle, Stop};
-use agencysh::{Host, LaunchOptions};
+use agencysh::{Host, InterruptHandle, LaunchOptions, RunControl, Stop};
 
 use crate::TIMEOUT;
 

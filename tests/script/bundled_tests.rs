@@ -3,11 +3,8 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use agencysh::cluster::BackendKind;
-use agencysh::host::testing::{
-    Failure, Glob, LaunchOverrides, Selection, TestRunner, TestSettings, TestTarget, find_files,
-};
-use agencysh::host::{Host, Permissions};
+use agencysh::{BackendKind, Failure, Glob, Host, LaunchOptions, Permissions, Selection, Target, TestSettings};
+use agencysh_testing::find_files;
 
 /// Runs the tests in these files and folders; fails with the failures of all tests.
 fn run(paths: &[&str], backend: Option<BackendKind>) {
@@ -20,12 +17,8 @@ fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Select
     let paths: Vec<PathBuf> = paths.iter().map(|path| root.join(path)).collect();
     let files = find_files(&paths).unwrap();
 
-    let program = Some(env!("CARGO_BIN_EXE_agencysh").into());
-    let launched = LaunchOverrides {
-        backend,
-        program,
-        ..LaunchOverrides::default()
-    };
+    // Each file chooses the size of its cluster, and without a target also the backend.
+    let target = backend.map_or(Target::None, |backend| LaunchOptions::new(backend, 1, 0, 0).into());
     let settings = TestSettings {
         jobs: 6,
         ..TestSettings::default()
@@ -36,8 +29,12 @@ fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Select
     options.insert("program".to_owned(), env!("CARGO_BIN_EXE_agencysh").into());
 
     let builder = Host::builder().permissions(Permissions::all()).options(options).seed(1);
-    let runner = TestRunner::new(builder, TestTarget::Launched(launched), settings);
-    let outcome = runner.run(&files, selection, &());
+    let host = builder
+        .server_program(env!("CARGO_BIN_EXE_agencysh"))
+        .target(target)
+        .build()
+        .unwrap();
+    let outcome = host.tests(&files, settings, selection, &()).unwrap();
 
     let mut failures = String::new();
     for file in &outcome.files {

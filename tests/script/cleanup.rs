@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
-use agencysh::host::{InterruptHandle, Limits};
+use agencysh::{InterruptHandle, Limits};
 
 use crate::mock_network::MockNetwork;
 

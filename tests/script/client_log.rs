@@ -3,8 +3,7 @@
 use std::sync::{Arc, Mutex};
 use std::thread;
 
-use agencysh::host::HostBuilder;
-use agencysh::{Host, LaunchOptions, Permissions};
+use agencysh::{Host, HostBuilder, LaunchOptions, Permissions};
 
 use crate::mock_network::MockNetwork;
 use crate::server::{json, redirect};

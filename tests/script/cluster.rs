@@ -2,8 +2,7 @@
 
 use std::path::Path;
 
-use agencysh::LaunchOptions;
-use agencysh::host::{Host, Permissions, Target};
+use agencysh::{Host, LaunchOptions, Permissions, Target};
 
 /// Runs a script with `assert`, a folder and the program in scope. Returns the host, which owns the launched servers.
 fn run_in(folder: &Path, script: &str) -> Host {

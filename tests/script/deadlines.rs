@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use agencysh::host::{Host, HostBuilder, HostError, Permissions, Stop};
+use agencysh::{Host, HostBuilder, HostError, Permissions, Stop};
 
 use crate::server::{FullBacklog, MockResponse, MockServer, json};
 

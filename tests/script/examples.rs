@@ -1,9 +1,9 @@
 //! Every built-in function is documented, and every example runs.
 
-use agencysh::LaunchOptions;
-use agencysh::host::{Host, Permissions, stdlib};
+use agencysh::{Host, LaunchOptions, Permissions};
 use agencysh_natives::reference::{NativeDoc, find, reference};
 use agencysh_natives::required_permissions;
+use agencysh_runtime::script::stdlib;
 use agencysh_test_support::parallel::check_all;
 use axum::Router;
 use axum::extract::{Path, Request};

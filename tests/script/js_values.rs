@@ -2,11 +2,11 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::host::{Host, HostError, Permissions, RunResult};
+use agencysh::{Host, HostError, Permissions, ScriptOutcome};
 use serde_json::json;
 
 /// Runs `main.rhai` next to the module `lib.rhai`. Also returns the output.
-fn run(main: &str, lib: &str) -> (RunResult, String) {
+fn run(main: &str, lib: &str) -> (Result<ScriptOutcome, HostError>, String) {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("main.rhai"), main).unwrap();
     std::fs::write(folder.path().join("lib.rhai"), lib).unwrap();

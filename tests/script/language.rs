@@ -2,8 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::LaunchOptions;
-use agencysh::host::{Host, HostBuilder, HostError, Permissions};
+use agencysh::{Host, HostBuilder, HostError, LaunchOptions, Permissions};
 use rhai::module_resolvers::StaticModuleResolver;
 use rhai::{Engine, Module, Scope};
 

@@ -4,7 +4,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::client::{AgencyRequest, ClientAuth, JwtSecret};
+use agencysh::{ClientAuth, JwtSecret};
+use agencysh_client::AgencyRequest;
 use agencysh_client::auth::verify;
 use serde_json::{Value, json as value};
 

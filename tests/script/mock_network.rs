@@ -4,13 +4,13 @@ use std::io::ErrorKind;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::client::{ClientOptions, Endpoint, HttpError, RunControl};
-use agencysh::cluster::{Action, ClusterError, Server};
-use agencysh::host::HostBuilder;
-use agencysh::{AgencyClient, Cluster, Host, Permissions, Target};
-use agencysh_client::http::HttpPhase;
+use agencysh::{
+    AgencyClient, ClientOptions, Cluster, ClusterError, Endpoint, Host, HostBuilder, Permissions, RunControl, Server,
+    Target,
+};
+use agencysh_client::http::{HttpError, HttpPhase};
 use agencysh_client::simulation::SimulatedNetwork;
-use agencysh_cluster::{Backend, Capabilities, ServerAccess};
+use agencysh_cluster::{Action, Backend, Capabilities, ServerAccess};
 use agencysh_control::Simulation;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};

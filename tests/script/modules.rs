@@ -1,6 +1,6 @@
 //! Lexical scope across modules: a name means what it means in the file in which it is written.
 
-use agencysh::host::{Host, HostBuilder, HostError, Session};
+use agencysh::{Host, HostBuilder, HostError};
 
 const POOL: &str = r#"
     import "other" as util;
@@ -213,21 +213,4 @@ fn a_later_script_replaces_the_former_one() {
         assert_eq!(host.eval_as::<String>(&script).unwrap(), name);
         assert_eq!(host.call_as::<String>("g", ()).unwrap(), name);
     }
-}
-
-#[test]
-fn the_inputs_of_a_session_are_one_script() {
-    let mut session = Session::new(builder().build().unwrap());
-    for input in [
-        SCRIPT,
-        r#"import "mine" as json;"#,
-        "let f = || `${mine()} ${json::name()}`;",
-    ] {
-        session.eval(input).unwrap();
-    }
-
-    let mut value = |input| session.eval(input).unwrap().value.to_string();
-    assert_eq!(value("pool::run(f)"), "mine mine mine");
-    assert_eq!(value("pool::encoded() + pool::util::name()"), "[1]other");
-    assert_eq!(value(r#"const LIMIT = "new"; pool::run(f)"#), "new mine mine");
 }

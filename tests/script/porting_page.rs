@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh::LaunchOptions;
-use agencysh::host::{Host, Permissions};
+use agencysh::{Host, LaunchOptions, Permissions};
 use agencysh_natives::reference::reference;
 
 const PAGE: &str = include_str!("../../docs/porting.md");

@@ -2,8 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use agencysh::client::{ClientAuth, Endpoint};
-use agencysh::host::{Host, Permissions, Target};
+use agencysh::{ClientAuth, Endpoint, Host, Permissions, Target};
 use serde_json::json as value;
 
 use crate::server::{MockServer, json};

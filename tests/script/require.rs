@@ -1,6 +1,6 @@
 //! CommonJS at run time: `js::require`, `js::current_module`, `js::globals`.
 
-use agencysh::host::{Host, HostError, Session};
+use agencysh::{Host, HostError};
 use tempfile::TempDir;
 
 const SHAPES: &str = r#"
@@ -299,18 +299,6 @@ fn require_reads_only_what_import_may_read() {
         panic!("{result:?}")
     };
     assert!(error.kind.starts_with("permission."), "{error:?}");
-}
-
-#[test]
-fn state_belongs_to_the_host_and_lasts_for_a_session() {
-    for _ in 0..2 {
-        let mut session = Session::new(Host::builder().module_source("shapes", SHAPES).build().unwrap());
-        session
-            .eval(r#"let shapes = js::require("shapes"); let own = js::current_module();"#)
-            .unwrap();
-        let code = r#"`${shapes == js::require("shapes")} ${own == js::current_module()} ${js::globals().loads}`"#;
-        assert_eq!(session.eval(code).unwrap().value.to_string(), "true true 1");
-    }
 }
 
 #[test]

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use agencysh::client::{ClientAuth, Endpoint};
 #[cfg(feature = "emulator")]
-use agencysh::cluster::BackendKind;
-use agencysh::host::{Host, HostBuilder, HostError, Limits, Permission, Permissions, ScriptError, Target};
+use agencysh::{BackendKind, Host, HostBuilder, HostError, Limits, Permission, Permissions, ScriptError, Target};
+use agencysh::{ClientAuth, Endpoint};
 #[cfg(feature = "emulator")]
 use agencysh::{Cluster, LaunchOptions};
 #[cfg(feature = "emulator")]

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::host::{HostBuilder, Stop};
-use agencysh::{Host, LaunchOptions, Permissions};
+use agencysh::{Host, HostBuilder, LaunchOptions, Permissions, Stop};
 use serde_json::{Value, json};
 
 use crate::files::file_names;

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
-use agencysh::host::{LogLevel, LogRecord};
+use agencysh::{LogLevel, LogRecord};
 use serde_json::{Value, json as value};
 
 use crate::mock_network::{CLOSED_PORT, MockNetwork};

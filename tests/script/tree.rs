@@ -2,8 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::LaunchOptions;
-use agencysh::host::{Host, HostError};
+use agencysh::{Host, HostError, LaunchOptions};
 
 const JSON: &str = r#"`{"a": {"list": [3, 1, 2.5], "name": " x ", "none": null},
     "rows": [{"n": 1}, {"n": 2}], "tag": 7}`"#;

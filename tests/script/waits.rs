@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::client::Backoff;
-use agencysh::host::HostError;
+use agencysh::{Backoff, HostError};
 
 use crate::mock_network::{MockNetwork, VirtualServer};
 use crate::server::{MockResponse, json};

@@ -6,9 +6,7 @@ mod responses;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Endpoint, Outcome, RunControl, Transaction};
-use agencysh::host::Stop;
+use agencysh::{AgencyClient, ClientError, ClientOptions, Endpoint, Outcome, RunControl, Stop, Transaction};
 use serde_json::{Value, json as value};
 
 use crate::agents::{NO_LEADER, client_with};

@@ -5,9 +5,7 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Endpoint, RunControl};
-use agencysh::natives::NativeContext;
+use agencysh::{AgencyClient, ClientError, ClientOptions, Endpoint, NativeContext, RunControl};
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::register;
 use rhai::{Dynamic, Engine};

@@ -4,8 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh::client::{ClientError, Outcome, Transaction};
-use agencysh::host::Stop;
+use agencysh::{ClientError, Outcome, Stop, Transaction};
 use serde_json::json as value;
 
 use crate::agents::{NO_LEADER, client, follower_of, leader_response};

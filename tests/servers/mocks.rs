@@ -5,9 +5,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Endpoint, HttpError, RunControl};
-use agencysh_client::http::HttpPhase;
+use agencysh::{AgencyClient, ClientError, ClientOptions, Endpoint, RunControl};
+use agencysh_client::http::{HttpError, HttpPhase};
 use agencysh_client::simulation::SimulatedNetwork;
 use agencysh_control::Simulation;
 use ureq::http::{Request, Response};

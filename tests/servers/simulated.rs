@@ -6,8 +6,7 @@ use std::sync::mpsc::{self, TryRecvError};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use agencysh::client::RunControl;
-use agencysh::{Cluster, LaunchOptions};
+use agencysh::{Cluster, LaunchOptions, RunControl};
 use agencysh_client::AsyncTransport;
 use agencysh_cluster::EmulatorSettings;
 use agencysh_emulator::environment::Simulation;

@@ -104,6 +104,7 @@ impl PartialEq for Cluster {
 
 impl Cluster {
     /// A cluster with the next number, whose servers `backend` runs.
+    #[doc(hidden)]
     pub fn new(backend: Arc<dyn Backend>, control: RunControl) -> Self {
         Self::numbered(backend, control, LAST_NUMBER.fetch_add(1, Ordering::Relaxed) + 1)
     }
@@ -133,6 +134,7 @@ impl Cluster {
 
     /// Lets its agency client connect only to the agents and to `hosts`; `None` means all.
     #[must_use]
+    #[doc(hidden)]
     pub fn restrict_hosts(mut self, hosts: Option<Arc<AllowedHosts>>) -> Self {
         self.hosts = hosts;
         // the client is created again, with the new setting
@@ -159,6 +161,7 @@ impl Cluster {
     }
 
     /// Returns the backend that runs the servers, so that callers can query its kind and capabilities.
+    #[doc(hidden)]
     pub fn backend(&self) -> &dyn Backend {
         &*self.backend
     }
@@ -378,6 +381,7 @@ impl Cluster {
     ///
     /// # Errors
     /// There is no such server, it is in the wrong state, the backend cannot do this, or it does not start again.
+    #[doc(hidden)]
     pub fn act(&self, server: &str, action: &Action) -> Result<()> {
         let server = self.find(server)?;
         if *action == Action::PowerOff && !self.backend.capabilities().faults {
@@ -523,6 +527,7 @@ impl Cluster {
     ///
     /// # Errors
     /// There is no such server, or no response.
+    #[doc(hidden)]
     pub fn request(
         &self,
         server: &str,
@@ -544,6 +549,7 @@ impl Cluster {
     ///
     /// # Errors
     /// There is no such server, or no response.
+    #[doc(hidden)]
     pub fn send(&self, server: &str, mut request: Request) -> Result<Response> {
         let server = self.find(server)?;
         let access = self.backend.access()?;
@@ -586,6 +592,7 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClusterError::Forked`] in a forked child. Also fails if the owning `cluster up` process does not respond.
+    #[doc(hidden)]
     pub fn crashes(&self) -> Result<Vec<Crash>> {
         self.check_owner()?;
         self.backend.crashes(&self.control)

@@ -18,6 +18,7 @@ impl LaunchOptions {
     ///
     /// # Errors
     /// The thread of a simulation cannot be started.
+    #[doc(hidden)]
     pub fn environment(&self) -> Result<Environment> {
         if self.backend != BackendKind::Simulated {
             return Ok(Environment::default());

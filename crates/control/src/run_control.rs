@@ -249,6 +249,7 @@ impl RunControl {
     }
 
     /// No deadline yet; waits and requests take place in `environment`.
+    #[doc(hidden)]
     pub fn in_environment(environment: Environment) -> Self {
         Self {
             inner: Arc::new(ControlInner {
@@ -381,6 +382,7 @@ impl RunControl {
     }
 
     /// The environment in which the waits and requests of this run take place.
+    #[doc(hidden)]
     pub fn environment(&self) -> &Environment {
         &self.inner.environment
     }

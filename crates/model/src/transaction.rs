@@ -169,6 +169,7 @@ impl Transaction {
     }
 
     /// The transaction as an element of a request's body, without a client id.
+    #[doc(hidden)]
     pub fn to_value(&self) -> Value {
         json!([self.operations, self.preconditions]).into()
     }

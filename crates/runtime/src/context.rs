@@ -51,6 +51,7 @@ pub struct NativeContext {
 
 impl NativeContext {
     /// Creates a builder. By default, the context discards output and permits everything.
+    #[doc(hidden)]
     pub fn builder() -> NativeContextBuilder {
         NativeContextBuilder::default()
     }
@@ -80,11 +81,13 @@ impl NativeContext {
     }
 
     /// The running script.
+    #[doc(hidden)]
     pub fn invocation(&self) -> Invocation {
         lock(&self.invocation).clone()
     }
 
     /// Sets the running script.
+    #[doc(hidden)]
     pub fn set_invocation(&self, invocation: Invocation) {
         *lock(&self.invocation) = invocation;
     }
@@ -123,6 +126,7 @@ impl NativeContext {
     }
 
     /// Replaces the output sink and returns the previous one.
+    #[doc(hidden)]
     pub fn replace_output(&self, sink: OutputSink) -> OutputSink {
         std::mem::replace(&mut *lock(&self.output), sink)
     }

@@ -82,6 +82,7 @@ impl NativeError {
     }
 
     /// Creates an error without a number: `TypeError`, `SyntaxError` or `Error`.
+    #[doc(hidden)]
     pub fn without_number(kind: impl Into<String>, name: ErrorName, message: impl Into<String>) -> Self {
         Self(Box::new(ErrorFields {
             kind: kind.into(),
@@ -130,6 +131,7 @@ impl NativeError {
     }
 
     /// The `name` member of the error map.
+    #[doc(hidden)]
     pub fn name(&self) -> ErrorName {
         self.0.name
     }

@@ -88,10 +88,12 @@ impl fmt::Display for Phase {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Failure {
     /// Part of the file or test.
+    #[doc(hidden)]
     pub phase: Phase,
     /// Error with its location in the script.
     pub error: ScriptError,
     /// Further text, such as the stacks of a server.
+    #[doc(hidden)]
     pub sections: Vec<Section>,
     /// True if it came before any unsupported feature that its test or hook has asked for.
     pub(crate) came_first: bool,
@@ -99,6 +101,7 @@ pub struct Failure {
 
 impl Failure {
     /// A failure without sections.
+    #[doc(hidden)]
     pub fn new(phase: Phase, error: ScriptError) -> Self {
         Self {
             phase,
@@ -165,6 +168,7 @@ pub struct TestResult {
     /// Additional information, such as the path of a dump.
     pub notes: Vec<String>,
     /// The events from `set_up` until the failure; empty if the test has never failed.
+    #[doc(hidden)]
     pub timeline: Timeline,
 }
 
@@ -252,6 +256,7 @@ pub struct FileResult {
     /// Additional information.
     pub notes: Vec<String>,
     /// The file's cluster, if the file failed and [`TestSettings::keep`](crate::TestSettings::keep) is set.
+    #[doc(hidden)]
     pub kept: Option<KeptCluster>,
     /// Time taken to start the file's servers and run its top-level statements.
     pub start: Duration,
@@ -354,6 +359,7 @@ pub struct TestRun {
     /// Total duration.
     pub duration: Duration,
     /// Reason if it ended early.
+    #[doc(hidden)]
     pub stopped: Option<StopReason>,
 }
 

@@ -20,85 +20,91 @@ use serde_json::{Map, Value};
 use serde_path_to_error::Segment;
 
 use super::target_settings::SharedTargetSettings;
-use super::{HostBuilder, Limits, SettingsError, Target};
+use super::{HostBuilder, HostError, Limits, SettingsError, Target};
 
-pub use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
+pub(crate) use restrictions::{AllowList, GrantedPermissions, PermissionSettings};
 
-/// Configuration of a [`Host`](super::Host) as a JSON object with these members, which are all optional. Durations are
-/// in seconds.
-///
-/// ```
-/// use agencysh::host::HostSettings;
-/// let settings = HostSettings::from_json(&serde_json::json!({
-///     "launch": {"backend": "embedded"}, "deadline": 60.0, "arguments": ["a"], "permissions": "none",
-/// }))?;
-/// let host = settings.builder()?.build()?;
-/// assert_eq!(host.eval("env::args()[0]")?.to_json()?, "a");
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
-#[derive(Clone, Default, Deserialize, derive_more::Debug)]
-#[debug("HostSettings {{ .. }}")]
+impl HostBuilder {
+    /// Creates a builder from a JSON object with the settings that the C library and Python's `Shell` take, such as
+    /// `launch`, `endpoints`, `jwt_secret`, `deadline` and `permissions`. All are optional. Durations are in seconds.
+    ///
+    /// ```
+    /// let builder = agencysh::HostBuilder::from_json(&serde_json::json!({
+    ///     "launch": {"backend": "embedded"}, "deadline": 60.0, "arguments": ["a"], "permissions": "none",
+    /// }))?;
+    /// assert_eq!(builder.build()?.eval("env::args()[0]")?.to_json()?, "a");
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// # Errors
+    /// A setting is unknown, or has an invalid value.
+    pub fn from_json(settings: &Value) -> Result<Self, HostError> {
+        Ok(HostSettings::from_json(settings)?.builder()?)
+    }
+}
+
+/// The members of the object that [`HostBuilder::from_json`] takes.
+#[derive(Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
-pub struct HostSettings {
+pub(crate) struct HostSettings {
     /// Options of a cluster, as for `cluster::launch`. At most one of `launch`, `endpoints` and `topology` is possible.
-    pub launch: Option<Map<String, Value>>,
+    pub(crate) launch: Option<Map<String, Value>>,
     /// Endpoints of running agents, such as `tcp://127.0.0.1:8531`.
-    pub endpoints: Option<Vec<String>>,
+    pub(crate) endpoints: Option<Vec<String>>,
     /// Endpoint of a coordinator in the same cluster as the agents.
-    pub coordinator: Option<String>,
+    pub(crate) coordinator: Option<String>,
     /// Topology file of a running cluster.
-    pub topology: Option<PathBuf>,
+    pub(crate) topology: Option<PathBuf>,
     /// JWT secret of the agents. At most one of `jwt_secret`, `jwt_secret_file`, `jwt_token` and `username` is
     /// possible.
-    pub jwt_secret: Option<String>,
+    pub(crate) jwt_secret: Option<String>,
     /// See `jwt_secret`.
-    pub jwt_secret_file: Option<PathBuf>,
+    pub(crate) jwt_secret_file: Option<PathBuf>,
     /// See `jwt_secret`.
-    pub jwt_token: Option<String>,
+    pub(crate) jwt_token: Option<String>,
     /// See `jwt_secret`.
-    pub username: Option<String>,
+    pub(crate) username: Option<String>,
     /// See `jwt_secret`.
-    pub password: Option<String>,
+    pub(crate) password: Option<String>,
     /// CA certificates to verify the servers.
-    pub ca_file: Option<PathBuf>,
+    pub(crate) ca_file: Option<PathBuf>,
     /// Certificate for servers that ask for one, as PEM.
-    pub client_cert: Option<PathBuf>,
+    pub(crate) client_cert: Option<PathBuf>,
     /// Private key of `client_cert`, unless that file contains it.
-    pub client_key: Option<PathBuf>,
+    pub(crate) client_key: Option<PathBuf>,
     /// True if certificates are not verified.
-    pub insecure: bool,
+    pub(crate) insecure: bool,
     /// Time limit of each run; none by default.
-    pub deadline: Option<f64>,
+    pub(crate) deadline: Option<f64>,
     /// Timeout of one operation on the agency, including retries; 30 by default.
-    pub timeout: Option<f64>,
+    pub(crate) timeout: Option<f64>,
     /// Time limit until an agent accepts a connection; 5 by default.
-    pub connect_timeout: Option<f64>,
+    pub(crate) connect_timeout: Option<f64>,
     /// The policy for pauses, with the options of `wait::set_backoff`.
-    pub backoff: Map<String, Value>,
+    pub(crate) backoff: Map<String, Value>,
     /// Initial database of `arango`.
-    pub database: Option<String>,
+    pub(crate) database: Option<String>,
     /// Arguments of scripts.
-    pub arguments: Vec<String>,
+    pub(crate) arguments: Vec<String>,
     /// Seed of `random`, and of a simulation.
-    pub seed: Option<u64>,
+    pub(crate) seed: Option<u64>,
     /// Log levels, such as `agency=debug`.
-    pub log_levels: Vec<String>,
+    pub(crate) log_levels: Vec<String>,
     /// Directories for `import`.
-    pub module_folders: Vec<PathBuf>,
+    pub(crate) module_folders: Vec<PathBuf>,
     /// Importable scripts by name.
-    pub modules: BTreeMap<String, String>,
+    pub(crate) modules: BTreeMap<String, String>,
     /// Directory for temporary files.
-    pub temp_dir: Option<PathBuf>,
+    pub(crate) temp_dir: Option<PathBuf>,
     /// True if `print` formats values on several lines.
-    pub pretty: bool,
+    pub(crate) pretty: bool,
     /// True if the output may contain colours.
-    pub color: bool,
+    pub(crate) color: bool,
     /// Permissions of scripts; none by default.
-    pub permissions: PermissionSettings,
+    pub(crate) permissions: PermissionSettings,
     /// Limits of scripts.
     #[serde(deserialize_with = "restrictions::limits")]
-    pub limits: Limits,
+    pub(crate) limits: Limits,
 }
 
 impl HostSettings {
@@ -106,7 +112,7 @@ impl HostSettings {
     ///
     /// # Errors
     /// A setting is unknown or has the wrong type.
-    pub fn from_json(object: &Value) -> Result<Self, SettingsError> {
+    pub(crate) fn from_json(object: &Value) -> Result<Self, SettingsError> {
         // serde would also accept an array with the values in the order of the fields
         match object {
             Value::Object(members) => serde_path_to_error::deserialize(members).map_err(malformed),
@@ -118,7 +124,7 @@ impl HostSettings {
     ///
     /// # Errors
     /// A setting has an invalid value.
-    pub fn builder(self) -> Result<HostBuilder, SettingsError> {
+    pub(crate) fn builder(self) -> Result<HostBuilder, SettingsError> {
         let log_levels = LogLevels::default();
         for level in &self.log_levels {
             log_levels
@@ -350,16 +356,17 @@ fn endpoint(setting: &'static str, text: &str) -> Result<Endpoint, SettingsError
     Endpoint::parse(text).map_err(|source| SettingsError::Endpoint { setting, source })
 }
 
-/// Converts a time limit that a program in another language has given in seconds.
-///
-/// # Errors
-/// Fails unless the value is finite and above 0. The message starts with `setting`.
-pub fn positive_seconds(setting: &str, value: f64) -> Result<Duration, SettingsError> {
-    match Duration::try_from_secs_f64(value) {
-        Ok(duration) if !duration.is_zero() => Ok(duration),
-        _ => {
-            let message = format!("{setting}: {value} is not a number of seconds above 0");
-            Err(SettingsError::Invalid(message))
-        }
+fn positive_seconds(setting: &str, value: f64) -> Result<Duration, SettingsError> {
+    agencysh_control::positive_seconds(setting, value).map_err(SettingsError::Invalid)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn limits_that_are_null_have_their_defaults() {
+        let settings = serde_json::json!({"limits": {"operations": null, "call_depth": null, "memory": null}});
+        assert_eq!(HostSettings::from_json(&settings).unwrap().limits, Limits::default());
     }
 }

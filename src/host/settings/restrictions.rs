@@ -12,7 +12,7 @@ use crate::host::{Limits, Permission, PermissionError, Permissions};
 /// Permissions of scripts: `"all"`, `"none"`, or an object that lists the granted ones.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
-pub enum PermissionSettings {
+pub(crate) enum PermissionSettings {
     /// Everything is permitted.
     All,
     /// Only requests to the target, including writes.
@@ -26,25 +26,25 @@ pub enum PermissionSettings {
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
-pub struct GrantedPermissions {
+pub(crate) struct GrantedPermissions {
     /// Access to files: in all directories, in none, or below the listed ones.
-    pub files: AllowList,
+    pub(crate) files: AllowList,
     /// Connections: to all servers, to none, or to the listed ones.
-    pub network: AllowList,
+    pub(crate) network: AllowList,
     /// Environment variables: all, none, or the listed ones.
-    pub environment: AllowList,
+    pub(crate) environment: AllowList,
     /// Checks of local ports.
-    pub ports: bool,
+    pub(crate) ports: bool,
     /// Starting and controlling processes.
-    pub processes: bool,
+    pub(crate) processes: bool,
     /// Only reads from the agency.
-    pub read_only: bool,
+    pub(crate) read_only: bool,
 }
 
 /// A permission for everything, nothing or a list.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(untagged, expecting = "expected true, false or an array of strings")]
-pub enum AllowList {
+pub(crate) enum AllowList {
     /// Everything or nothing.
     Any(bool),
     /// The listed items.

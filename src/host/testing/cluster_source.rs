@@ -10,7 +10,7 @@ use crate::host::{Host, Target};
 /// The clusters that test files use.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
-pub enum TestTarget {
+pub(crate) enum TestTarget {
     /// Each file gets its own cluster.
     #[cfg(feature = "emulator")]
     Launched(LaunchOverrides),

@@ -34,7 +34,7 @@ const EXIT_FAILED: u8 = 101;
 ///
 /// ```no_run
 /// fn main() -> std::process::ExitCode {
-///     agencysh::host::testing::Harness::new("tests/scripts").main()
+///     agencysh::Harness::new("tests/scripts").main()
 /// }
 /// ```
 ///

@@ -19,12 +19,14 @@ use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
 use crate::host::{Host, HostBuilder, HostError, ScriptError, Target, TargetProbe, script_stack};
 
-/// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
-///
-/// # Errors
-/// The file cannot be read or compiled, or a test has parameters.
-pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
-    agencysh_testing::tests_of(&RecordingHost::build(Host::builder())?, path)
+impl Host {
+    /// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
+    ///
+    /// # Errors
+    /// The file cannot be read or compiled, or a test has parameters.
+    pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
+        agencysh_testing::tests_of(&RecordingHost::build(Host::builder())?, path)
+    }
 }
 
 impl HostFactory for TestRunner {
@@ -209,7 +211,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("a_test.rhai");
         std::fs::write(&file, text).unwrap();
-        list_tests(&file)
+        Host::list_tests(&file)
     }
 
     #[test]

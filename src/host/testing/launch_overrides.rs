@@ -17,24 +17,24 @@ const MAX_IDLE_CLUSTERS: usize = 8;
 
 /// Options that take precedence over those in test files.
 #[derive(Debug, Clone, Default)]
-pub struct LaunchOverrides {
+pub(crate) struct LaunchOverrides {
     /// The backend. Defaults to the file's choice, or else to `simulated` unless the file's options need processes.
-    pub backend: Option<BackendKind>,
+    pub(crate) backend: Option<BackendKind>,
     /// Program to start instead of the emulator, such as a real arangod.
-    pub arangod: Option<PathBuf>,
+    pub(crate) arangod: Option<PathBuf>,
     /// True if `arangod` is started as a single server. Files that require servers of a cluster are skipped then.
-    pub single: bool,
+    pub(crate) single: bool,
     /// Command-line options for all servers. If there are any, the servers must run as processes.
-    pub server_options: Vec<ServerOption>,
+    pub(crate) server_options: Vec<ServerOption>,
     /// The `agencysh` binary that runs the emulator, if this process is not agencysh itself.
-    pub program: Option<PathBuf>,
+    pub(crate) program: Option<PathBuf>,
     /// Clusters that stay up for later files and runs; by default each is stopped after its file.
-    pub idle_clusters: Option<IdleClusters>,
+    pub(crate) idle_clusters: Option<IdleClusters>,
 }
 
 /// Clusters that a test file left unchanged, kept for other files with the same requirements. Clones share the list.
 #[derive(Debug, Clone, Default)]
-pub struct IdleClusters(Arc<Mutex<Vec<(LaunchOptions, Cluster)>>>);
+pub(crate) struct IdleClusters(Arc<Mutex<Vec<(LaunchOptions, Cluster)>>>);
 
 impl LaunchOverrides {
     /// The options of a target that starts servers; `None` for running ones.

@@ -1,6 +1,6 @@
 //! Runs test scripts in hosts, and returns the results as data.
 //!
-//! The runner is the crate `agencysh-testing`, whose types are exported here. This module gives it hosts and clusters:
+//! The runner is the crate `agencysh-testing`. This module gives it hosts and clusters:
 //!
 //! * `runner`, `hosts`: a run and its hosts
 //! * `cluster_source`, `launch_overrides`: the cluster that a file gets
@@ -16,17 +16,14 @@ mod launch_overrides;
 mod runner;
 pub(super) mod services;
 
-pub use agencysh_testing::{
-    CheckNameError, ClusterChange, DiscoveryError, EntryKind, Event, Failure, FileResult, FileTags, Glob, KeptCluster,
-    LostResponse, Observer, ParseShardError, Phase, RequestOutcome, Section, Selection, SourceLine, StopReason,
-    TestRequest, TestResult, TestRun, TestSettings, TestShard, Timeline, TimelineEntry, Verdict, find_files,
-    validate_isolation_check,
+pub(crate) use agencysh_testing::{
+    CheckNameError, Event, Failure, FileResult, FileTags, Glob, KeptCluster, Observer, Selection, StopReason,
+    TestResult, TestRun, TestSettings, TestShard, Timeline, Verdict, find_files, validate_isolation_check,
 };
-pub use cluster_source::TestTarget;
+pub(crate) use cluster_source::TestTarget;
 pub use harness::Harness;
-pub use hosts::list_tests;
 #[cfg(feature = "emulator")]
-pub use launch_overrides::{IdleClusters, LaunchOverrides};
-pub use runner::{FileSettings, TestRunner};
+pub(crate) use launch_overrides::{IdleClusters, LaunchOverrides};
+pub(crate) use runner::{FileSettings, TestRunner};
 
-pub use super::interrupt::TestRunCancelHandle;
+pub(crate) use super::interrupt::TestRunCancelHandle;

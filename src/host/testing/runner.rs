@@ -14,7 +14,7 @@ use super::cluster_source::TestTarget;
 use crate::host::{HostBuilder, HostError};
 
 /// Runs test files.
-pub struct TestRunner {
+pub(crate) struct TestRunner {
     pub(super) builder: HostBuilder,
     pub(super) file_settings: HashMap<PathBuf, FileSettings>,
     pub(super) target: TestTarget,
@@ -25,19 +25,19 @@ pub struct TestRunner {
 }
 
 /// Settings of one test file.
-pub struct FileSettings {
+pub(crate) struct FileSettings {
     /// Replaces the builder of the runner.
-    pub builder: HostBuilder,
+    pub(crate) builder: HostBuilder,
     /// Options of `cluster::launch`, in case the file has no `fn cluster()` and gets a cluster of its own.
-    pub cluster: Option<Map<String, Value>>,
+    pub(crate) cluster: Option<Map<String, Value>>,
     /// As [`TestSettings::allow_unsupported`], for this file.
-    pub allow_unsupported: bool,
+    pub(crate) allow_unsupported: bool,
 }
 
 impl TestRunner {
     /// Creates a runner. Its hosts have the settings of `builder`, except for target and output. In the first round,
     /// simulated clusters use the builder's [seed](HostBuilder::seed) or a random one. Later rounds use the next seeds.
-    pub fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
+    pub(crate) fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
         let seed = builder.context.seed.unwrap_or_else(random_seed);
         Self {
             builder,
@@ -50,17 +50,17 @@ impl TestRunner {
     }
 
     /// Gives a file settings of its own; `file` is spelled as in [`Self::run`].
-    pub fn configure_file(&mut self, file: PathBuf, settings: FileSettings) {
+    pub(crate) fn configure_file(&mut self, file: PathBuf, settings: FileSettings) {
         self.file_settings.insert(file, settings);
     }
 
     /// Handle that cancels the run.
-    pub fn cancel_handle(&self) -> TestRunCancelHandle {
+    pub(crate) fn cancel_handle(&self) -> TestRunCancelHandle {
         self.cancel.clone()
     }
 
     /// Runs the selected tests of these files: files concurrently, the tests of a file one after the other.
-    pub fn run(&self, files: &[PathBuf], selection: &Selection, observer: &dyn Observer) -> TestRun {
+    pub(crate) fn run(&self, files: &[PathBuf], selection: &Selection, observer: &dyn Observer) -> TestRun {
         self.pin(files);
         self.runner().run(files, selection, observer)
     }
@@ -101,7 +101,7 @@ impl TestRunner {
     }
 
     /// The selected tests of these files, without running them: see [`Runner::list`].
-    pub fn list(&self, files: &[PathBuf], selection: &Selection) -> Vec<super::FileResult> {
+    pub(crate) fn list(&self, files: &[PathBuf], selection: &Selection) -> Vec<super::FileResult> {
         self.pin(files);
         self.runner().list(files, selection)
     }

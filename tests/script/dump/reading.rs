@@ -4,9 +4,8 @@ use std::io::Write;
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use agencysh::client::ClientAuth;
-use agencysh::store::Value;
-use agencysh_agency::{diff_trees, json};
+use agencysh::ClientAuth;
+use agencysh_agency::{Value, diff_trees, json};
 use agencysh_dump::{Dump, DumpFormat, DumpOptions, dump_log_entries};
 use serde_json::Value as Json;
 

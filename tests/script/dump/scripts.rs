@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::host::{Host, HostBuilder, Permissions};
-use agencysh::{Cluster, LaunchOptions};
+use agencysh::{Cluster, Host, HostBuilder, LaunchOptions, Permissions};
 
 use crate::dump::support::mock_agent;
 use crate::files::file_names;
@@ -184,7 +183,7 @@ fn invalid_arguments_are_rejected_before_any_request() {
 fn dumps_need_the_file_permission() {
     let server = mock_agent("{}", "{}", "{}");
     let folder = tempfile::tempdir().unwrap();
-    let permissions = Permissions::none().allow(agencysh::host::Permission::Network);
+    let permissions = Permissions::none().allow(agencysh::Permission::Network);
     let host = Host::builder().permissions(permissions).build().unwrap();
 
     for script in ["dump::agency(a, #{ output: dir })", "dump::open(dir + \"/x\")"] {

@@ -5,8 +5,7 @@ use std::io::Read;
 use std::path::Path;
 use std::time::Duration;
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientAuth, ClientOptions, Endpoint, RunControl};
+use agencysh::{AgencyClient, ClientAuth, ClientOptions, Endpoint, RunControl};
 use agencysh_dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget, dump_agency,
 };

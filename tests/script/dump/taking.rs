@@ -2,9 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::client::{ClientAuth, JwtSecret};
-use agencysh::host::Stop;
-use agencysh::{Cluster, LaunchOptions};
+use agencysh::{ClientAuth, Cluster, JwtSecret, LaunchOptions, Stop};
 use agencysh_dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget, discover_agents,
     dump_agency,

@@ -4,8 +4,7 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
-use agencysh::client::RunControl;
-use agencysh::natives::NativeContext;
+use agencysh::{NativeContext, RunControl};
 use agencysh_natives::register;
 use rhai::{Blob, Engine, EvalAltResult, Map, Scope};
 

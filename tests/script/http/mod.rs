@@ -6,8 +6,7 @@ mod hanging;
 use std::io::{Read as _, Write as _};
 use std::time::{Duration, Instant};
 
-use agencysh::client::RunControl;
-use agencysh::natives::NativeContext;
+use agencysh::{NativeContext, RunControl};
 use agencysh_natives::register;
 use rhai::{Dynamic, Engine, Map, Scope};
 
@@ -340,9 +339,7 @@ fn h23_a_self_signed_server_needs_the_option_insecure_except_in_arangosh() {
 
 #[test]
 fn arango_verifies_certificates_according_to_the_options_of_the_run() {
-    use agencysh::client::ClientAuth;
-    use agencysh::client::Endpoint;
-    use agencysh::host::{Host, Permissions, Target};
+    use agencysh::{ClientAuth, Endpoint, Host, Permissions, Target};
 
     let url = start_tls(|_| respond(200, &[], "hi"));
     let script = "arango::reconnect(url, #{ jwt_token: `T`, arangosh_defaults: true }); arango::get_raw(`/x`)";

@@ -6,8 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use agencysh::client::{ClientAuth, Endpoint};
-use agencysh::host::{Host, LogRecord, Permissions, Target};
+use agencysh::{ClientAuth, Endpoint, Host, LogRecord, Permissions, Target};
 use agencysh_natives::log::LogSink;
 use rhai::Map;
 use serde_json::json;

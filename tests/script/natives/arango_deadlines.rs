@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::client::RunControl;
+use agencysh::RunControl;
 use rhai::EvalAltResult;
 
 use crate::engine::TestEngine;

@@ -2,8 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::client::{ClientAuth, Endpoint, JwtSecret};
-use agencysh::host::{Host, Target};
+use agencysh::{ClientAuth, Endpoint, Host, JwtSecret, Target};
 use agencysh_client::auth::verify;
 use serde_json::json;
 

@@ -1,7 +1,6 @@
 //! Arrays and maps: one kind of value, whatever its size and origin.
 
-use agencysh::LaunchOptions;
-use agencysh::host::Host;
+use agencysh::{Host, LaunchOptions};
 
 /// Operations on `v`, a map as [`TREE`].
 const OPERATIONS: [&str; 41] = [

@@ -1,7 +1,7 @@
 //! Credentials are never sent from TLS to plain HTTP.
 
-use agencysh::client::{ClientAuth, HttpError, Request, TlsOptions};
-use agencysh_client::http::{Auth, HttpClient, HttpOptions};
+use agencysh::{ClientAuth, TlsOptions};
+use agencysh_client::http::{Auth, HttpClient, HttpError, HttpOptions, Request};
 
 use super::*;
 use crate::tls::start_tls;

@@ -4,8 +4,7 @@ use std::io::Write as _;
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use agencysh::client::{HttpError, Request};
-use agencysh_client::http::{HttpClient, HttpOptions};
+use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request};
 
 use super::*;
 

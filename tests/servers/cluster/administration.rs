@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use agencysh::cluster::Role;
+use agencysh::Role;
 use serde_json::{Value, json};
 
 use crate::cluster::support::{DATABASE, TestCluster, wait_until};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::client::HttpError;
+use agencysh_client::http::HttpError;
 use serde_json::{Value, json};
 
 use crate::cluster::support::{JsonResponse, TestCluster, wait_until};

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::client::{Request, Response};
-use agencysh_client::http::{HttpClient, HttpOptions};
+use agencysh_client::http::{HttpClient, HttpOptions, Request, Response};
 use serde_json::{Value, json};
 
 use crate::cluster::support::{DATABASE, JsonResponse, TestCluster};

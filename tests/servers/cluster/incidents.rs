@@ -2,9 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::AgencyClient;
-use agencysh::client::Endpoint;
-use agencysh::cluster::Role;
+use agencysh::{AgencyClient, Endpoint, Role};
 use agencysh_doctor::{can_restart, overview};
 use agencysh_dump::source::Source;
 use agencysh_dump::{Dump, DumpDestination, DumpOptions, discover_agents, dump_agency};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh::client::Transaction;
+use agencysh::Transaction;
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;

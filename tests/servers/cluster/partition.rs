@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use agencysh::client::{ClientOptions, Endpoint, HttpError, Transaction};
-use agencysh::cluster::{ClusterError, Role};
+use agencysh::{ClientOptions, ClusterError, Endpoint, Role, Transaction};
 use agencysh_client::AsyncAgencyClient;
+use agencysh_client::http::HttpError;
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::cluster::Fault;
+use agencysh::Fault;
 use serde_json::{Value, json};
 
 use crate::cluster::documents::{Collection, with_both_versions};

@@ -4,9 +4,8 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh::client::{HttpError, Request, Response, Transaction};
-use agencysh::cluster::Role;
-use agencysh::{AgencyClient, Cluster, LaunchOptions};
+use agencysh::{AgencyClient, Cluster, LaunchOptions, Role, Transaction};
+use agencysh_client::http::{HttpError, Request, Response};
 use agencysh_cluster::EmulatorSettings;
 use serde_json::{Value, json};
 
@@ -361,7 +360,7 @@ impl ReplicatedLog<'_> {
             change(&mut target);
             version = target["version"].as_u64().unwrap_or(0) + 1;
             target["version"] = json!(version);
-            Ok::<_, agencysh::client::ClientError>(Some(target))
+            Ok::<_, agencysh::ClientError>(Some(target))
         });
         edited.unwrap();
         version

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use agencysh::AgencyClient;
-use agencysh::client::{ClientError, ClientOptions, Endpoint, Outcome as WriteOutcome, RunControl, Transaction};
+use agencysh::{AgencyClient, ClientError, ClientOptions, Endpoint, Outcome as WriteOutcome, RunControl, Transaction};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};

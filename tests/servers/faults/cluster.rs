@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::client::Endpoint;
-use agencysh::cluster::Role;
+use agencysh::{Endpoint, Role};
 use agencysh_cluster::processes::{Installation, ServerSettings};
 use agencysh_emulator::agent::agent_id;
 use serde_json::Value;

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::client::{Endpoint, Request, RunControl};
-use agencysh_client::http::{HttpClient, HttpOptions};
+use agencysh::{Endpoint, RunControl};
+use agencysh_client::http::{HttpClient, HttpOptions, Request};
 use rand::RngExt;
 use rand::rngs::StdRng;
 

@@ -4,8 +4,8 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use agencysh::cluster::{ClusterError, LaunchError};
-use agencysh::{Cluster, LaunchOptions};
+use agencysh::{Cluster, ClusterError, LaunchOptions};
+use agencysh_cluster::LaunchError;
 use serde_json::{Value, json};
 
 use crate::protocol::support::Agency;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use agencysh::client::Request;
 use agencysh_client::AsyncTransport;
+use agencysh_client::http::Request;
 use serde_json::{Value, json};
 
 use crate::protocol::support::{Agency, wait_until};

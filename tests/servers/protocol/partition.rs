@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::cluster::Fault;
+use agencysh::Fault;
 use agencysh_emulator::agent::CompactionRule;
 use serde_json::json;
 

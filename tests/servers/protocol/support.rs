@@ -7,8 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
-use agencysh::cluster::{ClusterError, State};
-use agencysh::{Cluster, LaunchOptions};
+use agencysh::{Cluster, ClusterError, LaunchOptions, State};
 use agencysh_cluster::EmulatorSettings;
 use agencysh_emulator::agent::{self, AgentConfig, Storage};
 use serde_json::{Value, json};

@@ -43,6 +43,7 @@ impl AgencyClient {
     ///
     /// # Errors
     /// As for [`AgencyClient::read`].
+    #[doc(hidden)]
     pub fn preview(&self, transactions: &[Transaction]) -> Result<Preview> {
         let before = self.read_affected(transactions)?;
         let mut preview = Preview::default();

@@ -149,6 +149,7 @@ pub enum PermissionError {
     #[error("cannot use the directory '{}'", .folder.display())]
     Folder { folder: PathBuf, source: std::io::Error },
     #[error(transparent)]
+    #[doc(hidden)]
     Host(#[from] agencysh_client::http::HostPatternError),
     #[error("invalid variable name '{name}': expected NAME or PREFIX*")]
     Variable { name: String },
@@ -252,6 +253,7 @@ impl Permissions {
     }
 
     /// Returns the allowed servers besides the target; `None` means all.
+    #[doc(hidden)]
     pub fn hosts(&self) -> Option<Arc<AllowedHosts>> {
         if self.includes(Permission::Network) {
             self.network.clone()
@@ -292,6 +294,7 @@ impl NativeContext {
     ///
     /// # Errors
     /// Number 11 without the permission.
+    #[doc(hidden)]
     pub fn permitted_path(&self, path: &Path, last: FinalSymlink) -> Result<PermittedPath> {
         let usable = self.path_in_roots(path, last)?;
         self.check_environ_access(&usable, last)?;
@@ -303,6 +306,7 @@ impl NativeContext {
     ///
     /// # Errors
     /// Number 11 for a link to a file that the run may not read.
+    #[doc(hidden)]
     pub fn permitted_host_path(&self, path: &Path) -> Result<PermittedPath> {
         if path.ancestors().any(|ancestor| self.is_replaceable(ancestor)) {
             return self.permitted_path(path, FinalSymlink::Follow);
@@ -366,6 +370,7 @@ impl NativeContext {
     ///
     /// # Errors
     /// Number 11 without network access.
+    #[doc(hidden)]
     pub fn hosts(&self) -> Result<Option<Arc<AllowedHosts>>> {
         self.require(Permission::Network).map(|()| self.permissions.hosts())
     }

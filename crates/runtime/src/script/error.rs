@@ -75,9 +75,11 @@ pub struct ScriptError {
     /// Message without its causes.
     pub message: String,
     /// The `name` member of the error map in scripts.
+    #[doc(hidden)]
     pub name: ErrorName,
     /// Underlying error, if known.
     #[source]
+    #[doc(hidden)]
     pub cause: Option<Box<Cause>>,
     /// ArangoDB error number.
     pub error_num: Option<i64>,
@@ -300,6 +302,7 @@ impl fmt::Display for FoldedFrame<'_> {
 impl ScriptError {
     /// Returns the stack trace, innermost call first. Calls that the standard library has made are folded into the
     /// user's call that led to them.
+    #[doc(hidden)]
     pub fn folded_trace(&self) -> Vec<FoldedFrame<'_>> {
         let mut calls: Vec<FoldedFrame<'_>> = Vec::new();
         for frame in &self.trace {

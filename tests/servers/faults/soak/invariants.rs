@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh::Cluster;
-use agencysh::client::PollResult;
-use agencysh::cluster::Role;
-use agencysh::store::{Store, Value as Node};
+use agencysh::{Cluster, Role};
+use agencysh_agency::{Store, Value as Node};
+use agencysh_client::PollResult;
 use serde_json::{Value, json};
 
 use super::documents::{self, DATABASES};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh::Cluster;
-use agencysh::cluster::{Action, Fault, Role, Server, State};
+use agencysh::{Cluster, Fault, Role, Server, State};
+use agencysh_cluster::Action;
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
@@ -244,7 +244,7 @@ impl<'a> Nemesis<'a> {
             if let Some(version) = entry["version"].as_u64() {
                 entry["version"] = json!(version + 1);
             }
-            Ok::<_, agencysh::client::ClientError>(Some(entry))
+            Ok::<_, agencysh::ClientError>(Some(entry))
         });
 
         self.note(format!(

@@ -4,9 +4,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::Cluster;
-use agencysh::client::{ClientOptions, Endpoint, Request, Transaction};
-use agencysh::cluster::Role;
+use agencysh::{ClientOptions, Cluster, Endpoint, Role, Transaction};
+use agencysh_client::http::Request;
 use agencysh_client::{AsyncAgencyClient, AsyncTransport};
 use agencysh_emulator::environment::Simulation;
 use rand::RngExt;
@@ -334,7 +333,7 @@ impl Client {
 }
 
 /// The body of a response with the expected status.
-fn body_of<E>(response: Result<agencysh::client::Response, E>, status: u16) -> Option<Value> {
+fn body_of<E>(response: Result<agencysh_client::http::Response, E>, status: u16) -> Option<Value> {
     let response = response.ok().filter(|response| response.status == status)?;
     Some(serde_json::from_slice(&response.body).unwrap())
 }

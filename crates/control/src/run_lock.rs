@@ -6,11 +6,9 @@ use std::time::{Duration, Instant};
 
 use agencysh_os::lock;
 
-use super::HostError;
-
 /// A lock that knows its holder, so that a script that calls back into its host fails instead of waiting for itself.
 ///
-/// Each [`Host`](super::Host) has one. A language binding that adds its own steps to a run needs a second one.
+/// Each host has one. A language binding that adds its own steps to a run needs a second one.
 #[derive(Debug, Default)]
 pub struct RunLock {
     holder: Mutex<Option<Holder>>,
@@ -24,17 +22,14 @@ struct Holder {
 }
 
 impl RunLock {
-    /// Waits until no other thread holds the lock.
-    ///
-    /// # Errors
-    /// [`HostError::Busy`] if this thread holds it.
-    pub fn lock(&self) -> Result<RunGuard<'_>, HostError> {
+    /// Waits until no other thread holds the lock. Returns `None` if this thread holds it.
+    pub fn lock(&self) -> Option<RunGuard<'_>> {
         if self.is_held_by_this_thread() {
-            return Err(HostError::Busy);
+            return None;
         }
 
         let holder = self.released.wait_while(lock(&self.holder), |holder| holder.is_some());
-        Ok(self.take(holder.unwrap_or_else(PoisonError::into_inner)))
+        Some(self.take(holder.unwrap_or_else(PoisonError::into_inner)))
     }
 
     /// Waits at most `timeout` for the lock. Returns `None` if it is still held then, even by this thread.
