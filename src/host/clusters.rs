@@ -1,23 +1,17 @@
 //! Creates the clusters of a run, within its permissions.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use agencysh_client::ClientOptions;
-use agencysh_client::connection::ConnectionOptions;
 use agencysh_client::http::Endpoint;
 use agencysh_cluster::{
     Attachment, BackendKind, Cluster, ClusterError, ClusterSnapshot, EmulatorSettings, LaunchOptions, ServerAccess,
     program_from_environment,
 };
 use agencysh_control::RunControl;
-use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
 use agencysh_natives::target::TargetAccess;
-use agencysh_natives::{
-    FinalSymlink, NativeContext, NativeContextBuilder, NativeResult, Permission, cluster_error, with_causes,
-};
+use agencysh_natives::{FinalSymlink, NativeContext, NativeResult, Permission, cluster_error, with_causes};
 use agencysh_runtime::log::{LogLevel, log};
 use serde_json::{Map as JsonMap, Value};
 
@@ -230,12 +224,6 @@ fn check_servers(run: &NativeContext, urls: &[String]) -> NativeResult<()> {
     Ok(())
 }
 
-/// The clusters of a run: the target and those that scripts launch.
-pub(super) fn clusters_of_run(current: Option<Cluster>, settings: &SharedTargetSettings) -> Clusters {
-    let current = current.map(|cluster| cluster.restrict_hosts(settings.hosts.clone()));
-    Clusters::new(current, Arc::new(settings.clone()))
-}
-
 /// The clusters of a run whose target is the cluster of a topology file.
 pub(super) fn attached_clusters(
     topology: &Path,
@@ -253,41 +241,5 @@ pub(super) fn attached_clusters(
     #[expect(clippy::disallowed_methods, reason = "the host names the file")]
     let attachment = Attachment::from_topology(topology).ok();
     let attached = attachment.map(|attachment| attachment.attach(access, control.clone()));
-    clusters_of_run(
-        attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout)),
-        settings,
-    )
-}
-
-/// Registers a cluster as the target. It shares the `RunControl` of the run.
-pub(super) fn register(
-    context: NativeContextBuilder,
-    settings: SharedTargetSettings,
-    cluster: Cluster,
-) -> NativeContextBuilder {
-    let shared = settings.connection_settings();
-    let clusters = clusters_of_run(Some(cluster.clone()), &settings);
-    let first_connection = {
-        let cluster = cluster.clone();
-        move |_: &_| Ok(settings.with_database(first_server(&cluster).map_err(cluster_error)?))
-    };
-    let connector = Arc::new(move |_: &_| cluster.agency().map_err(cluster_error));
-    let arango = ArangoTarget::lazy(Arc::new(first_connection), shared);
-
-    context
-        .extension(Arc::new(AgencyTarget::lazy(connector)))
-        .extension(Arc::new(arango))
-        .extension(Arc::new(clusters))
-}
-
-/// The connection to the [frontend](Cluster::frontend).
-fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
-    cluster.backend().start_deferred_members(cluster.control())?;
-    let endpoint = Endpoint::parse(&cluster.frontend()?.url)?;
-    let ServerAccess { auth, tls } = cluster.backend().access()?;
-    Ok(ConnectionOptions {
-        auth,
-        tls,
-        ..ConnectionOptions::new(endpoint)
-    })
+    settings.clusters_of_run(attached.map(|cluster| cluster.with_operation_timeout(settings.operation_timeout)))
 }

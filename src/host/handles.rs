@@ -4,9 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
 
 use agencysh_client::AgencyClient;
-#[cfg(feature = "emulator")]
-use agencysh_cluster::Cluster;
-use agencysh_cluster::Crash;
+use agencysh_cluster::{Cluster, Crash};
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 
@@ -88,7 +86,6 @@ impl Host {
     ///
     /// # Errors
     /// The host has no target, or only the endpoints of the target are known.
-    #[cfg(feature = "emulator")]
     pub fn cluster(&self) -> Result<Cluster, HostError> {
         self.owner.check()?;
         let clusters = self.context.extension::<Clusters>();

@@ -365,7 +365,7 @@ impl Host {
         if !self.builder.uses_cli_option_names {
             hints::replace_option_names(&mut error);
         }
-        error.without_secrets().into()
+        error.with_source_from(&self.context).without_secrets().into()
     }
 
     pub(super) fn native_error(&self, error: NativeError) -> HostError {

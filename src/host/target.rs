@@ -6,13 +6,14 @@ use std::sync::Arc;
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AgencyClient, ClientAuth, ClientOptions};
+use agencysh_cluster::{Cluster, ClusterError, ServerAccess};
 #[cfg(feature = "emulator")]
-use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_cluster::{EmulatorSettings, LaunchOptions};
 use agencysh_control::{Environment, RunControl};
-use agencysh_natives::NativeContextBuilder;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::target::TargetSettings;
+use agencysh_natives::{NativeContextBuilder, cluster_error};
 
 use super::HostError;
 #[cfg(feature = "emulator")]
@@ -56,8 +57,7 @@ pub enum Target {
         /// Topology file of their cluster, so that scripts can control it.
         topology: Option<PathBuf>,
     },
-    /// A cluster shared with other hosts; it is stopped when the last host is dropped.
-    #[cfg(feature = "emulator")]
+    /// A cluster that the program has launched or [attached](Cluster::attach). Several hosts can share it.
     Shared(Cluster),
 }
 
@@ -73,7 +73,6 @@ impl Target {
         match self {
             #[cfg(feature = "emulator")]
             Self::Launched(options) => options.check().map_err(HostError::from),
-            #[cfg(feature = "emulator")]
             Self::Shared(cluster) => Ok(cluster.check_owner()?),
             Self::Running { agency, .. } if agency.endpoints.is_empty() => Err(HostError::NoEndpoints),
             _ => Ok(()),
@@ -95,7 +94,6 @@ impl Target {
                 };
                 Ok(seeded.environment()?)
             }
-            #[cfg(feature = "emulator")]
             Self::Shared(cluster) => Ok(cluster.control().environment().clone()),
             _ => Ok(Environment::default()),
         }
@@ -132,9 +130,7 @@ impl Target {
                 let clusters = clusters::attached_clusters(topology, agency, &settings, &context.control);
                 context.extension(Arc::new(clusters))
             }
-            Self::None | Self::Running { .. } => {
-                context.extension(Arc::new(clusters::clusters_of_run(None, &settings)))
-            }
+            Self::None | Self::Running { .. } => context.extension(Arc::new(settings.clusters_of_run(None))),
             _ => context,
         };
 
@@ -154,13 +150,12 @@ impl Target {
                 };
                 #[expect(clippy::disallowed_methods, reason = "the options are those of the host")]
                 let cluster = settings.create_cluster(*options, emulator, &context.control)?;
-                clusters::register(context, settings, cluster)
+                register_cluster(context, settings, cluster)
             }
-            #[cfg(feature = "emulator")]
             Self::Shared(cluster) => {
                 let cluster = cluster.with_control(context.control.clone());
                 cluster.backend().add_host_log(settings.log_queue.clone());
-                clusters::register(context, settings, cluster)
+                register_cluster(context, settings, cluster)
             }
         })
     }
@@ -221,4 +216,37 @@ fn register_running(
     context
         .extension(Arc::new(AgencyTarget::lazy(Arc::new(connector))))
         .extension(Arc::new(arango))
+}
+
+/// Registers a cluster as the target. It shares the `RunControl` of the run.
+fn register_cluster(
+    context: NativeContextBuilder,
+    settings: SharedTargetSettings,
+    cluster: Cluster,
+) -> NativeContextBuilder {
+    let shared = settings.connection_settings();
+    let clusters = settings.clusters_of_run(Some(cluster.clone()));
+    let first_connection = {
+        let cluster = cluster.clone();
+        move |_: &_| Ok(settings.with_database(first_server(&cluster).map_err(cluster_error)?))
+    };
+    let connector = Arc::new(move |_: &_| cluster.agency().map_err(cluster_error));
+    let arango = ArangoTarget::lazy(Arc::new(first_connection), shared);
+
+    context
+        .extension(Arc::new(AgencyTarget::lazy(connector)))
+        .extension(Arc::new(arango))
+        .extension(Arc::new(clusters))
+}
+
+/// The connection to the [frontend](Cluster::frontend).
+fn first_server(cluster: &Cluster) -> Result<ConnectionOptions, ClusterError> {
+    cluster.backend().start_deferred_members(cluster.control())?;
+    let endpoint = Endpoint::parse(&cluster.frontend()?.url)?;
+    let ServerAccess { auth, tls } = cluster.backend().access()?;
+    Ok(ConnectionOptions {
+        auth,
+        tls,
+        ..ConnectionOptions::new(endpoint)
+    })
 }

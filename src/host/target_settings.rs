@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use agencysh_client::connection::{ConnectionOptions, SharedConnectionSettings};
 use agencysh_client::http::{AllowedHosts, TlsOptions};
+use agencysh_cluster::Cluster;
 use agencysh_logging::queue::LogQueue;
+use agencysh_natives::cluster::Clusters;
 
 /// Settings of the host that apply to every target.
 #[derive(Clone, Default)]
@@ -41,6 +43,15 @@ impl SharedTargetSettings {
             force_json: self.force_json,
             ..defaults
         }
+    }
+
+    /// The clusters of a run: the target and those that scripts launch.
+    pub(super) fn clusters_of_run(&self, current: Option<Cluster>) -> Clusters {
+        let current = current.map(|cluster| cluster.restrict_hosts(self.hosts.clone()));
+        #[cfg(feature = "emulator")]
+        return Clusters::new(current, Some(Arc::new(self.clone())));
+        #[cfg(not(feature = "emulator"))]
+        return Clusters::new(current, None);
     }
 
     pub(super) fn with_database(&self, connection: ConnectionOptions) -> ConnectionOptions {

@@ -48,7 +48,7 @@ fn elect_new_leader() { elect_new_leader(#{}) }
 fn elect_new_leader(options) {
     let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
     let find_leader = || {
-        if operation::controlled_cluster_in(options).servers("agent").len() < 3 {
+        if operation::controlled_cluster_in(options, ["suspend", "resume"]).servers("agent").len() < 3 {
             throw errors::of_kind("cluster.not_enough_servers", "an election needs at least three agents");
         }
         wait_until_ready(options)

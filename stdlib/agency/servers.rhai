@@ -73,7 +73,11 @@ fn rolling_restart(options) {
     let limit = #{ timeout: options.timeout };
 
     let check = || {
-        let cluster = operation::controlled_cluster_in(options);
+        let cluster = operation::controlled_cluster_in(options, ["restart"]);
+        if options.upgrade && cluster.capabilities().real_servers && cluster.snapshot().options.arangod == () {
+            throw errors::of_kind("cluster.not_ours", "only the harness that started these servers can upgrade them");
+        }
+
         let servers = options.roles.map(|role| cluster.servers(role)).flat();
         cluster.wait_until_healthy(limit);
         servers
@@ -106,8 +110,15 @@ fn revive_all() { revive_all(#{}) }
 fn revive_all(options) {
     let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
 
+    let check = || {
+        let states = operation::cluster_in(options).servers().map(|server| server.state());
+        let down = states.filter(|state| state != "running");
+        let actions = down.map(|state| if state == "suspended" { "resume" } else { "restart" });
+        operation::controlled_cluster_in(options, actions)
+    };
+
     // Role by role, because no agent is healthy without a quorum, and no other server starts without the agency.
-    operation::procedure("the revival", options, || operation::cluster_in(options), |cluster| {
+    operation::procedure("the revival", options, check, |cluster| {
         global::ROLES_IN_START_ORDER.map(|role| revive(cluster.servers(role), options.timeout)).flat()
     })
 }

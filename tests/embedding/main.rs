@@ -14,6 +14,7 @@ mod harness;
 mod host;
 #[cfg(target_os = "linux")]
 mod leaks;
+mod lent;
 mod natives;
 mod panics;
 mod process_state;

@@ -31,7 +31,7 @@ fn test_an_election_is_repeated_if_the_old_leader_comes_back() {
 
     // The first time that this cluster is asked for its servers under a new leader, it reinstates the old one.
     let cluster = #{
-        capabilities: || #{ control: true },
+        capabilities: || #{ actions: ["suspend", "resume"] },
         servers: |role| {
             if !has_come_back && old_leader.state() == "running" && agents::wait_until_ready() != old_leader {
                 make_leader(old_leader);

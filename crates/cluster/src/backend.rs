@@ -57,7 +57,7 @@ pub struct Capabilities {
     pub signals: bool,
     /// Collections store documents.
     pub collections: bool,
-    /// Servers can be suspended, stopped and started.
+    /// At least one [`Action`] is possible.
     pub control: bool,
     /// The network can have [faults](Fault), and servers can be [powered off](Action::PowerOff).
     pub faults: bool,
@@ -150,6 +150,16 @@ pub trait Backend: Send + Sync {
     /// The URLs of all agents, whatever their states.
     fn agent_urls(&self, control: &RunControl) -> Result<Vec<String>> {
         Ok(agent_urls(&self.servers(control)?))
+    }
+
+    /// Returns whether the embedding harness performs the actions.
+    fn is_lent(&self) -> bool {
+        false
+    }
+
+    /// Fails if an action is known to be impossible on all servers. Changes nothing.
+    fn check_action(&self, _action: &Action) -> Result<()> {
+        Ok(())
     }
 
     /// Changes the state of a server. The caller has checked that the action is possible.

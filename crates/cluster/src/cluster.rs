@@ -50,7 +50,7 @@ fn short_name<'a>(names: &'a Value, server: &Server) -> Option<&'a str> {
 }
 
 /// A cluster that is simulated, runs in this process or in child processes, or was started elsewhere. Clones refer to
-/// the same cluster, whose servers stop when the last clone is dropped.
+/// the same cluster, and servers that it has started stop when the last clone is dropped.
 ///
 /// A server is given by any of its names, see [`Cluster::find`]. [`Cluster::control`] limits all waits. A cluster
 /// belongs to the process that created it: in a forked child every method that returns a `Result` fails with
@@ -381,12 +381,12 @@ impl Cluster {
     ///
     /// # Errors
     /// There is no such server, it is in the wrong state, the backend cannot do this, or it does not start again.
-    #[doc(hidden)]
     pub fn act(&self, server: &str, action: &Action) -> Result<()> {
         let server = self.find(server)?;
         if *action == Action::PowerOff && !self.backend.capabilities().faults {
             return Err(no_faults());
         }
+        self.backend.check_action(action)?;
 
         // A backend that cannot control servers does not know their state. Its `act` returns an error that says why.
         if self.backend.capabilities().control {

@@ -37,13 +37,20 @@ pub enum ClusterError {
     /// Only the process that has started the servers can do this.
     #[error("{0}")]
     NotOurs(String),
+    /// The harness has failed to perform an action that it lends.
+    #[error("the harness failed to {action} {server}")]
+    Harness {
+        server: String,
+        action: &'static str,
+        source: Box<dyn std::error::Error + Send + Sync>,
+    },
     /// An argument is out of range.
     #[error("{0}")]
     InvalidArgument(String),
     /// The description of running servers is invalid.
     #[error("invalid description of a cluster")]
     Description(#[source] serde_json::Error),
-    /// Servers inside this process did not become ready in time.
+    /// Servers did not become ready in time.
     #[error("the cluster is not ready within {seconds} s: {problem}")]
     NotReady { seconds: u64, problem: String },
     /// A server ignores the signal that should end it.
@@ -111,6 +118,7 @@ impl ClusterError {
             Self::WrongState { .. } | Self::ShutDown => "cluster.wrong_state",
             Self::Unsupported(_) => "cluster.unsupported",
             Self::NotOurs(_) => "cluster.not_ours",
+            Self::Harness { .. } => "cluster.harness_failed",
             Self::InvalidArgument(_) => "argument.invalid",
             Self::Description(_) => "usage.options",
             Self::NotReady { .. } => "cluster.not_ready",

@@ -6,11 +6,10 @@
 //! | `simulated` | the emulator, on one thread | virtual, in memory, seeded | `in_process` |
 //! | `embedded` | the emulator, in this process | real, loopback | `in_process` |
 //! | `processes` | the emulator, or arangod | real | `processes/` |
-//! | `attached` | whatever another process has started | real | `attached`, `discovered`, `snapshot` |
+//! | `attached` | whatever someone else has started | real | `attached/`, `discovered`, `snapshot` |
 //!
 //! `error` and `options` also cover the backend `processes`, and so depend on that module.
 
-#[cfg(feature = "emulator")]
 mod attached;
 mod backend;
 mod cluster;
@@ -27,7 +26,6 @@ mod layout;
 mod options;
 #[cfg(feature = "emulator")]
 pub mod processes;
-#[cfg(feature = "emulator")]
 mod readiness;
 mod server;
 #[cfg(feature = "emulator")]
@@ -35,8 +33,7 @@ mod snapshot;
 mod tool;
 mod topology;
 
-#[cfg(feature = "emulator")]
-pub use attached::Attachment;
+pub use attached::{Attachment, ServerControl};
 pub use backend::{Backend, BackendKind, Capabilities, ServerAccess, program_from_environment};
 pub use cluster::Cluster;
 pub use crash_analysis::{Incident, IncidentKind, IncidentMonitor};

@@ -1,7 +1,7 @@
 //! The condition that a cluster must meet before any backend hands it to the caller.
 
 use agencysh_client::AgencyClient;
-use agencysh_model::{MAINTENANCE, STATUS_SERVING, paths};
+use agencysh_model::{MAINTENANCE, Role as MemberRole, STATUS_SERVING, paths};
 use serde_json::Value;
 
 use crate::Role;
@@ -9,7 +9,11 @@ use crate::Role;
 /// Returns why a DB-server or coordinator is not ready, or `None`. It must be registered, and also GOOD if the cluster
 /// is `supervised`.
 pub(crate) fn member_problem(agency: &AgencyClient, role: Role, id: &str, supervised: bool) -> Option<String> {
-    let list = role.member_role()?.agency_list_key();
+    let list = match role {
+        Role::DbServer => MemberRole::DbServer.key(),
+        Role::Coordinator => MemberRole::Coordinator.key(),
+        Role::Agent | Role::Single => return None,
+    };
     let current = paths::current_server(list, id);
     let registered = paths::registered_server(id);
     let health = paths::health(id);

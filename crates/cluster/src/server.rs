@@ -119,7 +119,7 @@ pub struct Server {
     pub role: Role,
     /// Server id, such as `PRMR-…`, once it is known.
     pub id: Option<String>,
-    /// Process id; from 2147483648 on for servers inside this process.
+    /// Process id; from 2147483648 on for servers inside this process, and for those of a harness.
     pub pid: Option<i64>,
     /// Base URL.
     pub url: String,
@@ -210,6 +210,27 @@ pub enum Action {
 impl Action {
     /// Kill with SIGKILL.
     pub const KILL: Self = Self::Kill(9);
+
+    /// The actions that a harness can lend.
+    pub const BASIC: [Self; 5] = [
+        Self::KILL,
+        Self::Stop,
+        Self::Restart(Vec::new()),
+        Self::Suspend,
+        Self::Resume,
+    ];
+
+    /// The name of its method in scripts, such as `kill`.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Suspend => "suspend",
+            Self::Resume => "resume",
+            Self::Kill(_) => "kill",
+            Self::PowerOff => "power_off",
+            Self::Stop => "stop",
+            Self::Restart(_) => "restart",
+        }
+    }
 
     /// Fails unless this is possible for the server `name` in `state`.
     pub(crate) fn check(&self, name: &str, state: State) -> Result<()> {

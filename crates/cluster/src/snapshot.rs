@@ -245,6 +245,10 @@ impl SnapshotCluster {
     }
 }
 
+fn no_restart() -> ClusterError {
+    not_ours("only the process that started a server can restart it")
+}
+
 fn not_ours(message: &str) -> ClusterError {
     ClusterError::NotOurs(message.to_owned())
 }
@@ -307,6 +311,13 @@ impl Backend for SnapshotCluster {
             .collect())
     }
 
+    fn check_action(&self, action: &Action) -> Result<()> {
+        match action {
+            Action::Restart(_) => Err(no_restart()),
+            _ => Ok(()),
+        }
+    }
+
     fn act(&self, instance: &str, action: &Action, control: &RunControl) -> Result<()> {
         let pid = self.process(instance)?;
         let (signal, ends_process) = match action {
@@ -315,9 +326,7 @@ impl Backend for SnapshotCluster {
             Action::Stop => (Signal::SIGTERM, true),
             Action::Kill(number) => (parse_signal(*number)?, true),
             Action::PowerOff => return Err(no_faults()),
-            Action::Restart(_) => {
-                return Err(not_ours("only the process that started a server can restart it"));
-            }
+            Action::Restart(_) => return Err(no_restart()),
         };
 
         let process = ForeignProcess::find(pid);

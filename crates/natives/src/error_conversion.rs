@@ -22,6 +22,7 @@ pub fn cluster_error(error: ClusterError) -> NativeError {
             ..
         } => Permission::Network.denied(Some(&endpoint)),
         ClusterError::Request { server, .. } => converted.with_context("server", server),
+        ClusterError::Harness { server, source, .. } => converted.with_context("server", server).with_source(source),
         _ => converted,
     }
 }

@@ -8,6 +8,7 @@ use agencysh_control::{RunControl, Stop};
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
 use super::NativeContext;
+use super::foreign_error::{ForeignError, ForeignErrors, NUMBER_KEY};
 use super::prelude::{Call, map_of};
 use super::script::TimeoutTrace;
 
@@ -61,6 +62,7 @@ struct ErrorFields {
     message: String,
     context: Map,
     stop: Option<Stop>,
+    foreign: Option<ForeignError>,
     /// An error raised by a script callback of a built-in function. It is passed on unchanged.
     script_error: Option<Box<EvalAltResult>>,
 }
@@ -117,6 +119,18 @@ impl NativeError {
     pub fn with_context(mut self, key: &str, value: impl Into<Dynamic>) -> Self {
         self.0.context.insert(key.into(), value.into());
         self
+    }
+
+    /// Attaches the error of the embedding program that has caused this one, so that the program gets it back.
+    pub fn with_source(mut self, source: Box<dyn std::error::Error + Send + Sync>) -> Self {
+        let causes = std::iter::once(source.to_string()).chain(crate::causes(&*source));
+        let causes: rhai::Array = causes.map(Dynamic::from).collect();
+        self.0.foreign = Some(ForeignError(source.into()));
+        self.with_context("causes", causes)
+    }
+
+    pub(crate) fn foreign(&self) -> Option<ForeignError> {
+        self.0.foreign.clone()
     }
 
     /// Replaces the message.
@@ -253,6 +267,9 @@ pub struct MessageAdapter(pub Option<fn(&str, &mut String)>);
 #[cold]
 fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAltResult> {
     if let Ok(run) = NativeContext::of(call) {
+        if let Some(foreign) = error.foreign() {
+            error = error.with_context(NUMBER_KEY, run.extension::<ForeignErrors>().keep(foreign));
+        }
         error = attribute_to_deadline(error, &run.control);
     }
 

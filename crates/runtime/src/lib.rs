@@ -53,6 +53,7 @@ pub mod difference;
 pub mod dispatch;
 mod engine_error;
 pub mod error;
+mod foreign_error;
 pub mod handle;
 mod json_parser;
 pub mod json_path;

@@ -228,16 +228,18 @@ fn restart(cluster: &Cluster, options: &FileOptions, is_crash: bool) -> Result<(
     members.sort_by_key(|server| server.role == Role::Coordinator);
 
     let end = if is_crash { Action::KILL } else { Action::Stop };
-    for server in members.iter().rev().filter(|server| server.state.is_alive()) {
-        cluster.act(&server.name, &end)?;
-    }
-
     let arguments = options.arguments.iter();
     let start = Action::Restart(
         arguments
             .flat_map(|(name, value)| [format!("--{name}"), value.clone()])
             .collect(),
     );
+    cluster.backend().check_action(&start)?;
+
+    for server in members.iter().rev().filter(|server| server.state.is_alive()) {
+        cluster.act(&server.name, &end)?;
+    }
+
     let includes_agents = members.is_empty() || options.needs_processes();
     let agents = agents.iter().filter(|agent| includes_agents || !agent.state.is_alive());
     agents

@@ -46,17 +46,7 @@ impl TestServices for HostTestServices {
     }
 
     fn run_file(&self, run: &NativeContext, file: &Path, cluster: Cluster, filters: &[String]) -> NativeResult<Value> {
-        #[cfg(feature = "emulator")]
-        let target = Some(Target::Shared(cluster));
-        #[cfg(not(feature = "emulator"))]
-        let target = {
-            drop(cluster);
-            None
-        };
-        let target = target.map(TestTarget::Existing).ok_or_else(|| {
-            NativeError::internal("cluster.unsupported", "sharing a cluster needs the feature `emulator`")
-        })?;
-
+        let target = TestTarget::Existing(Target::Shared(cluster));
         let defaults = TestSettings::default();
         let settings = TestSettings {
             timeout: run.control.remaining().unwrap_or(defaults.timeout),

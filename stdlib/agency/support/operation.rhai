@@ -32,12 +32,14 @@ fn procedure(label, options, check, steps) { run(label, options, check, steps, "
 /// Returns the cluster that options name, or else the current one. Finding that one may take a request.
 fn cluster_in(options) { options.cluster ?? cluster::current() }
 
-/// Like `cluster_in`, but throws unless this run can suspend and restart its servers.
-fn controlled_cluster_in(options) {
+/// Like `cluster_in`, but throws unless this run can perform `actions`, such as "restart", on its servers.
+fn controlled_cluster_in(options, actions) {
     let cluster = cluster_in(options);
-    if !cluster.capabilities().control {
-        let needs = "their topology file, and the permission to start programs";
-        throw errors::of_kind("cluster.not_ours", `this run cannot control these servers: it needs ${needs}`);
+    let possible = cluster.capabilities().actions;
+    let missing = actions.find(|action| action !in possible);
+    if missing != () {
+        let needs = `their topology file and the permission to start programs, or a harness that lends '${missing}'`;
+        throw errors::of_kind("cluster.not_ours", `this run cannot ${missing} these servers: it needs ${needs}`);
     }
     cluster
 }

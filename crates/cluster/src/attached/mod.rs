@@ -1,8 +1,13 @@
-//! The backend `attached`: the cluster of a `cluster up`, which can be controlled, or servers of which only the
-//! endpoints are known.
+//! The backend `attached`: servers with known endpoints. They can be controlled only through their [`Owner`], which is
+//! a `cluster up` or the harness that embeds this library.
 
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+#[cfg(feature = "emulator")]
+mod cluster_up;
+mod harness;
+mod probe;
+
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, TlsOptions};
@@ -13,14 +18,37 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::backend::{agent_urls, unsupported_below};
-use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
-use crate::{
-    Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess, Topology,
-};
+use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result, Role, Server, ServerAccess};
+
+pub use harness::ServerControl;
+
+/// Whoever has started the servers, and acts on them for us. The methods are those of [`Backend`].
+trait Owner: Send + Sync {
+    /// Completes what is `known` from the roles of the servers.
+    fn capabilities(&self, known: Capabilities) -> Capabilities;
+
+    fn is_harness(&self) -> bool {
+        false
+    }
+
+    fn servers(&self, control: &RunControl) -> Result<Vec<Server>>;
+
+    fn check_action(&self, action: &Action) -> Result<()>;
+
+    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()>;
+
+    fn crashes(&self, _control: &RunControl) -> Result<Vec<Crash>> {
+        Ok(Vec::new())
+    }
+
+    fn check_shutdown_allowed(&self) -> Result<()>;
+
+    fn shutdown(&self, control: &RunControl) -> Result<()>;
+}
 
 /// Running servers and how to reach them. The files named here have not been read yet, so a caller can check them
 /// first.
-#[derive(Debug, Clone)]
+#[derive(derive_more::Debug, Clone)]
 pub struct Attachment {
     /// The servers.
     pub servers: Vec<Server>,
@@ -28,8 +56,8 @@ pub struct Attachment {
     pub jwt_secret_file: Option<PathBuf>,
     /// Verification of their certificates.
     pub tls: TlsOptions,
-    /// Topology file of a `cluster up` that accepts control requests.
-    topology: Option<PathBuf>,
+    #[debug(skip)]
+    owner: Option<Arc<dyn Owner>>,
 }
 
 /// Argument of `cluster::adopt`.
@@ -84,26 +112,6 @@ impl ServerDescription {
 }
 
 impl Attachment {
-    /// Reads a topology file.
-    ///
-    /// # Errors
-    /// It is missing or invalid.
-    pub fn from_topology(path: &Path) -> Result<Self> {
-        let topology = Topology::read(path)?;
-        Ok(Self {
-            servers: topology
-                .servers()
-                .map(|server| ServerStatus::running(server.clone()).into())
-                .collect(),
-            topology: topology.control.map(|_| path.to_owned()),
-            jwt_secret_file: topology.jwt_secret_file,
-            tls: TlsOptions {
-                ca_file: topology.ca_file,
-                ..TlsOptions::default()
-            },
-        })
-    }
-
     /// Reads an object with `agents`, and optionally `dbservers`, `coordinators`, `jwt_secret_file`, `ca_file`,
     /// `client_cert`, `client_key` and `insecure`.
     ///
@@ -126,10 +134,20 @@ impl Attachment {
             ));
         }
 
-        let mut servers = Vec::new();
+        let mut servers: Vec<Server> = Vec::new();
         for (role, described) in Role::ALL.into_iter().zip([agents, dbservers, coordinators]) {
             for (server, number) in described.into_iter().zip(1..) {
-                servers.push(server.into_server(role, number)?);
+                let server = server.into_server(role, number)?;
+                if servers
+                    .iter()
+                    .any(|other| other.name.eq_ignore_ascii_case(&server.name))
+                {
+                    return Err(ClusterError::InvalidArgument(format!(
+                        "two servers are named '{}'",
+                        server.name
+                    )));
+                }
+                servers.push(server);
             }
         }
         Ok(Self {
@@ -142,7 +160,7 @@ impl Attachment {
                 client_key,
                 verify_depth: None,
             },
-            topology: None,
+            owner: None,
         })
     }
 
@@ -162,10 +180,9 @@ impl Attachment {
     pub fn attach(self, access: ServerAccess, control: RunControl) -> Cluster {
         let attached = Attached {
             servers: self.servers,
-            topology: self.topology,
+            owner: self.owner,
             jwt_secret_file: self.jwt_secret_file,
             access,
-            final_statuses: OnceLock::new(),
         };
         Cluster::new(Arc::new(attached), control)
     }
@@ -173,42 +190,32 @@ impl Attachment {
 
 struct Attached {
     servers: Vec<Server>,
-    topology: Option<PathBuf>,
+    owner: Option<Arc<dyn Owner>>,
     jwt_secret_file: Option<PathBuf>,
     access: ServerAccess,
-    /// The response to the shutdown, after which there is no `cluster up` to ask.
-    final_statuses: OnceLock<Vec<ServerStatus>>,
 }
 
 impl Attached {
-    fn control_file(&self) -> Result<&Path> {
-        self.topology.as_deref().ok_or_else(|| {
+    fn owner(&self) -> Result<&dyn Owner> {
+        self.owner.as_deref().ok_or_else(|| {
             ClusterError::NotOurs("these servers cannot be controlled: only their endpoints are known".to_owned())
         })
-    }
-
-    fn send(&self, request: &ControlRequest, control: &RunControl) -> Result<Vec<ServerStatus>> {
-        send_request(self.control_file()?, request, control)
-    }
-
-    fn statuses(&self, control: &RunControl) -> Result<Vec<ServerStatus>> {
-        match self.final_statuses.get() {
-            Some(statuses) => Ok(statuses.clone()),
-            None => self.send(&ControlRequest::Status, control),
-        }
     }
 }
 
 impl Backend for Attached {
     fn capabilities(&self) -> Capabilities {
-        let can_control = self.topology.is_some();
-        Capabilities {
-            coordinator_api: self.servers.iter().any(|server| server.role == Role::Coordinator),
-            supervision: self.servers.iter().any(|server| server.role.member_role().is_some()),
-            signals: can_control,
-            control: can_control,
+        let has_role = |role| self.servers.iter().any(|server| server.role == role);
+        let known = Capabilities {
+            coordinator_api: has_role(Role::Coordinator),
+            supervision: has_role(Role::Coordinator) || has_role(Role::DbServer),
             ..Capabilities::default()
-        }
+        };
+        self.owner.as_ref().map_or(known, |owner| owner.capabilities(known))
+    }
+
+    fn is_lent(&self) -> bool {
+        self.owner.as_ref().is_some_and(|owner| owner.is_harness())
     }
 
     fn unsupported(&self) -> Vec<UnsupportedRecord> {
@@ -237,10 +244,10 @@ impl Backend for Attached {
     }
 
     fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
-        if self.topology.is_none() {
-            return Ok(self.servers.clone());
+        match &self.owner {
+            Some(owner) => owner.servers(control),
+            None => Ok(self.servers.clone()),
         }
-        Ok(self.statuses(control)?.into_iter().map(Server::from).collect())
     }
 
     /// The agents may have outlived their `cluster up`.
@@ -248,76 +255,26 @@ impl Backend for Attached {
         Ok(agent_urls(&self.servers))
     }
 
+    fn check_action(&self, action: &Action) -> Result<()> {
+        self.owner()?.check_action(action)
+    }
+
     fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
-        let server = server.to_owned();
-        let request = match action.clone() {
-            // `cluster up` would wait forever for a server that survives its signal
-            Action::Kill(_) if *action != Action::KILL => {
-                return Err(ClusterError::Unsupported("`cluster up` supports only signal 9"));
-            }
-            Action::Restart(arguments) => ControlRequest::Restart { server, arguments },
-            action => ControlRequest::Act { server, action },
-        };
-        self.send(&request, control).map(drop)
+        self.owner()?.act(server, action, control)
     }
 
     fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
         // nothing monitors servers of which only the endpoints are known
-        if self.topology.is_none() {
-            return Ok(Vec::new());
-        }
-
-        let crashes = self.statuses(control)?.into_iter().filter_map(|status| {
-            let log = log_tail(&status.server.log);
-            status.into_crash(log)
-        });
-        Ok(crashes.collect())
+        self.owner
+            .as_ref()
+            .map_or(Ok(Vec::new()), |owner| owner.crashes(control))
     }
 
     fn check_shutdown_allowed(&self) -> Result<()> {
-        self.control_file().map(drop)
+        self.owner()?.check_shutdown_allowed()
     }
 
-    /// `cluster up` applies its own timeout to the servers.
     fn shutdown(&self, _timeout: Duration, control: &RunControl) -> Result<()> {
-        let statuses = self.send(&ControlRequest::Down, control)?;
-        self.final_statuses.get_or_init(|| statuses);
-        Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::os::unix::net::UnixListener;
-
-    use super::*;
-
-    /// A cluster whose `cluster up` has the socket `control` in `folder`.
-    fn attach(folder: &Path, control: RunControl) -> Cluster {
-        let path = folder.join("topology.json");
-        let topology = serde_json::json!({
-            "agents": [], "dbservers": [], "coordinators": [], "control": folder.join("control"),
-        });
-        std::fs::write(&path, topology.to_string()).unwrap();
-        Attachment::from_topology(&path)
-            .unwrap()
-            .attach(ServerAccess::default(), control)
-    }
-
-    #[test]
-    fn crashes_are_unknown_without_cluster_up() {
-        let folder = tempfile::tempdir().unwrap();
-        let cluster = attach(folder.path(), RunControl::default());
-
-        assert_eq!(cluster.crashes().unwrap_err().kind(), "cluster.nobody_there");
-    }
-
-    #[test]
-    fn the_deadline_ends_a_request_to_a_stuck_cluster_up() {
-        let folder = tempfile::tempdir().unwrap();
-        let _never_accepts = UnixListener::bind(folder.path().join("control")).unwrap();
-        let cluster = attach(folder.path(), RunControl::after(Some(Duration::from_millis(10))));
-
-        assert_eq!(cluster.servers().unwrap_err().kind(), "deadline.reached");
+        self.owner()?.shutdown(control)
     }
 }

@@ -301,7 +301,7 @@ fn is_other_process(threads: &[Thread], pid: i64) -> bool {
 fn processes(cluster: &Cluster) -> Vec<Server> {
     let backend = cluster.backend();
     let has_run = backend.is_started() || backend.is_shut_down();
-    if !has_run || backend.kind().is_in_process() || !backend.capabilities().control {
+    if !has_run || backend.kind().is_in_process() || !backend.capabilities().signals {
         return Vec::new();
     }
     with_own_control(cluster).servers().unwrap_or_default()

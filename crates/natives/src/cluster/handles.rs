@@ -115,12 +115,12 @@ pub struct Clusters {
 }
 
 impl Clusters {
-    /// The clusters of a run whose scripts can launch more.
-    pub fn new(current: Option<Cluster>, launcher: Arc<dyn ClusterLauncher>) -> Self {
+    /// The clusters of a run. Its scripts can launch more if there is a `launcher`.
+    pub fn new(current: Option<Cluster>, launcher: Option<Arc<dyn ClusterLauncher>>) -> Self {
         Self {
             current,
             has_left_current: AtomicBool::new(false),
-            launcher: Some(launcher),
+            launcher,
             launched: Mutex::default(),
             adopted: Mutex::default(),
             inherited: Mutex::default(),

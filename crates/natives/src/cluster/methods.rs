@@ -15,7 +15,7 @@ use serde_json::{Map as JsonMap, Value, json};
 use super::shard::{read_tree, shard_handle, unknown_shard};
 use super::wait::wait_for;
 use super::{
-    Cluster, Fault, Role, ServerHandle, Shard, State, crashes_json, exit_json, identifier, paths_json, snapshot,
+    Action, Cluster, Fault, Role, ServerHandle, Shard, State, crashes_json, exit_json, identifier, paths_json, snapshot,
 };
 use crate::agency::{apply_run_permissions, within_timeout};
 use crate::{cluster_error, dump};
@@ -50,6 +50,10 @@ const AGENT_SETTINGS: [(&str, &str, &str); 5] = [
 pub(super) fn require_control(run: &Run, cluster: &Cluster) -> Result<()> {
     if cluster.backend().kind().is_in_process() {
         return Ok(());
+    }
+    // A harness permits an action by lending it, except to runs that may only read.
+    if cluster.backend().is_lent() {
+        return run.require(Permission::AgencyWrites);
     }
     run.require(Permission::Processes)
 }
@@ -422,8 +426,9 @@ pub mod natives {
     /// `cluster.capabilities() -> map`
     ///
     /// The keys are `real_servers`, `collections` (they store documents), `coordinator_api`, `supervision`, `signals`
-    /// (servers are processes), `control` (this run can suspend, stop and start servers) and `faults`
-    /// (`partition`, `cut`, `delay`, `lose_responses`, `power_off`); each value is a boolean.
+    /// (servers are processes), `control` (`actions` is not empty) and `faults` (`partition`, `cut`, `delay`,
+    /// `lose_responses`, `power_off`); each value is a boolean. `actions` lists what this run can do to servers, out of
+    /// "kill", "stop", "restart", "suspend" and "resume".
     ///
     /// ```rhai
     /// let can = cluster::current().capabilities();
@@ -432,7 +437,13 @@ pub mod natives {
     fn capabilities(run: &Run, cluster: &mut Cluster) -> Result<Dynamic> {
         let mut capabilities = cluster.backend().capabilities();
         capabilities.control &= require_control(run, cluster).is_ok();
-        Ok(rhai::serde::to_dynamic(capabilities)?)
+
+        let actions = Action::BASIC
+            .into_iter()
+            .filter(|action| capabilities.control && cluster.backend().check_action(action).is_ok());
+        let mut map = json!(capabilities);
+        map["actions"] = actions.map(|action| action.name()).collect();
+        Ok(from_json(map))
     }
 
     /// Starts another DB-server, and returns it once it is GOOD.

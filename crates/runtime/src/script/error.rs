@@ -7,7 +7,8 @@ use agencysh_logging::secrets::{MASK, has_secret_value, mask};
 use serde_json::{Map, Value, json};
 
 use super::stdlib::SOURCE_PREFIX;
-use crate::{ErrorName, NativeError};
+use crate::foreign_error::{ForeignError, ForeignErrors, NUMBER_KEY};
+use crate::{ErrorName, NativeContext, NativeError};
 
 /// The error kind for an expired script deadline. The script can catch this error.
 const SCRIPT_DEADLINE: &str = "deadline.script";
@@ -67,7 +68,7 @@ pub struct Frame {
 /// An error that a script did not catch.
 ///
 /// Its [`source`](std::error::Error::source) is the underlying error, such as the system's for `fs.failed`.
-#[derive(Debug, Clone, PartialEq, Default, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Default)]
 #[non_exhaustive]
 pub struct ScriptError {
     /// Stable dotted kind, such as `agency.no_leader` or `script.unknown_variable`.
@@ -78,7 +79,6 @@ pub struct ScriptError {
     #[doc(hidden)]
     pub name: ErrorName,
     /// Underlying error, if known.
-    #[source]
     #[doc(hidden)]
     pub cause: Option<Box<Cause>>,
     /// ArangoDB error number.
@@ -95,6 +95,17 @@ pub struct ScriptError {
     pub hint: Option<String>,
     /// Set when a deadline or an interrupt ended the run.
     pub stop: Option<Stop>,
+    /// The original of `cause`, if that is an error of the embedding program.
+    pub(crate) foreign: Option<ForeignError>,
+}
+
+impl std::error::Error for ScriptError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match &self.foreign {
+            Some(foreign) => Some(&*foreign.0),
+            None => Some(self.cause.as_deref()?),
+        }
+    }
 }
 
 impl fmt::Display for ScriptError {
@@ -119,6 +130,18 @@ impl ScriptError {
 
         let calls = self.trace.iter_mut().flat_map(|frame| &mut frame.location);
         calls.chain(&mut self.location).for_each(Location::mask_secrets);
+        self
+    }
+
+    /// Restores the [source](NativeError::with_source) that the error had before it passed through a script of `run`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_source_from(mut self, run: &NativeContext) -> Self {
+        let number = self.context.get(NUMBER_KEY).and_then(Value::as_i64);
+        if let Some(foreign) = number.and_then(|number| run.extension::<ForeignErrors>().get(number)) {
+            self.context.remove(NUMBER_KEY);
+            self.foreign = Some(foreign);
+        }
         self
     }
 
@@ -229,6 +252,7 @@ impl From<NativeError> for ScriptError {
             code: error.code(),
             context,
             stop: error.stop().cloned(),
+            foreign: error.foreign(),
             ..Self::default()
         }
     }

@@ -1,0 +1,144 @@
+//! Servers that a `cluster up` owns, and controls on request.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use agencysh_client::http::TlsOptions;
+use agencysh_control::RunControl;
+
+use super::{Attachment, Owner};
+use crate::processes::{ControlRequest, ServerStatus, log_tail, send_request};
+use crate::{Action, Capabilities, ClusterError, Crash, Result, Server, Topology};
+
+impl Attachment {
+    /// Reads a topology file.
+    ///
+    /// # Errors
+    /// It is missing or invalid.
+    pub fn from_topology(path: &Path) -> Result<Self> {
+        let topology = Topology::read(path)?;
+        let owner = ClusterUp {
+            topology: path.to_owned(),
+            final_statuses: OnceLock::new(),
+        };
+        Ok(Self {
+            servers: topology
+                .servers()
+                .map(|server| ServerStatus::running(server.clone()).into())
+                .collect(),
+            owner: topology.control.map(|_| Arc::new(owner) as _),
+            jwt_secret_file: topology.jwt_secret_file,
+            tls: TlsOptions {
+                ca_file: topology.ca_file,
+                ..TlsOptions::default()
+            },
+        })
+    }
+}
+
+struct ClusterUp {
+    topology: PathBuf,
+    /// The response to the shutdown, after which there is no `cluster up` to ask.
+    final_statuses: OnceLock<Vec<ServerStatus>>,
+}
+
+impl ClusterUp {
+    fn send(&self, request: &ControlRequest, control: &RunControl) -> Result<Vec<ServerStatus>> {
+        send_request(&self.topology, request, control)
+    }
+
+    fn statuses(&self, control: &RunControl) -> Result<Vec<ServerStatus>> {
+        match self.final_statuses.get() {
+            Some(statuses) => Ok(statuses.clone()),
+            None => self.send(&ControlRequest::Status, control),
+        }
+    }
+}
+
+impl Owner for ClusterUp {
+    fn capabilities(&self, known: Capabilities) -> Capabilities {
+        Capabilities {
+            signals: true,
+            control: true,
+            ..known
+        }
+    }
+
+    fn servers(&self, control: &RunControl) -> Result<Vec<Server>> {
+        Ok(self.statuses(control)?.into_iter().map(Server::from).collect())
+    }
+
+    fn check_action(&self, action: &Action) -> Result<()> {
+        // `cluster up` would wait forever for a server that survives its signal
+        if matches!(action, Action::Kill(_)) && *action != Action::KILL {
+            return Err(ClusterError::Unsupported("`cluster up` supports only signal 9"));
+        }
+        Ok(())
+    }
+
+    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
+        let server = server.to_owned();
+        let request = match action.clone() {
+            Action::Restart(arguments) => ControlRequest::Restart { server, arguments },
+            action => ControlRequest::Act { server, action },
+        };
+        self.send(&request, control).map(drop)
+    }
+
+    fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
+        let crashes = self.statuses(control)?.into_iter().filter_map(|status| {
+            let log = log_tail(&status.server.log);
+            status.into_crash(log)
+        });
+        Ok(crashes.collect())
+    }
+
+    fn check_shutdown_allowed(&self) -> Result<()> {
+        Ok(())
+    }
+
+    /// `cluster up` applies its own timeout to the servers.
+    fn shutdown(&self, control: &RunControl) -> Result<()> {
+        let statuses = self.send(&ControlRequest::Down, control)?;
+        self.final_statuses.get_or_init(|| statuses);
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::net::UnixListener;
+    use std::time::Duration;
+
+    use super::*;
+    use crate::{Cluster, ServerAccess};
+
+    /// A cluster whose `cluster up` has the socket `control` in `folder`.
+    fn attach(folder: &Path, control: RunControl) -> Cluster {
+        let path = folder.join("topology.json");
+        let topology = serde_json::json!({
+            "agents": [], "dbservers": [], "coordinators": [], "control": folder.join("control"),
+        });
+        std::fs::write(&path, topology.to_string()).unwrap();
+        Attachment::from_topology(&path)
+            .unwrap()
+            .attach(ServerAccess::default(), control)
+    }
+
+    #[test]
+    fn crashes_are_unknown_without_cluster_up() {
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = attach(folder.path(), RunControl::default());
+
+        assert_eq!(cluster.crashes().unwrap_err().kind(), "cluster.nobody_there");
+    }
+
+    #[test]
+    fn the_deadline_ends_a_request_to_a_stuck_cluster_up() {
+        let folder = tempfile::tempdir().unwrap();
+        let _never_accepts = UnixListener::bind(folder.path().join("control")).unwrap();
+        let cluster = attach(folder.path(), RunControl::after(Some(Duration::from_millis(10))));
+
+        assert_eq!(cluster.servers().unwrap_err().kind(), "deadline.reached");
+    }
+}

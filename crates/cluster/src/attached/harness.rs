@@ -1,0 +1,192 @@
+//! Servers that the embedding harness owns, and whose control it lends to us.
+
+use std::error::Error;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use agencysh_control::RunControl;
+use agencysh_os::lock;
+use serde_json::Value;
+
+use super::probe::{Features, Probe};
+use super::{Attachment, Owner};
+use crate::server::FIRST_PSEUDO_PID;
+use crate::{Action, Capabilities, Cluster, ClusterError, Result, Server, ServerAccess, State};
+
+/// Lent servers get pseudo process ids, so that JavaScript's `suspendExternal(server.pid)` reaches the harness.
+const FIRST_PID: i64 = 2 * FIRST_PSEUDO_PID;
+
+/// How a harness kills, stops, restarts, suspends and resumes its own servers. See [`Cluster::attach`].
+///
+/// It is never asked to power a server off, to send another signal than SIGKILL, or to restart with arguments.
+pub trait ServerControl: Send + Sync {
+    /// Returns whether the harness lends this action. It is asked once for each, when the cluster is attached.
+    fn supports(&self, action: &Action) -> bool;
+
+    /// Performs a supported action on the server with this name, on the thread that has requested it. Deadlines and
+    /// interrupts take effect when it returns.
+    ///
+    /// `Kill` and `Stop` return once the server has ended. `Restart` starts it with the same endpoint and data, and
+    /// need not wait for it. If the harness supports `Stop`, a running server gets that first; otherwise `Restart` has
+    /// to end it. Likewise, a suspended server gets `Resume` before it is stopped or restarted.
+    ///
+    /// # Errors
+    /// Any error. It becomes the source of the caller's error, and the server counts as unchanged.
+    fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>>;
+}
+
+impl Cluster {
+    /// Attaches to servers that a harness has started, and lets `harness` perform all actions on them. They keep
+    /// running when the cluster is dropped, and [`Self::shutdown`] is refused.
+    ///
+    /// `servers` is an object with `agents`, and optionally `dbservers` and `coordinators`. Each is an array of
+    /// endpoints, or of objects with `endpoint` and `name`; the default names are `agent1`, `dbserver1` and so on. It
+    /// may also have `jwt_secret_file`, `ca_file`, `client_cert`, `client_key` and `insecure`.
+    ///
+    /// Returns when the agency has a leader, and all servers are registered and GOOD. `start_timeout` limits that wait,
+    /// and the wait after each restart. `examples/own_servers.rs` is a complete harness.
+    ///
+    /// # Errors
+    /// `servers` has another shape, a file cannot be read, or a server is not ready in time.
+    pub fn attach(servers: &Value, harness: impl ServerControl + 'static, start_timeout: Duration) -> Result<Self> {
+        let description = serde_json::from_value(servers.clone()).map_err(ClusterError::Description)?;
+        let mut attachment = Attachment::from_description(&description)?;
+        let access = attachment.access_or(ServerAccess::default())?;
+        let control = RunControl::default();
+
+        let probe = Probe::new(
+            attachment.clone().attach(access.clone(), control.clone()),
+            start_timeout,
+        );
+        let features = probe.wait_for_start(&mut attachment.servers)?;
+        for (server, pid) in attachment.servers.iter_mut().zip(FIRST_PID..) {
+            server.pid = Some(pid);
+        }
+
+        attachment.owner = Some(Arc::new(LentServers {
+            actions: Action::BASIC
+                .into_iter()
+                .filter(|action| harness.supports(action))
+                .collect(),
+            harness: Box::new(harness),
+            servers: Mutex::new(attachment.servers.clone()),
+            features,
+            probe,
+        }));
+        Ok(attachment.attach(access, control))
+    }
+}
+
+struct LentServers {
+    harness: Box<dyn ServerControl>,
+    /// The actions that the harness supports.
+    actions: Vec<Action>,
+    /// Their states follow from our actions. This is never locked while the harness runs, which may use the cluster.
+    servers: Mutex<Vec<Server>>,
+    features: Features,
+    probe: Probe,
+}
+
+impl LentServers {
+    fn find(&self, name: &str) -> Result<Server> {
+        let servers = lock(&self.servers);
+        let found = servers.iter().find(|server| server.name == name).cloned();
+        found.ok_or_else(|| ClusterError::UnknownServer {
+            name: name.to_owned(),
+            known: servers.iter().map(|server| server.name.clone()).collect(),
+        })
+    }
+
+    /// Calls the harness, and records the new state.
+    fn perform(&self, name: &str, action: &Action) -> Result<()> {
+        self.harness.act(name, action).map_err(|source| ClusterError::Harness {
+            server: name.to_owned(),
+            action: action.name(),
+            source,
+        })?;
+
+        if let Some(server) = lock(&self.servers).iter_mut().find(|server| server.name == name) {
+            server.state = match action {
+                Action::Suspend => State::Suspended,
+                Action::Resume | Action::Restart(_) => State::Running,
+                Action::Kill(_) | Action::PowerOff | Action::Stop => State::Stopped,
+            };
+        }
+        Ok(())
+    }
+
+    /// Stops a server as far as the harness supports it.
+    fn stop(&self, server: &Server) -> Result<()> {
+        // A suspended process would not handle the request to stop.
+        if server.state == State::Suspended && self.actions.contains(&Action::Resume) {
+            self.perform(&server.name, &Action::Resume)?;
+        }
+        if server.state.is_alive() && self.actions.contains(&Action::Stop) {
+            self.perform(&server.name, &Action::Stop)?;
+        }
+        Ok(())
+    }
+}
+
+impl Owner for LentServers {
+    fn capabilities(&self, known: Capabilities) -> Capabilities {
+        Capabilities {
+            real_servers: self.features.is_real,
+            collections: self.features.is_real && known.coordinator_api,
+            supervision: self.features.is_supervised && known.supervision,
+            control: !self.actions.is_empty(),
+            ..known
+        }
+    }
+
+    fn is_harness(&self) -> bool {
+        true
+    }
+
+    fn servers(&self, _control: &RunControl) -> Result<Vec<Server>> {
+        Ok(lock(&self.servers).clone())
+    }
+
+    fn check_action(&self, action: &Action) -> Result<()> {
+        if !Action::BASIC.contains(action) {
+            return Err(ClusterError::Unsupported(
+                "the servers of a harness can be killed only with signal 9, and restarted only without arguments",
+            ));
+        }
+        if !self.actions.contains(action) {
+            let name = action.name();
+            return Err(ClusterError::NotOurs(format!(
+                "this run cannot {name} these servers: their harness has to lend `{name}`"
+            )));
+        }
+        Ok(())
+    }
+
+    fn act(&self, server: &str, action: &Action, control: &RunControl) -> Result<()> {
+        control.check()?;
+        let server = self.find(server)?;
+        match action {
+            Action::Stop => self.stop(&server),
+            Action::Restart(_) => {
+                let probe = self.probe.with_control(control);
+                let reboot_id = probe.reboot_id(&server);
+                control.check()?;
+
+                self.stop(&server)?;
+                self.perform(&server.name, action)?;
+                probe.wait_for_restart(&server, reboot_id)
+            }
+            _ => self.perform(&server.name, action),
+        }
+    }
+
+    fn check_shutdown_allowed(&self) -> Result<()> {
+        Err(ClusterError::NotOurs(
+            "only the harness that started the cluster can shut it down".to_owned(),
+        ))
+    }
+
+    fn shutdown(&self, _control: &RunControl) -> Result<()> {
+        self.check_shutdown_allowed()
+    }
+}

@@ -1,0 +1,154 @@
+//! Waits for servers that a harness has started. Their responses are all that we can see of them.
+
+use std::time::{Duration, Instant};
+
+use agencysh_client::AgencyClient;
+use agencysh_control::RunControl;
+use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, paths};
+use agencysh_os::with_causes;
+use serde_json::Value;
+
+use crate::readiness::member_problem;
+use crate::{Cluster, ClusterError, Result, Role, Server};
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const AGENT_CONFIG: &str = "/_api/agency/config";
+
+/// A value, or else why the server is not ready, such as "is not registered".
+type Readiness<T> = Result<T, String>;
+
+/// What the agents tell about their cluster.
+#[derive(Default)]
+pub(super) struct Features {
+    pub(super) is_real: bool,
+    pub(super) is_supervised: bool,
+}
+
+pub(super) struct Probe {
+    /// The servers as they are known by their endpoints.
+    cluster: Cluster,
+    timeout: Duration,
+}
+
+impl Probe {
+    pub(super) fn new(cluster: Cluster, timeout: Duration) -> Self {
+        Self { cluster, timeout }
+    }
+
+    pub(super) fn with_control(&self, control: &RunControl) -> Self {
+        Self::new(self.cluster.with_control(control.clone()), self.timeout)
+    }
+
+    /// Waits until all servers are ready, and sets their ids. The agents must come first.
+    pub(super) fn wait_for_start(&self, servers: &mut [Server]) -> Result<Features> {
+        let start = Instant::now();
+        let agency = self.agency()?;
+        let has_dbservers = servers.iter().any(|server| server.role == Role::DbServer);
+
+        let mut features = Features::default();
+        for server in servers {
+            let id = self.wait(server, start, || self.id(server))?;
+            if server.role == Role::Agent {
+                features = self.wait(server, start, || self.features(server))?;
+            } else {
+                self.wait(server, start, || {
+                    member_problem(&agency, server.role, &id, features.is_supervised).map_or(Ok(()), Err)
+                })?;
+            }
+            if server.role == Role::Coordinator && has_dbservers {
+                self.wait(server, start, || check_bootstrap(&agency))?;
+            }
+            server.id = Some(id);
+        }
+        Ok(features)
+    }
+
+    /// Waits until a server responds with its old id, and has registered again if it had a `reboot_id`.
+    pub(super) fn wait_for_restart(&self, server: &Server, reboot_id: Option<i64>) -> Result<()> {
+        self.wait(server, Instant::now(), || {
+            let id = self.id(server)?;
+            if server.id.as_ref() != Some(&id) {
+                return Err(format!("has the new id {id}: restart it with its old data"));
+            }
+            if reboot_id.is_some() && self.reboot_id(server) <= reboot_id {
+                return Err("is not registered again".to_owned());
+            }
+            Ok(())
+        })
+    }
+
+    /// The reboot id of a DB-server or coordinator, if the agency responds.
+    pub(super) fn reboot_id(&self, server: &Server) -> Option<i64> {
+        let id = server.id.as_deref().filter(|_| server.role != Role::Agent)?;
+        self.agency().ok()?.get(&paths::reboot_id(id)).ok()??.as_i64()
+    }
+
+    fn wait<T>(&self, server: &Server, start: Instant, check: impl Fn() -> Readiness<T>) -> Result<T> {
+        loop {
+            match check() {
+                Ok(value) => return Ok(value),
+                Err(problem) if start.elapsed() >= self.timeout => {
+                    return Err(ClusterError::NotReady {
+                        seconds: self.timeout.as_secs(),
+                        problem: format!("{} {problem}", server.name),
+                    });
+                }
+                Err(_) => self.cluster.control().sleep(POLL_INTERVAL)?,
+            }
+        }
+    }
+
+    fn agency(&self) -> Result<AgencyClient> {
+        Ok(self.cluster.agency()?.probe(REQUEST_TIMEOUT))
+    }
+
+    fn id(&self, server: &Server) -> Readiness<String> {
+        // A starting server may reveal its id before it serves other requests.
+        self.get(server, "/_api/version")?;
+
+        let (path, pointer) = match server.role {
+            Role::Agent => (AGENT_CONFIG, "/configuration/id"),
+            _ => ("/_admin/server/id", "/id"),
+        };
+        match self.get(server, path)?.pointer(pointer).and_then(Value::as_str) {
+            None | Some("") => Err("has no server id yet".to_owned()),
+            Some(id) => Ok(id.to_owned()),
+        }
+    }
+
+    fn features(&self, agent: &Server) -> Readiness<Features> {
+        let config = self.get(agent, AGENT_CONFIG)?;
+        if config["leaderId"].as_str().is_none_or(str::is_empty) {
+            return Err("knows no leader".to_owned());
+        }
+
+        let version = self.get(agent, "/_api/version?details=true")?;
+        Ok(Features {
+            is_real: version["details"]["agencysh-version"].is_null(),
+            is_supervised: config["configuration"]["supervision"] == true,
+        })
+    }
+
+    fn get(&self, server: &Server, path: &str) -> Readiness<Value> {
+        let response = match self.cluster.request(&server.name, "GET", path, None, REQUEST_TIMEOUT) {
+            Ok(response) => response,
+            Err(ClusterError::Request { source, .. }) => {
+                return Err(format!("does not respond: {}", with_causes(&source)));
+            }
+            Err(error) => return Err(format!("cannot be asked: {}", with_causes(&error))),
+        };
+        match response.status {
+            200 => Ok(serde_json::from_slice(&response.body).unwrap_or_default()),
+            401 => Err("rejects our credentials: name its secret in `jwt_secret_file`".to_owned()),
+            status => Err(format!("responds to {path} with status {status}")),
+        }
+    }
+}
+
+fn check_bootstrap(agency: &AgencyClient) -> Readiness<()> {
+    match agency.get(paths::BOOTSTRAP) {
+        Ok(Some(Value::String(state))) if state.ends_with(BOOTSTRAP_DONE_SUFFIX) => Ok(()),
+        _ => Err("has not created the system collections".to_owned()),
+    }
+}

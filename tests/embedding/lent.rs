@@ -1,0 +1,180 @@
+//! Servers whose control a harness lends.
+
+use std::error::Error;
+use std::time::Duration;
+
+use agencysh::{Action, Cluster, Host, LaunchOptions, Permissions, Role, ServerControl, State, Target};
+use serde_json::json;
+
+use crate::{CapturedLines, TIMEOUT, eval_json};
+
+#[expect(dead_code, reason = "its `main` reads the command line")]
+#[path = "../../examples/own_servers.rs"]
+mod example;
+
+const ALL: &[&str] = &["kill", "stop", "restart", "suspend", "resume"];
+
+#[derive(Clone)]
+struct Harness {
+    servers: Cluster,
+    lends: &'static [&'static str],
+    /// The action that fails.
+    fails: &'static str,
+    /// The action that has no effect.
+    ignores: &'static str,
+    calls: CapturedLines,
+}
+
+impl ServerControl for Harness {
+    fn supports(&self, action: &Action) -> bool {
+        self.lends.contains(&action.name())
+    }
+
+    fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
+        self.calls.push(&format!("{} {server}", action.name()));
+        if action.name() == self.fails {
+            return Err(std::io::Error::other(format!("call {} failed", self.calls.all().len())).into());
+        }
+        if action.name() != self.ignores {
+            self.servers.act(server, action)?;
+        }
+        Ok(())
+    }
+}
+
+impl Harness {
+    fn new(lends: &'static [&'static str]) -> Self {
+        let servers = Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
+        Self {
+            servers,
+            lends,
+            fails: "",
+            ignores: "",
+            calls: CapturedLines::default(),
+        }
+    }
+
+    fn attach(&self) -> Cluster {
+        let url = |name| self.servers.find(name).unwrap().url;
+        let servers = json!({
+            "agents": [url("agent1")], "dbservers": [url("dbserver1")], "coordinators": [url("coordinator1")],
+        });
+        Cluster::attach(&servers, self.clone(), TIMEOUT).unwrap()
+    }
+
+    fn host(&self) -> Host {
+        Host::builder().target(Target::Shared(self.attach())).build().unwrap()
+    }
+}
+
+#[test]
+fn the_example_of_the_guide_works() {
+    example::run(&[env!("CARGO_BIN_EXE_agencysh").to_owned(), "arangod".to_owned()]).unwrap();
+
+    let example = include_str!("../../examples/own_servers.rs");
+    let code = &example[example.find("use std").unwrap()..];
+    assert!(include_str!("../../docs/embedding.md").contains(code));
+}
+
+#[test]
+fn ids_are_discovered_and_states_follow_the_actions() {
+    let harness = Harness::new(ALL);
+    let cluster = harness.attach();
+    for server in harness.servers.servers().unwrap() {
+        assert_eq!(cluster.find(&server.name).unwrap().id, server.id);
+    }
+
+    cluster.suspend("DBServer0001").unwrap();
+    assert_eq!(cluster.suspend("dbserver1").unwrap_err().kind(), "cluster.wrong_state");
+    cluster.restart("dbserver1").unwrap();
+    cluster.kill("dbserver1").unwrap();
+
+    assert_eq!(cluster.servers_with(Role::DbServer).unwrap()[0].state, State::Stopped);
+    let expected = ["suspend", "resume", "stop", "restart", "kill"].map(|action| format!("{action} dbserver1"));
+    assert_eq!(harness.calls.all(), expected);
+}
+
+#[test]
+fn a_missing_action_is_refused_before_anything_changes() {
+    let harness = Harness::new(&["kill", "stop", "suspend"]);
+    let host = harness.host();
+    let actions = eval_json(&host, "cluster::current().capabilities().actions");
+    assert_eq!(actions, json!(harness.lends));
+
+    for (code, kind) in [
+        ("servers::rolling_restart()", "cluster.not_ours"),
+        ("agents::elect_new_leader()", "cluster.not_ours"),
+        ("cluster::current().leader().restart()", "cluster.not_ours"),
+        ("cluster::current().shutdown()", "cluster.not_ours"),
+        ("cluster::current().leader().kill(6)", "cluster.unsupported"),
+    ] {
+        assert_eq!(host.eval(code).unwrap_err().kind(), kind, "{code}");
+    }
+
+    drop(host);
+    assert!(harness.calls.all().is_empty());
+    assert_eq!(
+        harness
+            .servers
+            .agency()
+            .unwrap()
+            .get("Supervision/Maintenance")
+            .unwrap(),
+        None
+    );
+}
+
+#[test]
+fn the_first_error_of_the_harness_is_the_source() {
+    let harness = Harness {
+        fails: "restart",
+        ..Harness::new(ALL)
+    };
+    let host = harness.host();
+
+    // The calls are the stop, the restart, and the restart of the cleanup.
+    let error = host
+        .eval(r#"servers::rolling_restart(#{ roles: ["coordinator"] })"#)
+        .unwrap_err();
+    assert_eq!(error.kind(), "cluster.harness_failed");
+    let source = error.source().unwrap().downcast_ref::<std::io::Error>().unwrap();
+    assert_eq!(source.to_string(), "call 2 failed");
+
+    let cluster = host.cluster().unwrap();
+    let error = cluster.restart("coordinator1").unwrap_err();
+    assert!(error.source().unwrap().is::<std::io::Error>());
+    assert_eq!(cluster.find("coordinator1").unwrap().state, State::Stopped);
+}
+
+#[test]
+fn a_restart_without_effect_waits_until_the_deadline() {
+    let harness = Harness {
+        ignores: "restart",
+        ..Harness::new(&["restart"])
+    };
+    let builder = Host::builder().target(Target::Shared(harness.attach()));
+    let host = builder.deadline(Duration::from_secs(1)).build().unwrap();
+
+    let error = host
+        .eval(r#"cluster::current().find("dbserver1").restart()"#)
+        .unwrap_err();
+    assert!(error.is_deadline(), "{error}");
+}
+
+#[test]
+fn a_read_only_host_cannot_act() {
+    let harness = Harness::new(ALL);
+    let builder = Host::builder().target(Target::Shared(harness.attach()));
+    let host = builder.permissions(Permissions::none().read_only()).build().unwrap();
+
+    let error = host.eval("cluster::current().leader().kill()").unwrap_err();
+    assert!(error.kind().starts_with("permission."), "{error}");
+    assert!(harness.calls.all().is_empty());
+}
+
+#[test]
+fn attaching_names_the_server_that_is_down() {
+    let servers = json!({ "agents": [{ "name": "north", "endpoint": "tcp://127.0.0.1:1" }] });
+    let error = Cluster::attach(&servers, Harness::new(ALL), Duration::ZERO).unwrap_err();
+    assert!(error.to_string().contains("north does not respond"), "{error}");
+}
