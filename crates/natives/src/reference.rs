@@ -13,6 +13,22 @@ use super::{DECLARED_OPTIONS, NAMESPACES, arangosh_names, errors};
 pub use crate::native_doc::NativeDoc;
 pub use crate::signature::{Parameter, Signature};
 
+/// The functions that return an array of handles, with the type of its elements.
+const LISTS: &[(&str, &str)] = &[
+    ("agency.agents", "Server"),
+    ("cluster.servers", "Server"),
+    ("cluster.shards", "Shard"),
+    ("collection.shards", "Shard"),
+    ("jobs::all", "Job"),
+    ("log.followers", "Server"),
+    ("log.participants", "Server"),
+    ("logs::all", "Log"),
+    ("recovery::logs_of", "Log"),
+    ("servers::revive_all", "Server"),
+    ("servers::rolling_restart", "Server"),
+    ("shard.followers", "Server"),
+];
+
 /// Returns the documentation of all built-in functions, sorted by namespace and name.
 ///
 /// Overloads share one entry: the one with a doc comment.
@@ -175,6 +191,12 @@ pub fn methods_of(handle: &HandleType) -> impl Iterator<Item = &'static NativeDo
     })
 }
 
+/// Returns the type of the elements, such as `Server`, if a function returns an array of handles.
+pub fn element_type(function: &NativeDoc) -> Option<&'static str> {
+    let listed = LISTS.iter().find(|(callee, _)| *callee == function.signature.callee);
+    listed.map(|(_, element)| *element)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -190,6 +212,16 @@ mod tests {
                 has_functions,
                 "{name}"
             );
+        }
+    }
+
+    #[test]
+    fn the_listed_functions_return_arrays() {
+        let mut functions = [reference(), &stdlib_reference()].concat();
+        functions.retain(|function| !function.namespace.starts_with("arangosh/"));
+        for (callee, _) in LISTS {
+            let function = functions.iter().find(|function| function.signature.callee == *callee);
+            assert_eq!(function.expect(callee).signature.result.as_deref(), Some("array"));
         }
     }
 }

@@ -3,26 +3,10 @@
 //! Unlike the types of Rhai, these are inferred on demand, because the reference takes some time to read.
 
 use agencysh_natives::handle::{HandleType, type_named};
-use agencysh_natives::reference::{NativeDoc, functions_of, methods_of, module_reference};
+use agencysh_natives::reference::{NativeDoc, element_type, functions_of, methods_of, module_reference};
 
 use super::origin::{ITERATING_METHODS, MAX_STEPS};
 use super::{Kind, Node, Type, Variable};
-
-/// The functions that return an array of handles, with the type of its elements.
-const LISTS: &[(&str, &str)] = &[
-    ("agency.agents", "Server"),
-    ("cluster.servers", "Server"),
-    ("cluster.shards", "Shard"),
-    ("collection.shards", "Shard"),
-    ("jobs::all", "Job"),
-    ("log.followers", "Server"),
-    ("log.participants", "Server"),
-    ("logs::all", "Log"),
-    ("recovery::logs_of", "Log"),
-    ("servers::revive_all", "Server"),
-    ("servers::rolling_restart", "Server"),
-    ("shard.followers", "Server"),
-];
 
 /// The namespaces whose functions may return handles, besides the modules of the standard library.
 const NAMESPACES_WITH_HANDLES: &[&str] = &["agency", "cluster", "writer"];
@@ -49,10 +33,9 @@ impl Shape {
     }
 
     fn of_result(function: &NativeDoc) -> Option<Self> {
-        let signature = &function.signature;
-        match LISTS.iter().find(|(callee, _)| *callee == signature.callee) {
-            Some((_, element)) => type_named(element).map(Self::List),
-            None => type_named(signature.result.as_ref()?).map(Self::Handle),
+        match element_type(function) {
+            Some(element) => type_named(element).map(Self::List),
+            None => type_named(function.signature.result.as_ref()?).map(Self::Handle),
         }
     }
 }
@@ -156,22 +139,5 @@ fn documented_function(call: Node<'_>, module: &str, name: &str) -> Option<&'sta
         Some(path) if path.starts_with("arangosh/") => None,
         Some(path) => module_reference(path).iter().find(|function| function.name == name),
         None => functions_of(module).find(|function| function.name == name),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use agencysh_natives::reference::{reference, stdlib_reference};
-
-    use super::*;
-
-    #[test]
-    fn the_listed_functions_return_arrays() {
-        let mut functions = [reference(), &stdlib_reference()].concat();
-        functions.retain(|function| !function.namespace.starts_with("arangosh/"));
-        for (callee, _) in LISTS {
-            let function = functions.iter().find(|function| function.signature.callee == *callee);
-            assert_eq!(function.expect(callee).signature.result.as_deref(), Some("array"));
-        }
     }
 }
