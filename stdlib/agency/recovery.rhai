@@ -18,7 +18,7 @@ import "options" as options;
 
 /// Lists the logs of a collection in the order of its shards.
 ///
-/// `recovery::logs_of(collection: map | string, options?: map) -> array`
+/// `recovery::logs_of(collection: Collection | string, options?: map) -> array`
 ///
 /// Options: `cluster`; `timeout`; `database`, for a collection that is given by its name.
 /// Errors: `log.unsupported` without replication version 2; those of `cluster.shards`.
@@ -43,7 +43,7 @@ fn logs_of(collection, options) {
 
 /// Starts an election in each log of a collection, and waits until the winners have recovered their shards.
 ///
-/// `recovery::recover(collection: map | string, options?: map) -> ()`
+/// `recovery::recover(collection: Collection | string, options?: map) -> ()`
 ///
 /// The Target stays as it is, so a leader that it appoints takes over again from the winner.
 /// Options: `wait` (true); `timeout` (120 s); those of `logs_of`.
