@@ -271,6 +271,12 @@ impl LaunchOptions {
         // an option with the value `()` counts as omitted
         let mut given = map.clone();
         given.retain(|_, value| !value.is_null());
+        // serde does not say which option has the wrong type, so each is read alone first
+        for (key, value) in &given {
+            let alone = serde_json::from_value::<Self>(serde_json::json!({ key: value }));
+            alone.map_err(|error| LaunchError::Malformed(serde::de::Error::custom(format!("'{key}': {error}"))))?;
+        }
+
         let options: Self = serde_json::from_value(given.into())?;
         options.check()?;
         Ok(options)
