@@ -10,6 +10,8 @@ simulates failures::
         shell.eval('agency::current().increment("Plan/Version")')
         assert shell.agency.get("Plan/Version") == 2
 
+The agency manager and ``db`` are attributes of a shell, as in ``shell.logs.create().leader().kill()``; see ``Handle``.
+
 Values are None, bool, int (64 bits), float, str, list, dict with keys of type str, and bytes for blobs in scripts.
 Times are in seconds. Paths in the agency are relative to ``/arango`` unless they begin with ``/``. Blocking calls
 release the GIL, and Ctrl-C interrupts them.
@@ -24,29 +26,26 @@ __all__ = [
     "Change",
     "Changes",
     "Cluster",
+    "Collection",
     "ConnectionFailed",
+    "Cursor",
     "DeadlineExceeded",
+    "Handle",
     "Interrupted",
+    "Job",
+    "Log",
     "PermissionDenied",
     "PreconditionFailed",
     "ScriptError",
     "ScriptExit",
+    "Server",
+    "Shard",
     "Shell",
     "TestRun",
+    "Transaction",
+    "Writer",
     "__version__",
 ]
-
-_EXCEPTIONS = (
-    "AgencyshError",
-    "AssertionFailed",
-    "ConnectionFailed",
-    "DeadlineExceeded",
-    "Interrupted",
-    "PermissionDenied",
-    "PreconditionFailed",
-    "ScriptError",
-    "ScriptExit",
-)
 
 
 def __getattr__(name: str) -> object:
@@ -54,12 +53,9 @@ def __getattr__(name: str) -> object:
     if name not in __all__:
         raise AttributeError(f"module 'agencysh' has no attribute '{name}'")
 
-    if name in _EXCEPTIONS:
-        from agencysh import _errors as module
-    else:
-        from agencysh import _agencysh as module
+    from agencysh import _agencysh, _cluster, _errors, _manager
 
-    value = getattr(module, name)
+    value = next(vars(module)[name] for module in (_agencysh, _cluster, _errors, _manager) if name in vars(module))
     globals()[name] = value
     return value
 

@@ -7,7 +7,6 @@ from agencysh import Absent as Absent
 from agencysh import Agency as Agency
 from agencysh import Change as Change
 from agencysh import Changes as Changes
-from agencysh import Cluster as Cluster
 from agencysh import Shell as Shell
 from agencysh import TestRun as TestRun
 from agencysh import __version__ as __version__
@@ -19,12 +18,14 @@ __all__ = [
     "AsyncCall",
     "Change",
     "Changes",
-    "Cluster",
+    "ScriptValue",
     "Shell",
     "TestRun",
     "__version__",
     "check_launch",
     "command_line",
+    "intended_member",
+    "reference",
     "tests_of",
 ]
 
@@ -34,13 +35,14 @@ class AsyncCall:
     def run(self, function: Callable[[], Any]) -> Any: ...
     def cancel(self, shell: Shell) -> None: ...
 
+@final
+class ScriptValue:
+    @property
+    def shell(self) -> Shell: ...
+    def within(self, seconds: float) -> ScriptValue: ...
+
 def command_line(argv: Sequence[str]) -> int: ...
-def check_launch(
-    agents: int = 3,
-    dbservers: int = 0,
-    coordinators: int = 0,
-    backend: str = "embedded",
-    arangod: Union[str, PathLike[str], None] = None,
-    **launch: Any,
-) -> None: ...
+def check_launch(options: dict[str, Any]) -> None: ...
+def intended_member(type_name: str, name: str) -> str | None: ...
+def reference() -> dict[str, Any]: ...
 def tests_of(path: Union[str, PathLike[str]]) -> list[tuple[str, int]]: ...

@@ -90,6 +90,10 @@ class ConnectionFailed(AgencyshError, ConnectionError):
     """
 
 
+class ConnectionTimedOut(ConnectionFailed, DeadlineExceeded):
+    """A connection failed again and again, until the time was up."""
+
+
 class PermissionDenied(AgencyshError, PermissionError):
     """The shell's permissions forbid it, or authentication failed."""
 
@@ -146,17 +150,14 @@ _BY_STOP: dict[str, type[AgencyshError]] = {"deadline": DeadlineExceeded, "inter
 _BY_KIND: dict[str, type[AgencyshError]] = {
     "assert.": AssertionFailed,
     "deadline.": DeadlineExceeded,
-    "agency.timeout": DeadlineExceeded,
-    "agency.wait_timeout": DeadlineExceeded,
     "cluster.not_ready": DeadlineExceeded,
-    "http.timeout": DeadlineExceeded,
-    "agency.leader_out_of_reach": ConnectionFailed,
-    "agency.no_leader": ConnectionFailed,
+    "agency.leader_out_of_reach": ConnectionTimedOut,
+    "agency.no_leader": ConnectionTimedOut,
     "agency.redirect_loop": ConnectionFailed,
     "agency.redirect_unknown": ConnectionFailed,
     "agency.reset": ConnectionFailed,
-    "agency.unknown_outcome": ConnectionFailed,
-    "agency.unreachable": ConnectionFailed,
+    "agency.unknown_outcome": ConnectionTimedOut,
+    "agency.unreachable": ConnectionTimedOut,
     "http.broken": ConnectionFailed,
     "http.closed": ConnectionFailed,
     "http.resolve": ConnectionFailed,
@@ -172,6 +173,8 @@ _BY_KIND: dict[str, type[AgencyshError]] = {
     "run.interrupted": Interrupted,
 }
 
+# ArangoDB's numbers for the timeouts of a lock, a request, a gateway and a cluster operation.
+_SERVER_TIMEOUTS = (18, 408, 504, 1457)
 
 # Exceptions of test frameworks that end a test, although they are subclasses of Exception.
 _TEST_OUTCOMES = {"_pytest.outcomes.Exit", "unittest.case.SkipTest", "hypothesis.errors.UnsatisfiedAssumption"}
@@ -183,15 +186,26 @@ def ends_run(error: BaseException) -> bool:
     return not isinstance(error, Exception) or not names.isdisjoint(_TEST_OUTCOMES)
 
 
-def _class_of(kind: str, stop: str | None, script: bool) -> type[AgencyshError]:
-    group = kind.partition(".")[0] + "."
-    specific = _BY_STOP.get(stop or "") or _BY_KIND.get(kind) or _BY_KIND.get(group)
+def _is_timeout(members: Mapping[str, Any]) -> bool:
+    # A wait that times out has the kind of the temporary error that it saw last.
+    is_wait = {"elapsed", "label"} <= members["context"].keys()
+    return is_wait or members["kind"].endswith("timeout") or members["error_num"] in _SERVER_TIMEOUTS
+
+
+def _class_of(members: Mapping[str, Any], script: bool) -> type[AgencyshError]:
+    if members["stop"] in _BY_STOP:
+        return _BY_STOP[members["stop"]]
+
+    kind = members["kind"]
+    specific = _BY_KIND.get(kind) or _BY_KIND.get(kind.partition(".")[0] + ".")
+    if _is_timeout(members):
+        return ConnectionTimedOut if specific and issubclass(specific, ConnectionFailed) else DeadlineExceeded
     return specific or (ScriptError if script else AgencyshError)
 
 
 def from_members(members: Mapping[str, Any], script: bool) -> AgencyshError:
     """Creates an exception with these attributes; ``script`` is True if a script raised the error."""
-    error = _class_of(members["kind"], members["stop"], script)(members["message"], members["kind"])
+    error = _class_of(members, script)(members["message"], members["kind"])
     for name, value in members.items():
         if name != "stop":
             setattr(error, name, value)

@@ -8,11 +8,12 @@ For example::
 
     def test_a_new_leader_knows_everything(agency_cluster):
         agency_cluster.agency.set("Plan/Version", 1)
-        agency_cluster.kill(agency_cluster.leader())
+        agency_cluster.leader().kill()
         assert agency_cluster.agency.get("Plan/Version") == 1
 
 The report of a failed test contains the path of an agency dump, and for simulated servers the command that repeats it
-with the same seed. Functions ``test_…`` in files ``test_*.rhai`` and ``*_test.rhai`` are tests as well. The options
+with the same seed. Functions ``test_…`` in files ``test_*.rhai`` and ``*_test.rhai`` are tests as well, and so are
+those of jsunity files that the command line names or the setting ``agencysh_js_files`` matches. The options
 ``--agencysh-…`` are in ``pytest --help``.
 
 pytest loads this plugin in every run, so the hooks import the rest of the package only when a test needs it.
@@ -39,10 +40,13 @@ if TYPE_CHECKING:
 # Error in the markers of a test.
 _MARKER_ERROR = pytest.StashKey[str]()
 
+_SCRIPT_SUFFIXES = (".rhai", ".js")
+
 _MARKERS = [
     "agency(fresh=False): with fresh=True, the fixture agency is a new agency",
     "agency_cluster(agents=3, dbservers=0, coordinators=0, backend='embedded', ...): "
     "options of the fixture agency_cluster",
+    "jsunity: tests in JavaScript files for arangosh",
     "rhai: tests in agencysh scripts",
 ]
 
@@ -87,11 +91,11 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> Optional[pytest.Collector]:
-    if file_path.suffix != ".rhai":
+    if file_path.suffix not in _SCRIPT_SUFFIXES:
         return None
     from agencysh._pytest import scripts
 
-    return scripts.ScriptFile.from_parent(parent, path=file_path) if scripts.is_test_file(file_path) else None
+    return scripts.ScriptFile.from_parent(parent, path=file_path) if scripts.is_test_file(file_path, parent) else None
 
 
 def start_cluster(request: pytest.FixtureRequest, **options: Any) -> contextlib.AbstractContextManager[Cluster]:
@@ -182,7 +186,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     outcome = yield
     unsupported.apply_to(item, outcome.get_result())
 
-    if item.path.suffix == ".rhai":
+    if item.path.suffix in _SCRIPT_SUFFIXES:
         from agencysh._pytest import scripts
 
         if isinstance(item, scripts.ScriptTest):

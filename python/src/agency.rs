@@ -1,21 +1,22 @@
 //! `Agency`: access to an agency without a script.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
 
-use agencysh::{AgencyClient, Agent, ClientError, RunControl};
+use agencysh::{AgencyClient, ClientError, RunControl};
 use agencysh_agency::path::{absolute_path, segments};
 use agencysh_client::json_excerpt;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
+use pyo3::pyclass::{PyTraverseError, PyVisit};
 use pyo3::types::{PyDict, PyString};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::absent::Absent;
 use crate::changes::Changes;
 use crate::clients::{ClientPool, Lease};
 use crate::errors::{self, Failure};
 use crate::exit::attach_unless_exiting;
+use crate::handles::ScriptValue;
 use crate::signals::run_interruptible;
 use crate::timeouts::{MAX_TIMEOUT, deadline_within, parse_timeout, remaining};
 use crate::transactions;
@@ -26,22 +27,19 @@ use crate::values::{self, from_json};
 pub(crate) struct Agency {
     clients: Arc<ClientPool>,
     /// Absolute path that prefixes all others; empty for the whole agency.
+    #[pyo3(get, name = "_prefix")]
     prefix: String,
-    /// Deadline of all operations.
-    deadline: Option<Instant>,
+    /// The same agency in scripts, with the deadline of all operations.
+    value: ScriptValue,
 }
 
 impl Agency {
-    pub(crate) fn new(clients: Arc<ClientPool>) -> Self {
+    pub(crate) fn new(clients: Arc<ClientPool>, value: ScriptValue) -> Self {
         Self {
             clients,
             prefix: String::new(),
-            deadline: None,
+            value,
         }
-    }
-
-    pub(crate) fn with_deadline(self, deadline: Option<Instant>) -> Self {
-        Self { deadline, ..self }
     }
 
     /// Converts a path of the user to an absolute one.
@@ -73,14 +71,14 @@ impl Agency {
         let lease = self.lease(py)?;
         let client = &lease.client;
         let control = client.control().clone();
-        if self.deadline.is_some() {
-            control.set_run_timeout(remaining(self.clients.environment(), self.deadline));
+        if self.value.deadline.is_some() {
+            control.set_run_timeout(remaining(self.clients.environment(), self.value.deadline));
         }
 
         let handle = control.clone();
         let result = run_interruptible(py, move || handle.interrupt(), || work(client));
         // the client returns to the pool, and its next operation may have no deadline
-        if self.deadline.is_some() {
+        if self.value.deadline.is_some() {
             control.set_run_timeout(None);
         }
 
@@ -248,7 +246,7 @@ impl Agency {
     #[pyo3(signature = (path, timeout=None))]
     fn watch(&self, py: Python<'_>, path: &str, timeout: Option<f64>) -> PyResult<Changes> {
         let timeout = parse_timeout(timeout)?;
-        let timeout = timeout.min(remaining(self.clients.environment(), self.deadline).unwrap_or(MAX_TIMEOUT));
+        let timeout = timeout.min(remaining(self.clients.environment(), self.value.deadline).unwrap_or(MAX_TIMEOUT));
 
         // the watch outlives this call and the lease, so it needs a deadline of its own
         let lease = self.lease(py)?;
@@ -285,82 +283,15 @@ impl Agency {
         optional(py, value.as_ref())
     }
 
-    /// Returns the id of the leader, such as ``AGNT-…``; waits for an election.
-    ///
-    /// Errors: `ConnectionFailed`::
-    ///
-    ///     agency.leader()
-    fn leader(&self, py: Python<'_>) -> PyResult<String> {
-        self.run(py, |client| client.leader().map(|agent| agent.id))
-    }
-
-    /// Returns the agents, sorted by id: a list of dicts with ``id``, ``endpoint`` and ``leading``::
-    ///
-    ///     [agent["endpoint"] for agent in agency.agents()]
-    fn agents<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        let agents = self.run(py, AgencyClient::agents)?;
-        from_json(py, &agents.iter().map(agent_json).collect())
-    }
-
-    /// Queries all agents and returns a dict with their health.
-    ///
-    /// ``healthy``: all respond and agree on the leader. ``leader_id``: the leader according to a majority. ``agents``:
-    /// a list of dicts with ``id``, ``endpoint``, ``leading``, ``reachable``, ``leader_id``, ``term``,
-    /// ``commit_index``, ``error``::
-    ///
-    ///     agency.health()["healthy"]
-    fn health<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        let health = self.run(py, AgencyClient::health)?;
-
-        let agents = health.agents.iter().map(|member| {
-            let mut agent = agent_json(&member.agent);
-            agent["reachable"] = member.reachable.into();
-            agent["leader_id"] = member.leader_id.clone().into();
-            agent["term"] = member.term.into();
-            agent["commit_index"] = member.commit_index.into();
-            agent["error"] = member.error.clone().into();
-            agent
-        });
-
-        let health = json!({
-            "healthy": health.healthy,
-            "leader_id": health.leader_id,
-            "agents": agents.collect::<Value>(),
-        });
-        from_json(py, &health)
-    }
-
-    /// Returns the configuration of the agent with this id, or else of the probable leader.
-    ///
-    /// It is the response of ``/_api/agency/config``::
-    ///
-    ///     agency.config()["configuration"]["pool"]
-    #[pyo3(signature = (agent=None))]
-    fn config<'py>(&self, py: Python<'py>, agent: Option<&str>) -> PyResult<Bound<'py, PyAny>> {
-        let config = self.run(py, |client| client.config(agent))?;
-        from_json(py, &config)
-    }
-
-    /// Returns tree and log of the agent with this id, or else of the leader.
-    ///
-    /// It is the response of ``/_api/agency/state``, which can be very large::
-    ///
-    ///     agency.state(agency.leader())
-    #[pyo3(signature = (agent=None))]
-    fn state<'py>(&self, py: Python<'py>, agent: Option<&str>) -> PyResult<Bound<'py, PyAny>> {
-        let state = self.run(py, |client| client.state(agent))?;
-        from_json(py, &state)
-    }
-
     /// Returns the same agency with a path prefix for all operations, even for paths that begin with ``/``::
     ///
     ///     own = agency.prefix("Tests/mine")
     ///     own.set("x", 1)              # at /arango/Tests/mine/x
-    fn prefix(&self, path: &str) -> Self {
+    fn prefix(&self, py: Python<'_>, path: &str) -> Self {
         Self {
             clients: Arc::clone(&self.clients),
             prefix: self.path(path),
-            deadline: self.deadline,
+            value: self.receiver(py),
         }
     }
 
@@ -368,13 +299,34 @@ impl Agency {
     /// later ones, raise `DeadlineExceeded`; `watch` ends::
     ///
     ///     agency.within(10).wait_until("Current/Version", 3, timeout=None)
-    fn within(&self, seconds: f64) -> PyResult<Self> {
-        let deadline = deadline_within(self.clients.environment(), self.deadline, seconds)?;
+    fn within(&self, py: Python<'_>, seconds: f64) -> PyResult<Self> {
+        let deadline = deadline_within(self.clients.environment(), self.value.deadline, seconds)?;
         Ok(Self {
             clients: Arc::clone(&self.clients),
             prefix: self.prefix.clone(),
-            deadline,
+            value: self.value.with_deadline(py, deadline),
         })
+    }
+
+    /// The receiver of the methods that `_manager.py` adds. It has no prefix.
+    #[getter(_receiver)]
+    fn receiver(&self, py: Python<'_>) -> ScriptValue {
+        self.value.with_deadline(py, self.value.deadline)
+    }
+
+    #[getter(_script_value)]
+    fn script_value(&self, py: Python<'_>) -> PyResult<ScriptValue> {
+        if !self.prefix.is_empty() {
+            let prefix = &self.prefix;
+            return Err(PyValueError::new_err(format!(
+                "this call would ignore the prefix {prefix}: use an agency without one"
+            )));
+        }
+        Ok(self.receiver(py))
+    }
+
+    fn __traverse__(&self, visit: PyVisit<'_>) -> Result<(), PyTraverseError> {
+        visit.call(&self.value.shell)
     }
 
     fn __repr__(&self) -> String {
@@ -489,8 +441,4 @@ fn argument(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
 /// Converts a value to Python; a missing one becomes None.
 fn optional<'py>(py: Python<'py>, value: Option<&Value>) -> PyResult<Bound<'py, PyAny>> {
     from_json(py, value.unwrap_or(&Value::Null))
-}
-
-fn agent_json(agent: &Agent) -> Value {
-    json!({"id": agent.id, "endpoint": agent.endpoint, "leading": agent.is_leader})
 }

@@ -10,6 +10,7 @@ use pyo3::pyclass::{PyTraverseError, PyVisit};
 
 use crate::errors;
 use crate::exit::attach_unless_exiting;
+use crate::handles::Handles;
 
 /// Maximum number of stored exceptions that scripts may have caught.
 const MAX_EXCEPTIONS: usize = 64;
@@ -30,6 +31,8 @@ pub(crate) struct Callbacks {
     exceptions: Mutex<Exceptions>,
     /// All functions, for the garbage collector.
     functions: Mutex<Vec<Arc<Py<PyAny>>>>,
+    /// The handles among the arguments of the functions and the results of runs.
+    pub(crate) handles: Handles,
 }
 
 #[derive(Default)]
@@ -49,6 +52,7 @@ impl Callbacks {
             interrupts: OnceLock::new(),
             exceptions: Mutex::default(),
             functions: Mutex::default(),
+            handles: Handles::default(),
         }
     }
 

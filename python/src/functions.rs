@@ -7,7 +7,7 @@ use agencysh::NativeContext;
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyDict, PyTuple};
-use rhai::{Dynamic, EvalAltResult, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc, Shared};
+use rhai::{Dynamic, EvalAltResult, FnPtr, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc, Shared};
 
 use crate::callbacks::Callbacks;
 use crate::values::{dynamic, from_dynamic};
@@ -71,9 +71,19 @@ fn register(module: &mut Module, name: &str, function: &Arc<Py<PyAny>>, callback
     }
 }
 
+/// Converts a Python function to a value that scripts call like a closure.
+pub(crate) fn pointer(function: Py<PyAny>, callbacks: &Arc<Callbacks>) -> PyResult<FnPtr> {
+    let callbacks = Arc::clone(callbacks);
+    #[expect(deprecated, reason = "Rhai marks its unstable functions like this")]
+    let pointer = FnPtr::from_fn("python_function", move |context, arguments| {
+        call(&function, &callbacks, Some(&context), arguments)
+    });
+    pointer.map_err(|error| PyTypeError::new_err(error.to_string()))
+}
+
 fn call(
     function: &Py<PyAny>,
-    callbacks: &Callbacks,
+    callbacks: &Arc<Callbacks>,
     context: Option<&NativeCallContext<'_>>,
     arguments: &mut [&mut Dynamic],
 ) -> Result<Dynamic, Box<EvalAltResult>> {
@@ -81,10 +91,12 @@ fn call(
     let control = run.map(|run| run.control.clone()).unwrap_or_default();
 
     let result = callbacks.call_function(&control, |py| {
-        let arguments = arguments.iter().map(|argument| from_dynamic(py, argument));
+        let arguments = arguments
+            .iter()
+            .map(|argument| from_dynamic(py, argument, &callbacks.handles, None));
         let arguments = PyTuple::new(py, arguments.collect::<PyResult<Vec<_>>>()?)?;
         let result = function.bind(py).call1(arguments)?;
-        dynamic(&result).map_err(|error| error.into_error("the result"))
+        dynamic(&result, callbacks).map_err(|error| error.into_error("the result"))
     });
 
     let position = context.map_or(Position::NONE, NativeCallContext::call_position);

@@ -2,7 +2,7 @@
 //!
 //! * `shell`, `open_shell`, `settings`, `test_run`: `Shell`
 //! * `agency`, `transactions`, `changes`, `clients`: `Agency`
-//! * `cluster`, `cluster_options`, `cluster_json`: `Cluster`
+//! * `handles`, `reference`: the handles of scripts and the agency manager, whose classes are written in Python
 //! * `async_call`, `cancellation`: asyncio calls and their cancellation
 //! * `signals`: blocking calls without the GIL that Ctrl-C can interrupt
 //! * `callbacks`, `functions`, `sinks`: Python functions that scripts call; `exit`: their end
@@ -16,14 +16,13 @@ mod callbacks;
 mod cancellation;
 mod changes;
 mod clients;
-mod cluster;
-mod cluster_json;
-mod cluster_options;
 mod errors;
 mod exit;
 mod functions;
+mod handles;
 mod open_shell;
 mod program;
+mod reference;
 mod settings;
 mod shell;
 mod signals;
@@ -48,11 +47,13 @@ fn _agencysh(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_class::<async_call::AsyncCall>()?;
     module.add_class::<changes::Change>()?;
     module.add_class::<changes::Changes>()?;
-    module.add_class::<cluster::Cluster>()?;
+    module.add_class::<handles::ScriptValue>()?;
     module.add_class::<shell::Shell>()?;
     module.add_class::<test_run::TestRun>()?;
 
-    module.add_function(wrap_pyfunction!(cluster_options::check_launch, module)?)?;
+    module.add_function(wrap_pyfunction!(settings::check_launch, module)?)?;
+    module.add_function(wrap_pyfunction!(reference::intended_member, module)?)?;
+    module.add_function(wrap_pyfunction!(reference::reference, module)?)?;
     module.add_function(wrap_pyfunction!(test_run::tests_of, module)?)?;
     module.add_function(wrap_pyfunction!(program::command_line, module)?)
 }

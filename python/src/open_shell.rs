@@ -2,11 +2,12 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agencysh::{Host, HostError, InterruptHandle, ScriptOutcome, Stop};
 use agencysh_control::{RunGuard, RunLock};
 use pyo3::prelude::*;
+use rhai::Scope;
 
 use crate::callbacks::Callbacks;
 use crate::cancellation::is_cancelled;
@@ -64,7 +65,7 @@ impl OpenShell {
     /// Interrupts running scripts and agency operations.
     pub(crate) fn interrupt(&self) {
         self.interrupts.interrupt();
-        if let Some(clients) = self.clients.get() {
+        for clients in self.callbacks.handles.pools() {
             clients.interrupt();
         }
     }
@@ -79,7 +80,7 @@ impl OpenShell {
     /// # Errors
     /// The exception of a signal handler; the host is detached then.
     pub(crate) fn close(&self, py: Python<'_>) -> PyResult<()> {
-        if let Some(clients) = self.clients.get() {
+        for clients in self.callbacks.handles.pools() {
             clients.close();
         }
 
@@ -96,7 +97,8 @@ impl OpenShell {
             }
         })?;
 
-        run_detached(py, move || drop(host)).map(drop)
+        let handles = self.callbacks.handles.take_all();
+        run_detached(py, move || drop((handles, host))).map(drop)
     }
 
     /// Runs `work` with the host and without the GIL; `None` if the shell is closed.
@@ -180,9 +182,37 @@ impl OpenShell {
             return Err(errors::busy());
         }
 
+        self.run_in_turn(py, None, work)
+    }
+
+    /// Evaluates an expression for a handle or a module. Unlike a script, it may be part of the run of a callback.
+    ///
+    /// # Errors
+    /// The exception of the expression.
+    pub(crate) fn evaluate<'py>(
+        &self,
+        py: Python<'py>,
+        expression: &str,
+        variables: Scope<'static>,
+        deadline: Option<Instant>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        let work = |host: &Host| host.eval_with(expression, variables, deadline);
+        if self.run_lock.is_held_by_this_thread() {
+            return self.value(py, self.with_host(py, work)?, deadline);
+        }
+        self.run_in_turn(py, deadline, work)
+    }
+
+    /// Waits for the runs of other threads first. `deadline` is passed on to the handles in the result.
+    fn run_in_turn<'py>(
+        &self,
+        py: Python<'py>,
+        deadline: Option<Instant>,
+        work: impl FnOnce(&Host) -> Result<ScriptOutcome, HostError> + Send,
+    ) -> PyResult<Bound<'py, PyAny>> {
         let _guard = self.lock_run(py)?;
         let outcome = self.with_host(py, work);
-        let value = outcome.and_then(|outcome| self.value(py, outcome));
+        let value = outcome.and_then(|outcome| self.value(py, outcome, deadline));
         self.callbacks.clear();
         value
     }
@@ -192,6 +222,7 @@ impl OpenShell {
         &self,
         py: Python<'py>,
         outcome: Option<Result<ScriptOutcome, HostError>>,
+        deadline: Option<Instant>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let outcome = outcome.ok_or_else(|| errors::closed(py, "shell"))?;
         let outcome = outcome.map_err(|error| self.callbacks.exception_of_run(py, &error))?;
@@ -202,7 +233,7 @@ impl OpenShell {
         }
 
         match outcome.exit_code {
-            None | Some(0) => from_dynamic(py, &outcome.value),
+            None | Some(0) => from_dynamic(py, &outcome.value, &self.callbacks.handles, deadline),
             Some(code) => {
                 let message = format!("the script ended with exit({code})");
                 Err(errors::named(py, "ScriptExit", message, "exit_code", code))

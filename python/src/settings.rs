@@ -2,25 +2,26 @@
 
 use std::sync::Arc;
 
-use agencysh::{HostBuilder, Target};
+use agencysh::{HostBuilder, HostError, LaunchOptions, Target};
 use pyo3::prelude::*;
+use pyo3::types::PyDict;
 use serde_json::{Map, Value};
 
 use crate::callbacks::Callbacks;
-use crate::cluster::Cluster;
 use crate::exit::ExitGuard;
+use crate::handles::cluster_of;
 use crate::{errors, functions, program, signals, sinks, values};
 
 /// Keyword arguments of `Shell`.
-pub(crate) struct ShellSettings<'a, 'py> {
+pub(crate) struct ShellSettings<'py> {
     /// The settings for [`HostBuilder::from_json`].
     pub(crate) host: Vec<(&'static str, Option<Bound<'py, PyAny>>)>,
-    pub(crate) cluster: Option<&'a Bound<'py, Cluster>>,
+    pub(crate) cluster: Option<Bound<'py, PyAny>>,
     pub(crate) functions: Option<Bound<'py, PyAny>>,
     pub(crate) output: Option<Bound<'py, PyAny>>,
 }
 
-impl ShellSettings<'_, '_> {
+impl ShellSettings<'_> {
     /// Creates the host builder.
     ///
     /// # Errors
@@ -39,7 +40,7 @@ impl ShellSettings<'_, '_> {
             builder = builder.server_program(program);
         }
         if let Some(cluster) = self.cluster {
-            builder = builder.target(Target::Shared(cluster.get().handle(py)?));
+            builder = builder.target(Target::Shared(cluster_of(&cluster)?));
         }
         if let Some(functions) = self.functions {
             for (name, module) in functions::modules(&functions, callbacks)? {
@@ -60,4 +61,18 @@ fn setting(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
         endpoint @ Value::String(_) if name == "endpoints" => Value::Array(vec![endpoint]),
         value => value,
     })
+}
+
+/// Checks the options of a cluster without starting it.
+#[pyfunction]
+pub(crate) fn check_launch(options: &Bound<'_, PyDict>) -> PyResult<()> {
+    let _guard = ExitGuard::new()?;
+    let members = setting("launch", options.as_any())?
+        .as_object()
+        .cloned()
+        .unwrap_or_default();
+    let checked = LaunchOptions::from_map(&members);
+    checked
+        .map(drop)
+        .map_err(|error| errors::of_host(options.py(), &HostError::from(error)))
 }

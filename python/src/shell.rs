@@ -1,7 +1,7 @@
 //! `Shell`: runs scripts.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::ThreadId;
 use std::time::Duration;
 
@@ -10,15 +10,14 @@ use agencysh_os::OwnerProcess;
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
-use pyo3::sync::PyOnceLock;
 use pyo3::types::{PyDict, PyTuple};
+use rhai::Scope;
 
 use crate::agency::Agency;
 use crate::callbacks::Callbacks;
-use crate::clients::ClientPool;
-use crate::cluster::{Cluster, Owner};
 use crate::errors;
 use crate::exit::ExitGuard;
+use crate::handles::ScriptValue;
 use crate::open_shell::OpenShell;
 use crate::settings::ShellSettings;
 use crate::test_run::{EventCallback, TestArguments, TestRun};
@@ -34,12 +33,10 @@ macro_rules! named {
 pub(crate) struct Shell {
     owner: OwnerProcess,
     open: Mutex<Option<Arc<OpenShell>>>,
-    agency: PyOnceLock<Py<Agency>>,
-    cluster: OnceLock<Py<Cluster>>,
 }
 
 impl Shell {
-    fn open(&self, py: Python<'_>) -> PyResult<Arc<OpenShell>> {
+    pub(crate) fn open(&self, py: Python<'_>) -> PyResult<Arc<OpenShell>> {
         errors::check_owner(py, self.owner)?;
         self.lock().clone().ok_or_else(|| errors::closed(py, "shell"))
     }
@@ -84,8 +81,6 @@ impl Shell {
         Self {
             owner: OwnerProcess::default(),
             open: Mutex::new(None),
-            agency: PyOnceLock::new(),
-            cluster: OnceLock::new(),
         }
     }
 
@@ -98,13 +93,13 @@ impl Shell {
     ))]
     #[expect(clippy::too_many_arguments, reason = "keyword arguments in Python")]
     fn __init__<'py>(
-        &self,
+        slf: &Bound<'py, Self>,
         py: Python<'py>,
         launch: Option<Bound<'py, PyAny>>,
         endpoints: Option<Bound<'py, PyAny>>,
         coordinator: Option<Bound<'py, PyAny>>,
         topology: Option<Bound<'py, PyAny>>,
-        cluster: Option<Bound<'py, Cluster>>,
+        cluster: Option<Bound<'py, PyAny>>,
         deadline: Option<Bound<'py, PyAny>>,
         timeout: Option<Bound<'py, PyAny>>,
         connect_timeout: Option<Bound<'py, PyAny>>,
@@ -130,7 +125,7 @@ impl Shell {
         functions: Option<Bound<'py, PyAny>>,
         output: Option<Bound<'py, PyAny>>,
     ) -> PyResult<()> {
-        if self.lock().is_some() {
+        if slf.get().lock().is_some() {
             return Err(PyRuntimeError::new_err("the shell has been initialized already"));
         }
 
@@ -168,21 +163,19 @@ impl Shell {
         ];
         let settings = ShellSettings {
             host,
-            cluster: cluster.as_ref(),
+            cluster,
             functions,
             output,
         };
 
         let callbacks = Arc::new(Callbacks::new());
+        callbacks.handles.set_shell(slf)?;
         let builder = settings.builder(py, &callbacks)?;
         let host = py
             .detach(|| builder.build())
             .map_err(|error| errors::of_host(py, &error))?;
 
-        *self.lock() = Some(Arc::new(OpenShell::new(host, callbacks, run_timeout)));
-        if let Some(cluster) = cluster {
-            self.cluster.get_or_init(|| cluster.unbind());
-        }
+        *slf.get().lock() = Some(Arc::new(OpenShell::new(host, callbacks, run_timeout)));
         Ok(())
     }
 
@@ -236,12 +229,13 @@ impl Shell {
         function: &str,
         arguments: &Bound<'py, PyTuple>,
     ) -> PyResult<Bound<'py, PyAny>> {
+        let open = self.open(py)?;
         let converted = arguments.iter().enumerate().map(|(index, argument)| {
-            dynamic(&argument).map_err(|error| error.into_error(&format!("argument {}", index + 1)))
+            dynamic(&argument, &open.callbacks).map_err(|error| error.into_error(&format!("argument {}", index + 1)))
         });
         let converted = converted.collect::<PyResult<Vec<_>>>()?;
 
-        self.open(py)?.run(py, |host| host.call_function(function, converted))
+        open.run(py, |host| host.call_function(function, converted))
     }
 
     /// Like `eval`, for asyncio: runs on another thread, as do Python functions; cancelling it ends this call alone::
@@ -348,6 +342,37 @@ impl Shell {
         Ok(run.into())
     }
 
+    /// For handles and modules: evaluates an expression with variables, within the deadline of ``receiver``.
+    #[pyo3(name = "_evaluate", signature = (expression, variables, receiver=None))]
+    fn evaluate<'py>(
+        &self,
+        py: Python<'py>,
+        expression: &str,
+        variables: &Bound<'py, PyDict>,
+        receiver: Option<Bound<'py, ScriptValue>>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        let open = self.open(py)?;
+        let mut scope = Scope::new();
+        for (name, value) in variables {
+            let name: String = name.extract()?;
+            let value = dynamic(&value, &open.callbacks).map_err(|error| error.into_error(&name))?;
+            scope.push_dynamic(name, value);
+        }
+        open.evaluate(
+            py,
+            expression,
+            scope,
+            receiver.and_then(|receiver| receiver.get().deadline),
+        )
+    }
+
+    /// For the pytest plugin: loads the suites of a file, and returns a run in which all their tests are skipped.
+    #[pyo3(name = "_collect_tests")]
+    fn collect_tests(&self, py: Python<'_>, path: PathBuf) -> PyResult<TestRun> {
+        let run = self.open(py)?.with_host(py, |host| host.collect_tests(path))?;
+        run.map(TestRun::from).ok_or_else(|| errors::closed(py, "shell"))
+    }
+
     /// For the pytest plugin: what emulated servers have lacked since the last call; nothing if the shell is closed.
     #[pyo3(name = "_take_unsupported")]
     fn take_unsupported(&self, py: Python<'_>) -> PyResult<Vec<String>> {
@@ -387,13 +412,7 @@ impl Shell {
         }
 
         drop(self.lock().take());
-        open.close(py)?;
-
-        // a handle would keep the servers running
-        match self.cluster.get() {
-            Some(cluster) => cluster.get().close_with_shell(py),
-            None => Ok(()),
-        }
+        open.close(py)
     }
 
     /// The agency of this shell. Starts its servers if necessary.
@@ -402,10 +421,11 @@ impl Shell {
     ///
     ///     shell.agency.set("Target/Jobs/1", {"type": "moveShard"})
     #[getter]
-    fn agency(&self, py: Python<'_>) -> PyResult<Py<Agency>> {
-        let open = self.open(py)?;
-        if let Some(agency) = self.agency.get(py) {
-            return Ok(agency.clone_ref(py));
+    fn agency(slf: &Bound<'_, Self>, py: Python<'_>) -> PyResult<Agency> {
+        let open = slf.get().open(py)?;
+        let value = ScriptValue::current_agency(slf.clone().unbind());
+        if let Some(clients) = open.clients.get() {
+            return Ok(Agency::new(Arc::clone(clients), value));
         }
 
         let client = if open.callbacks.is_in_callback() {
@@ -422,34 +442,24 @@ impl Shell {
         })?;
 
         let servers = open.with_host(py, |host| host.cluster().ok())?.flatten();
-        let clients = open.clients.get_or_init(|| Arc::new(ClientPool::new(client, servers)));
-        let agency = Py::new(py, Agency::new(Arc::clone(clients)))?;
-        Ok(self.agency.get_or_init(py, || agency).clone_ref(py))
+        let clients = open
+            .clients
+            .get_or_init(|| open.callbacks.handles.new_pool(client, servers));
+        Ok(Agency::new(Arc::clone(clients), value))
     }
 
-    /// The cluster of this shell. Its servers are started on first use.
+    /// The cluster of this shell, which is ``cluster::current()`` in scripts. Its servers are started on first use.
     ///
-    /// Errors: an `AgencyshError` of the kind ``cluster.not_ours`` if the shell has none::
+    /// Errors: an `AgencyshError` if the shell has no servers::
     ///
-    ///     shell.cluster.kill(shell.cluster.leader())
+    ///     shell.cluster.leader().kill()
     #[getter]
-    fn cluster(&self, py: Python<'_>) -> PyResult<Py<Cluster>> {
-        let open = self.open(py)?;
-        if let Some(cluster) = self.cluster.get() {
-            return Ok(cluster.clone_ref(py));
-        }
-
-        let cluster = open.with_host(py, Host::cluster)?;
-        let cluster = cluster.ok_or_else(|| errors::closed(py, "shell"))?;
-        let cluster = cluster.map_err(|error| errors::of_host(py, &error))?;
-
-        let cluster = Py::new(py, Cluster::of(cluster, Owner::Shell))?;
-        Ok(self.cluster.get_or_init(|| cluster).clone_ref(py))
+    fn cluster<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        self.open(py)?.evaluate(py, "cluster::current()", Scope::new(), None)
     }
 
     /// Python functions are often methods of the object that contains the shell.
     fn __traverse__(&self, visit: PyVisit<'_>) -> Result<(), PyTraverseError> {
-        visit.call(self.cluster.get())?;
         match self.open.try_lock().as_deref() {
             Ok(Some(open)) => open.callbacks.traverse(&visit),
             _ => Ok(()),

@@ -45,8 +45,8 @@ def test_tests_are_listed_with_their_lines(tmp_path: Path) -> None:
 
 
 def test_options_of_clusters_are_checked_without_one() -> None:
-    check_launch(agents=5, supervision_grace_period=2.0)
-    check_launch(backend="processes", tls=True)
+    check_launch({"agents": 5, "supervision_grace_period": 2.0})
+    check_launch({"backend": "processes", "tls": True})
     with pytest.raises(agencysh.AgencyshError, match="did you mean 'agents'") as raised:
-        check_launch(agnts=1)
+        check_launch({"agnts": 1})
     assert raised.value.kind == "usage.options"

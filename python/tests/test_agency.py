@@ -202,7 +202,7 @@ def test_agents_report_their_configuration() -> None:
         end = time.monotonic() + 60
         while True:
             leader, agents, health = agency.leader(), agency.agents(), agency.health()
-            leaders = [agent["id"] for agent in agents if agent["leading"]]
+            leaders = [agent for agent in agents if agent == leader]
             leaders += [health["leader_id"], agency.config(leader)["leaderId"]]
             if health["healthy"] and leaders == [leader] * 3:
                 break
@@ -210,7 +210,7 @@ def test_agents_report_their_configuration() -> None:
 
         assert len(agents) == 3
         assert all(agent["reachable"] for agent in health["agents"])
-        assert set(agency.config()["configuration"]["pool"]) == {agent["id"] for agent in agents}
+        assert set(agency.config()["configuration"]["pool"]) == {agent.id for agent in agents}
 
         agency.set("x", 1)
         assert agency.state()["agency"]["arango"]["x"] == 1

@@ -12,7 +12,7 @@ import agencysh
 
 
 def states(cluster: agencysh.Cluster) -> dict[str, str]:
-    return {server["name"]: server["state"] for server in cluster.servers()}
+    return {server.name: server.state() for server in cluster.servers()}
 
 
 def test_a_cluster_survives_its_leader() -> None:
@@ -22,23 +22,23 @@ def test_a_cluster_survives_its_leader() -> None:
         cluster.agency.set("x", 1)
 
         leader = cluster.leader()
-        cluster.kill(leader)
-        assert states(cluster)[leader] == "stopped"
+        leader.kill()
+        assert leader.state() == "stopped"
         assert cluster.agency.get("x") == 1
         assert cluster.leader() != leader
 
-        cluster.restart(leader)
+        leader.restart()
         assert set(states(cluster).values()) == {"running"}
-        cluster.stop(leader)
-        assert cluster.crashes() == []
+        leader.stop()
+        assert cluster.check_alive() == []
 
 
 def test_servers_are_suspended_and_resumed() -> None:
     with agencysh.Cluster(agents=1, dbservers=1, coordinators=1) as cluster:
         assert list(states(cluster)) == ["agent1", "dbserver1", "coordinator1"]
-        cluster.suspend("dbserver1")
+        cluster.find("dbserver1").suspend()
         assert states(cluster)["dbserver1"] == "suspended"
-        cluster.resume("dbserver1")
+        cluster.find("dbserver1").resume()
         assert states(cluster)["dbserver1"] == "running"
 
         assert cluster.add_dbserver() == "dbserver2"
@@ -58,7 +58,7 @@ def test_a_partitioned_leader_is_replaced() -> None:
         assert cluster.agency.get("x") == 2
 
         for groups in ("agent1", ["agent1"], 7):
-            with pytest.raises(TypeError):
+            with pytest.raises(agencysh.AgencyshError, match="must be an array"):
                 cluster.partition(groups)  # type: ignore[arg-type]
         with pytest.raises(agencysh.AgencyshError) as raised:
             cluster.partition([["nobody"]])
@@ -68,10 +68,10 @@ def test_a_partitioned_leader_is_replaced() -> None:
 def test_invalid_operations_are_errors() -> None:
     with agencysh.Cluster(agents=1) as cluster:
         with pytest.raises(agencysh.AgencyshError) as raised:
-            cluster.kill("nobody")
+            cluster.find("nobody").kill()
         assert raised.value.kind == "cluster.unknown_server"
         with pytest.raises(agencysh.AgencyshError) as raised:
-            cluster.resume("agent1")
+            cluster.find("agent1").resume()
         assert raised.value.kind == "cluster.wrong_state"
 
 
@@ -97,7 +97,7 @@ def test_shells_share_a_cluster() -> None:
             first.eval('agency::current().set("x", 1)')
             assert second.eval('agency::current().get("x")') == 1
             assert second.agency.get("x") == cluster.agency.get("x") == 1
-            assert first.cluster is cluster
+            assert first.cluster == cluster
         # the cluster is still running
         cluster.agency.set("x", 2)
 
@@ -105,16 +105,16 @@ def test_shells_share_a_cluster() -> None:
 def test_a_shell_keeps_its_cluster() -> None:
     with agencysh.Shell(launch={"backend": "embedded", "agents": 3}) as shell:
         cluster = shell.cluster
-        assert shell.cluster is cluster
+        assert shell.cluster == cluster
         shell.agency.set("x", 1)
 
         leader = cluster.leader()
-        cluster.kill(leader)
+        leader.kill()
         assert shell.eval('agency::current().get("x")') == 1
-        others = {agent["id"] for agent in cluster.agency.agents()} - {leader}
+        others = {agent.id for agent in cluster.agency.agents()} - {leader}
         assert {cluster.agency.leader(), shell.agency.leader()} <= others
 
-        url = cluster.servers()[0]["url"]
+        url = cluster.servers()[0].url
         with cluster:
             pass
         assert shell.agency.get("x") == 1
@@ -133,14 +133,13 @@ def test_dumps_are_archives(tmp_path: Path) -> None:
         assert zipfile.is_zipfile(archive)
 
 
-def test_a_cluster_rejects_calls_after_shutdown() -> None:
+def test_a_cluster_rejects_calls_once_it_is_closed() -> None:
     cluster = agencysh.Cluster(agents=1)
     agency = cluster.agency
-    cluster.shutdown()
-    cluster.shutdown()
+    cluster.close()
+    cluster.close()
     for use in (
         cluster.servers,
-        lambda: cluster.agency,
         lambda: agency.get("x"),
         lambda: agencysh.Shell(cluster=cluster),
     ):
@@ -154,24 +153,24 @@ def test_processes_are_servers_of_this_installation(tmp_path: Path) -> None:
         assert cluster.backend == "processes"
         assert cluster.root == tmp_path / "root"
         (agent,) = cluster.servers()
-        pid = agent["pid"]
+        pid = agent.status()["pid"]
         os.kill(pid, 0)
         cluster.agency.set("x", 1)
 
-        cluster.suspend("agent1")
+        cluster.find("agent1").suspend()
         assert states(cluster) == {"agent1": "suspended"}
-        cluster.resume("agent1")
+        cluster.find("agent1").resume()
 
-        cluster.kill("agent1")
+        cluster.find("agent1").kill()
         with pytest.raises(ProcessLookupError):
             os.kill(pid, 0)
 
-        cluster.restart("agent1")
+        cluster.find("agent1").restart()
         assert cluster.agency.get("x") == 1
-        (agent,) = cluster.servers()
+        pid = agent.status()["pid"]
 
     with pytest.raises(ProcessLookupError):
-        os.kill(agent["pid"], 0)
+        os.kill(pid, 0)
 
 
 def test_scripts_launch_processes_of_this_installation(tmp_path: Path) -> None:

@@ -82,7 +82,7 @@ def test_restrictions_are_permission_errors(shell: agencysh.Shell) -> None:
         assert isinstance(raised.value, agencysh.PermissionDenied)
         assert raised.value.kind == "permission.files"
 
-    endpoint = shell.agency.agents()[0]["endpoint"]
+    endpoint = shell.agency.agents()[0].endpoint
     with agencysh.Shell(endpoints=endpoint, permissions={"read_only": True}) as reader:
         with pytest.raises(PermissionError):
             reader.eval('agency::current().set("x", 1)')

@@ -102,8 +102,8 @@ def test_a_forked_child_cannot_use_the_objects_of_its_parent() -> None:
             lambda: shell.eval("1"),
             lambda: shell.cluster,
             lambda: agency.get("x"),
-            lambda: cluster.agency,
-            lambda: cluster.kill("agent1"),
+            lambda: cluster.agency.get("x"),
+            lambda: cluster.find("agent1").kill(),
             lambda: agencysh.Shell(cluster=cluster),
             lambda: next(changes),
         ]
@@ -111,7 +111,7 @@ def test_a_forked_child_cannot_use_the_objects_of_its_parent() -> None:
             assert in_child(use) == "host.forked"
 
         # they still belong to the parent
-        assert in_child(lambda: (shell.close(), cluster.shutdown(), changes.close())) == "(None, None, None)"
+        assert in_child(lambda: (shell.close(), cluster.close(), changes.close())) == "(None, None, None)"
         assert shell.eval('agency::current().set("x", 1); agency::current().get("x")') == 1
         assert cluster.agency.get("x") is None
 
@@ -140,7 +140,7 @@ def test_a_child_that_exits_leaves_the_servers_of_its_parent_alone(python: Any, 
             sys.exit(0)
         assert os.waitpid(child, 0)[1] == 0
         assert cluster.root is None or cluster.root.exists()
-        cluster.restart("agent1")
+        cluster.find("agent1").restart()
         assert cluster.agency.exists("x") or sys.argv[1] == "embedded"
         """,
         backend,
@@ -273,9 +273,9 @@ def test_ctrl_c_ends_a_function_that_blocks(python: Any) -> None:
 def test_an_idle_child_keeps_no_port_of_a_killed_server_open() -> None:
     with agencysh.Cluster(agents=3) as cluster, multiprocessing.get_context("fork").Pool(1):
         leader = cluster.leader()
-        cluster.kill(leader)
+        leader.kill()
         cluster.agency.set("x", 1)
-        cluster.restart(leader)
+        leader.restart()
 
 
 def is_running(pid: int) -> bool:
@@ -293,7 +293,7 @@ cluster = agencysh.Cluster(agents=1, backend="processes")
 if os.fork() == 0:
     sys.stdin.read()
     os._exit(0)
-print(cluster.servers()[0]["pid"], flush=True)
+print(cluster.servers()[0].status()["pid"], flush=True)
 sys.stdin.read()
 """
     environment = {**os.environ, "TMPDIR": str(tmp_path)}

@@ -73,9 +73,9 @@ WAITS = {
         with agencysh.Cluster(agents=1) as cluster:
             agency = cluster.agency
             agency.set("x", 1)
-            cluster.suspend("agent1")
+            cluster.find("agent1").suspend()
             measured(lambda: soon() or agency.get("x"))
-            cluster.resume("agent1")
+            cluster.find("agent1").resume()
             assert agency.get("x") == 1
     """,
     "unreachable": """

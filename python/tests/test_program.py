@@ -69,8 +69,8 @@ def test_the_program_runs_cluster_up(tmp_path: Path) -> None:
             with agencysh.Cluster.adopt(topology) as cluster:
                 assert cluster.backend == "attached"
                 cluster.agency.set("x", 1)
-                cluster.kill("agent1")
-                cluster.restart("agent1")
+                cluster.find("agent1").kill()
+                cluster.find("agent1").restart()
                 assert cluster.agency.get("x") == 1
 
             with agencysh.Shell(topology=topology) as shell:

@@ -110,7 +110,7 @@ def test_a_shell_without_agency_reports_it() -> None:
 
 
 def test_a_shell_connects_to_existing_agents(shell: agencysh.Shell) -> None:
-    endpoint = shell.agency.agents()[0]["endpoint"]
+    endpoint = shell.agency.agents()[0].endpoint
     for endpoints in (endpoint, [endpoint]):
         with agencysh.Shell(endpoints=endpoints, timeout=10) as other:
             other.agency.set("Tests/connects", 1)

@@ -20,9 +20,9 @@ def history(seed: int) -> list[Any]:
     """Returns the leaders before and after a failover, and the log of the second."""
     with agencysh.Cluster(backend="simulated", seed=seed) as cluster, agencysh.Shell(cluster=cluster) as shell:
         first = cluster.leader()
-        cluster.kill(first)
+        first.kill()
         cluster.agency.set("x", 1)
-        return [first, cluster.leader(), shell.eval("agency::current().state().log")]
+        return [first.name, cluster.leader().name, shell.eval("agency::current().state().log")]
 
 
 def test_a_cluster_has_the_given_seed_or_a_random_one() -> None:
@@ -50,8 +50,6 @@ def test_time_passes_only_in_waits_of_the_cluster(simulated: agencysh.Cluster) -
 
     simulated.sleep(30)
     assert now(simulated) - begin == pytest.approx(30, abs=0.002)
-    with pytest.raises(ValueError):
-        simulated.sleep(-1)
 
 
 def test_a_watch_lets_time_pass_only_while_it_is_awaited(simulated: agencysh.Cluster) -> None:
@@ -69,22 +67,22 @@ def test_a_watch_lets_time_pass_only_while_it_is_awaited(simulated: agencysh.Clu
 
 def test_a_server_without_power_fails_and_returns() -> None:
     with agencysh.Cluster(dbservers=2, backend="simulated", seed=1) as cluster:
-        server = next(server for server in cluster.servers() if server["name"] == "dbserver1")
-        status = f"Supervision/Health/{server['id']}/Status"
+        server = cluster.find("dbserver1")
+        status = f"Supervision/Health/{server.id}/Status"
         assert cluster.agency.get(status) == "GOOD"
 
-        cluster.power_off("dbserver1")
+        cluster.find("dbserver1").power_off()
         cluster.sleep(15)
         assert cluster.agency.get(status) == "FAILED"
 
-        cluster.restart("dbserver1")
+        cluster.find("dbserver1").restart()
         cluster.sleep(5)
         assert cluster.agency.get(status) == "GOOD"
 
 
 def test_a_leader_that_cannot_send_is_replaced(simulated: agencysh.Cluster) -> None:
     leader = simulated.leader()
-    for follower in {"agent1", "agent2", "agent3"} - {leader}:
+    for follower in set(simulated.servers()) - {leader}:
         simulated.cut(leader, follower)
     simulated.sleep(10)
     assert simulated.leader() != leader

@@ -40,11 +40,11 @@ def test_within_does_not_shut_down_the_cluster() -> None:
 
         short = cluster.within(0.01)
         time.sleep(0.02)
-        for use in (short.leader, short.servers, lambda: short.kill("agent1"), lambda: short.agency.get("x")):
+        for use in (short.leader, short.servers, lambda: short.find("agent1").kill(), lambda: short.agency.get("x")):
             with pytest.raises(agencysh.DeadlineExceeded):
                 use()
         assert cluster.agency.get("x") == 1
-        assert [server["state"] for server in cluster.servers()] == ["running"]
+        assert [server.state() for server in cluster.servers()] == ["running"]
 
 
 @pytest.mark.parametrize("seconds", [0, -1, float("nan"), float("inf")])

@@ -2,6 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_cluster::{Cluster, Crash};
@@ -147,5 +148,26 @@ impl Host {
         }));
         self.interrupt_handle.remove_test_run(&cancel);
         run.unwrap_or_else(|panic| resume_unwind(panic))
+    }
+
+    /// Lists the tests of a file as a run in which all are skipped. The code that adds suites runs, but no hook does.
+    #[doc(hidden)]
+    pub fn collect_tests(&self, file: PathBuf) -> TestRun {
+        let target = TestTarget::from_target(&self.builder.target);
+        let runner = TestRunner::new(self.builder.clone(), target, TestSettings::default());
+        let selection = Selection {
+            named: [file.clone()].into(),
+            ..Selection::default()
+        };
+
+        let cancel = runner.cancel_handle();
+        self.interrupt_handle.add_test_run(&cancel);
+        let files = runner.list(&[file], &selection);
+        self.interrupt_handle.remove_test_run(&cancel);
+        TestRun {
+            files,
+            duration: Duration::ZERO,
+            stopped: None,
+        }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
 use agencysh_lint::{Diagnostic, Linter, stop_error};
@@ -400,6 +400,45 @@ impl Host {
     /// As [`Self::call`].
     pub fn call_function(&self, function: &str, arguments: Vec<Dynamic>) -> Result<ScriptOutcome, HostError> {
         self.call_with_timeout(function, arguments, self.timeout)
+    }
+
+    /// Evaluates an expression with variables, which is how a binding uses handles. The last script stays callable.
+    ///
+    /// `deadline` is a time on the clock of the host, and applies besides its own. Inside a function that a script of
+    /// this host has called, the expression is part of that run, and has the limits of that run instead.
+    ///
+    /// # Errors
+    /// The expression fails.
+    #[doc(hidden)]
+    pub fn eval_with(&self, expression: &str, mut variables: Scope<'static>, deadline: Option<Instant>) -> RunResult {
+        let expression = expression.to_owned();
+        let control = &self.context.control;
+        let evaluate = |name: &'static str| {
+            control
+                .check_run()
+                .map_err(|stop| self.script_error(stop_error(stop)))?;
+            self.run_on_script_stack(move |interpreter| {
+                let ast = interpreter.compile(&variables, name, &expression)?;
+                interpreter
+                    .engine
+                    .eval_ast_with_scope(&mut variables, &ast)
+                    .map(without_objects)
+            })
+        };
+
+        self.owner.check()?;
+        if self.run_lock.is_held_by_this_thread() {
+            return self.outcome_of_script("<callback>", evaluate("<callback>")?);
+        }
+
+        let _running = self.lock_run()?;
+        let remaining = deadline.map(|deadline| deadline.saturating_duration_since(control.environment().now()));
+        self.start_run(None, remaining.into_iter().chain(self.timeout).min());
+        let outcome = evaluate("<call>").and_then(|result| self.to_outcome("<call>", result));
+
+        // Handles share the control of this host, and may be passed to another host after the deadline.
+        self.reset_limits(None);
+        outcome
     }
 
     /// Calls a function of a script without running its statements. Errors refer to the script as `name`.

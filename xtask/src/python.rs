@@ -66,6 +66,7 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     let _directory = sh.push_dir(work);
     cmd!(sh, "{python} -m pytest -p no:cacheprovider --numprocesses 2 tests").run()?;
     cmd!(sh, "{python} -m mypy --strict --package agencysh").run()?;
+    cmd!(sh, "{python} -m mypy --strict tests/test_manager.py").run()?;
     cmd!(sh, "{python} -m mypy.stubtest agencysh").run()?;
     Ok(())
 }

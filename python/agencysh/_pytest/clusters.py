@@ -30,9 +30,9 @@ class TestCluster(StartedServers):
     def crashes(self) -> list[dict[str, Any]]:
         """Returns the crashes since the last call."""
         try:
-            crashes = self.cluster.crashes()
+            crashes = self.cluster.check_alive()
         except Exception:
-            # the test has shut down the cluster
+            # the test has closed the cluster
             return []
 
         new = crashes[self._reported :]
@@ -146,7 +146,7 @@ def check(item: pytest.Item) -> None:
     from agencysh._agencysh import check_launch
 
     try:
-        check_launch(**options_of(item))
+        check_launch(options_of(item))
     except (AgencyshError, TypeError) as error:
         raise pytest.UsageError(f"{item.nodeid}: @pytest.mark.{MARKER}: {_one_line(error)}") from None
 

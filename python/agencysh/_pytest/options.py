@@ -13,6 +13,9 @@ import pytest
 # Id of the process that began the session; tests may run in forked children.
 PROCESS = pytest.StashKey[int]()
 
+# Like pytest's `python_files`, this exists only in the configuration file.
+JS_FILES = "agencysh_js_files"
+
 
 class Option(NamedTuple):
     """One option: ``--agencysh-NAME``, and ``agencysh_NAME`` in the configuration file."""
@@ -59,6 +62,7 @@ _KINDS = ("endpoint", "topology", "embedded", "simulated", "processes")
 def add_to(parser: pytest.Parser) -> None:
     """Declares all options."""
     group = parser.getgroup("agencysh", "agencysh: agencies, clusters and tests in scripts")
+    parser.addini(JS_FILES, "patterns for the jsunity files to collect, such as tests/js/*.js", type="args", default=[])
     for option in _OPTIONS:
         variable = f" [env: {option.variable}]" if option.variable else ""
         settings: dict[str, Any] = {"dest": _dest(option.name), "default": None, "help": option.help + variable}

@@ -1,25 +1,27 @@
-"""Tests in scripts as pytest items: the functions ``test_…`` in ``test_*.rhai`` and ``*_test.rhai``."""
+"""Tests in scripts as items: the functions ``test_…`` in ``test_*.rhai`` and ``*_test.rhai``, and jsunity suites."""
 
 from __future__ import annotations
 
 import contextlib
+import fnmatch
 import os
 import random
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, Optional
+from typing import TYPE_CHECKING, Any, Optional
 
 import pytest
 
-from . import dumps, failures, unsupported
+from . import dumps, failures, options, unsupported
 from .file_runs import FileRun
 from .session import Session, session_of
 
-EXTENSION = ".rhai"
+if TYPE_CHECKING:
+    from agencysh import Shell
 
-# Marker of all tests in scripts.
-MARKER = "rhai"
+# The marker of all tests in a file, by its extension.
+_MARKERS = {".rhai": "rhai", ".js": "jsunity"}
 
 # Files with this tag in their names are skipped unless selected, as by `agencysh test`.
 _NIGHTLY = "nightly"
@@ -34,13 +36,24 @@ _DUMP_NOTE = "the agency's dump is "
 _ARCHIVES = pytest.StashKey["list[Path]"]()
 
 
-def is_test_file(path: Path) -> bool:
-    """Returns whether the file may contain tests."""
-    return path.suffix == EXTENSION and (path.name.startswith("test_") or path.stem.endswith("_test"))
+def is_test_file(path: Path, parent: pytest.Collector) -> bool:
+    """Returns whether a script may contain tests. JavaScript has to be named or configured."""
+    if path.suffix == ".rhai":
+        return path.name.startswith("test_") or path.stem.endswith("_test")
+
+    patterns = parent.config.getini(options.JS_FILES)
+    return parent.session.isinitpath(path) or any(_matches(path, pattern) for pattern in patterns)
+
+
+def _matches(path: Path, pattern: str) -> bool:
+    """As for ``python_files``, a pattern is for the name of a file, or with a slash for the end of its path."""
+    if "/" not in pattern:
+        return fnmatch.fnmatch(path.name, pattern)
+    return fnmatch.fnmatch(str(path), os.path.join("*", os.path.normpath(pattern)))
 
 
 class ScriptFile(pytest.File):
-    """A Rhai script with tests."""
+    """A script with tests."""
 
     _run: Optional[FileRun] = None
 
@@ -48,17 +61,17 @@ class ScriptFile(pytest.File):
     seed: Optional[int] = None
 
     def collect(self) -> Iterator[pytest.Item]:
-        """Returns the tests of the file without running it."""
+        """Returns the tests of the file without running them."""
         from agencysh import AgencyshError
         from agencysh._agencysh import tests_of
 
         try:
-            tests = tests_of(self.path)
+            tests = tests_of(self.path) if self.path.suffix == ".rhai" else self._tests_of_suites()
         except AgencyshError as error:
             raise self.CollectError(failures.rendered(vars(error))) from None
 
         tags = _tags_of(self.path)
-        for mark in (MARKER, *tags):
+        for mark in (_MARKERS[self.path.suffix], *tags):
             self.add_marker(_mark(self.config, mark))
 
         is_skipped = _NIGHTLY in tags and not self._is_selected()
@@ -68,6 +81,18 @@ class ScriptFile(pytest.File):
             if is_skipped:
                 item.add_marker(pytest.mark.skip(reason=f"-{_NIGHTLY} is skipped by default"))
             yield item
+
+    def _tests_of_suites(self) -> list[tuple[str, int]]:
+        """Loads the file with its servers, because code creates the suites. Their lines are unknown."""
+        with self._exclusive(), self._shell(session_of(self.config)) as shell:
+            files = shell._collect_tests(self.path).files
+
+        for file in files:
+            if file["failures"]:
+                raise self.CollectError(failures.rendered_all(file["failures"]))
+            if file["skip_reason"]:
+                pytest.skip(file["skip_reason"], allow_module_level=True)
+        return [(test["test"], 1) for file in files for test in file["tests"]]
 
     def _is_selected(self) -> bool:
         """Returns whether the command line selects this file or its marker."""
@@ -98,12 +123,14 @@ class ScriptFile(pytest.File):
             return result, outside
 
     def _start(self, session: Session) -> FileRun:
+        return FileRun(self.path, self._shell(session), session.deadline, dumps.folder_of(self.config, self.nodeid))
+
+    def _shell(self, session: Session) -> Shell:
         from agencysh import Shell
 
         if session.target.simulates_scripts:
             self.seed = _random_seed() if session.target.seed is None else session.target.seed
-        shell = Shell(permissions="all", seed=self.seed, **session.target.script_shell())
-        return FileRun(self.path, shell, session.deadline, dumps.folder_of(self.config, self.nodeid))
+        return Shell(permissions="all", seed=self.seed, **session.target.script_shell())
 
     @contextlib.contextmanager
     def _exclusive(self) -> Iterator[bool]:
@@ -148,7 +175,7 @@ class ScriptFile(pytest.File):
 
 
 class ScriptTest(pytest.Item):
-    """A test in a Rhai script."""
+    """A test in a script."""
 
     #: line of the function, counted from 1
     line: int = 1
@@ -226,7 +253,7 @@ def _tags_of(path: Path) -> list[str]:
 def _mark(config: pytest.Config, name: str) -> pytest.MarkDecorator:
     """Returns a marker and registers it for ``--strict-markers``."""
     line = f"{name}: tag in the name of a script"
-    if line not in config.getini("markers") and name != MARKER:
+    if line not in config.getini("markers") and name not in _MARKERS.values():
         config.addinivalue_line("markers", line)
     mark: pytest.MarkDecorator = getattr(pytest.mark, name)
     return mark

@@ -69,12 +69,11 @@ class StartedServers(Servers):
     def is_unchanged(self) -> bool:
         return self._state() == self._initial
 
-    def _state(self) -> list[tuple[Any, ...]]:
-        members = ("name", "id", "pid", "url", "state")
-        return [tuple(server.get(member) for member in members) for server in self.cluster.servers()]
+    def _state(self) -> list[dict[str, Any]]:
+        return [server.status() for server in self.cluster.servers()]
 
     def close(self) -> None:
-        self.cluster.__exit__(None, None, None)
+        self.cluster.close()
 
 
 def processes(launch: dict[str, Any], output: Path) -> dict[str, Any]:

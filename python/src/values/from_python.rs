@@ -1,7 +1,9 @@
 //! Conversion of Python objects.
 
 use std::fmt::Write;
+use std::sync::Arc;
 
+use agencysh_natives::{handle, to_json};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyByteArray, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString, PyTuple};
@@ -9,6 +11,12 @@ use rhai::Dynamic;
 use serde_json::{Map, Number, Value};
 
 use super::MAX_DEPTH;
+use crate::callbacks::Callbacks;
+use crate::functions;
+use crate::handles::ScriptValue;
+
+/// Converts an object that is no plain data, such as a handle; returns `None` if it has no equivalent.
+type Fallback<'a, T> = &'a dyn Fn(&Bound<'_, PyAny>) -> PyResult<Option<T>>;
 
 /// Reason why a Python object cannot be converted.
 pub(crate) enum ConversionError {
@@ -84,20 +92,34 @@ trait FromPython: Sized {
 ///
 /// # Errors
 /// An unsupported type.
-pub(crate) fn dynamic(object: &Bound<'_, PyAny>) -> Result<Dynamic, ConversionError> {
-    convert(object, MAX_DEPTH)
+pub(crate) fn dynamic(object: &Bound<'_, PyAny>, callbacks: &Arc<Callbacks>) -> Result<Dynamic, ConversionError> {
+    convert::<Dynamic>(object, MAX_DEPTH, &|object| {
+        if object.is_callable() {
+            return Ok(Some(functions::pointer(object.clone().unbind(), callbacks)?.into()));
+        }
+        ScriptValue::handle_of(object)
+    })
 }
 
-/// Converts an object to JSON.
+/// Converts an object to JSON. As in scripts, a handle becomes its id or its name.
 ///
 /// # Errors
 /// An unsupported type.
 pub(crate) fn json(object: &Bound<'_, PyAny>) -> Result<Value, ConversionError> {
-    convert(object, MAX_DEPTH)
+    convert::<Value>(object, MAX_DEPTH, &|object| {
+        let Some(handle) = ScriptValue::handle_of(object)? else {
+            return Ok(None);
+        };
+        Ok(object.py().detach(|| to_json(&handle::key(&handle)?).ok()))
+    })
 }
 
 /// `levels` is the nesting that is still allowed; it also ends the conversion of an object that contains itself.
-fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T, ConversionError> {
+fn convert<T: FromPython>(
+    object: &Bound<'_, PyAny>,
+    levels: usize,
+    fallback: Fallback<'_, T>,
+) -> Result<T, ConversionError> {
     if let Ok(text) = object.cast::<PyString>() {
         return Ok(T::text(&text.to_cow()?));
     }
@@ -122,19 +144,22 @@ fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T,
     };
 
     if let Ok(members) = object.cast::<PyDict>() {
-        return members_of(members, below);
+        return members_of(members, below, fallback);
     }
     if let Ok(items) = object.cast::<PyList>() {
-        return elements_of(items.iter(), below);
+        return elements_of(items.iter(), below, fallback);
     }
     if let Ok(items) = object.cast::<PyTuple>() {
-        return elements_of(items.iter(), below);
+        return elements_of(items.iter(), below, fallback);
     }
     if let Ok(bytes) = object.cast::<PyBytes>() {
         return T::bytes(bytes.as_bytes());
     }
     if let Ok(bytes) = object.cast::<PyByteArray>() {
         return T::bytes(&bytes.to_vec());
+    }
+    if let Some(value) = fallback(object)? {
+        return Ok(value);
     }
 
     Err(ConversionError::unsupported(format!(
@@ -143,7 +168,11 @@ fn convert<T: FromPython>(object: &Bound<'_, PyAny>, levels: usize) -> Result<T,
     )))
 }
 
-fn members_of<T: FromPython>(dict: &Bound<'_, PyDict>, below: usize) -> Result<T, ConversionError> {
+fn members_of<T: FromPython>(
+    dict: &Bound<'_, PyDict>,
+    below: usize,
+    fallback: Fallback<'_, T>,
+) -> Result<T, ConversionError> {
     let mut members = Vec::with_capacity(dict.len());
     for (key, value) in dict {
         let Ok(key) = key.cast::<PyString>() else {
@@ -152,7 +181,7 @@ fn members_of<T: FromPython>(dict: &Bound<'_, PyDict>, below: usize) -> Result<T
         };
 
         let key = key.to_cow()?.into_owned();
-        let value = convert(&value, below).map_err(|error| error.at(|| Step::Key(key.clone())))?;
+        let value = convert(&value, below, fallback).map_err(|error| error.at(|| Step::Key(key.clone())))?;
         members.push((key, value));
     }
     Ok(T::object(members))
@@ -161,10 +190,11 @@ fn members_of<T: FromPython>(dict: &Bound<'_, PyDict>, below: usize) -> Result<T
 fn elements_of<'py, T: FromPython>(
     items: impl Iterator<Item = Bound<'py, PyAny>>,
     below: usize,
+    fallback: Fallback<'_, T>,
 ) -> Result<T, ConversionError> {
     let mut elements = Vec::new();
     for (index, item) in items.enumerate() {
-        elements.push(convert(&item, below).map_err(|error| error.at(|| Step::Index(index)))?);
+        elements.push(convert(&item, below, fallback).map_err(|error| error.at(|| Step::Index(index)))?);
     }
     Ok(T::array(elements))
 }

@@ -1,6 +1,9 @@
 //! Conversion to Python objects.
 
-use agencysh_natives::{DataHandle, LargeInteger, handle, of_tree, to_plain};
+use std::time::Instant;
+
+use agencysh_natives::handle::HandleType;
+use agencysh_natives::{DataHandle, LargeInteger, of_tree, to_plain};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString};
@@ -8,6 +11,7 @@ use rhai::{Array, Blob, Dynamic, ImmutableString, Map};
 use serde_json::Value;
 
 use super::MAX_DEPTH;
+use crate::handles::Handles;
 
 /// Converts JSON.
 pub(crate) fn from_json<'py>(py: Python<'py>, value: &Value) -> PyResult<Bound<'py, PyAny>> {
@@ -37,16 +41,27 @@ pub(crate) fn from_json<'py>(py: Python<'py>, value: &Value) -> PyResult<Bound<'
     })
 }
 
-/// Converts a value of a script.
+/// Converts a value of a script. `deadline` applies to the methods of the handles in it.
 ///
 /// # Errors
-/// The value contains a function or a handle without an id or a name, such as an agency.
-pub(crate) fn from_dynamic<'py>(py: Python<'py>, value: &Dynamic) -> PyResult<Bound<'py, PyAny>> {
-    convert(py, value, MAX_DEPTH)
+/// The value contains a function.
+pub(crate) fn from_dynamic<'py>(
+    py: Python<'py>,
+    value: &Dynamic,
+    handles: &Handles,
+    deadline: Option<Instant>,
+) -> PyResult<Bound<'py, PyAny>> {
+    convert(py, value, handles, deadline, MAX_DEPTH)
 }
 
 /// `levels` is the nesting that is still allowed.
-fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bound<'py, PyAny>> {
+fn convert<'py>(
+    py: Python<'py>,
+    value: &Dynamic,
+    handles: &Handles,
+    deadline: Option<Instant>,
+    levels: usize,
+) -> PyResult<Bound<'py, PyAny>> {
     if let Ok(number) = value.as_int() {
         return Ok(PyInt::new(py, number).into_any());
     }
@@ -77,7 +92,7 @@ fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bou
     if let Some(items) = value.read_lock::<Array>() {
         let list = PyList::empty(py);
         for item in items.iter() {
-            list.append(convert(py, item, below)?)?;
+            list.append(convert(py, item, handles, deadline, below)?)?;
         }
         return Ok(list.into_any());
     }
@@ -85,7 +100,7 @@ fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bou
     if let Some(members) = value.read_lock::<Map>() {
         let dict = PyDict::new(py);
         for (key, value) in members.iter() {
-            dict.set_item(key.as_str(), convert(py, value, below)?)?;
+            dict.set_item(key.as_str(), convert(py, value, handles, deadline, below)?)?;
         }
         return Ok(dict.into_any());
     }
@@ -94,10 +109,10 @@ fn convert<'py>(py: Python<'py>, value: &Dynamic, levels: usize) -> PyResult<Bou
         return Ok(PyBytes::new(py, &bytes).into_any());
     }
     if value.is::<DataHandle>() || of_tree(value).is_some() {
-        return convert(py, &to_plain(value), below);
+        return convert(py, &to_plain(value), handles, deadline, below);
     }
-    if let Some(key) = handle::key(value) {
-        return convert(py, &key, below);
+    if let Some(handle_type) = HandleType::of(value) {
+        return handles.wrap(py, handle_type, value.flatten_clone(), deadline);
     }
 
     let problem = format!(

@@ -36,7 +36,7 @@ def test_keys_are_removed_after_the_test_also_when_it_fails(suite):
         """)
 
         before = set(cluster.agency.read("/")["arango"]) - {"Supervision"}
-        result = suite.run("--agencysh-endpoint", cluster.servers()[0]["url"])
+        result = suite.run("--agencysh-endpoint", cluster.servers()[0].url)
         result.assert_outcomes(passed=2, failed=1)
         assert not cluster.agency.exists("Tests")
         # no other keys, except those of the supervision
@@ -58,7 +58,7 @@ def test_keys_of_other_clients_are_not_removed(suite):
     with agencysh.Cluster(agents=1) as cluster:
         cluster.agency.set("Tests/other", 1)
         suite.python("def test_a(agency): agency.set('x', 1)")
-        suite.passes("--agencysh-endpoint", cluster.servers()[0]["url"], passed=1)
+        suite.passes("--agencysh-endpoint", cluster.servers()[0].url, passed=1)
         assert cluster.agency.get("Tests") == {"other": 1}
 
 
@@ -98,7 +98,7 @@ def test_existing_agencies_have_a_key_per_test_even_if_marked_fresh(suite):
                 assert agency.read("/") == {"x": 1}
         """)
 
-        suite.passes("--agencysh-endpoint", cluster.servers()[0]["url"], passed=1)
+        suite.passes("--agencysh-endpoint", cluster.servers()[0].url, passed=1)
 
 
 def test_scripts_have_the_agency_of_the_test(suite):

@@ -10,13 +10,13 @@ def test_each_test_has_its_own_cluster(suite):
         def test_kills(agency_cluster):
             agency_cluster.agency.set("x", 1)
             leader = agency_cluster.leader()
-            agency_cluster.kill(leader)
+            leader.kill()
             assert agency_cluster.agency.get("x") == 1
             assert agency_cluster.leader() != leader
 
         @pytest.mark.parametrize("round", range(3))
         def test_is_not_affected(agency_cluster, round):
-            assert [server["state"] for server in agency_cluster.servers()] == ["running"] * 3
+            assert [server.state() for server in agency_cluster.servers()] == ["running"] * 3
             assert not agency_cluster.agency.exists("x")
             assert agency_cluster.backend == "embedded"
     """)
@@ -31,7 +31,7 @@ def test_the_shared_agency_survives_the_kill_of_a_cluster(suite):
 
         def test_kills(agency_cluster):
             for server in agency_cluster.servers():
-                agency_cluster.kill(server["name"])
+                server.kill()
 
         def test_b(agency):
             assert all(agent["reachable"] for agent in agency.health()["agents"])
@@ -45,7 +45,7 @@ def test_the_closest_marker_configures_the_cluster(suite):
         pytestmark = pytest.mark.agency_cluster(agents=1)
 
         def roles(cluster):
-            return [server["role"][0] for server in cluster.servers()]
+            return [server.role[0] for server in cluster.servers()]
 
         def test_a(agency_cluster):
             assert roles(agency_cluster) == ["a"]
@@ -117,11 +117,11 @@ def test_crashed_processes_fail_the_test_with_their_log(suite):
         pytestmark = pytest.mark.agency_cluster(agents=1, dbservers=1, backend="processes")
 
         def pid(cluster):
-            return next(server["pid"] for server in cluster.servers() if server["name"] == "dbserver1")
+            return next(server.status()["pid"] for server in cluster.servers() if server.name == "dbserver1")
 
         def end_behind_its_back(cluster):
             os.kill(pid(cluster), signal.SIGKILL)
-            while not cluster.crashes():
+            while not cluster.check_alive():
                 time.sleep(0.01)
 
         def test_crash(agency_cluster):
@@ -132,7 +132,7 @@ def test_crashed_processes_fail_the_test_with_their_log(suite):
             assert 1 == 2
 
         def test_killed(agency_cluster):
-            agency_cluster.kill("dbserver1")
+            agency_cluster.find("dbserver1").kill()
 
         def test_well(agency_cluster):
             assert agency_cluster.backend == "processes"
@@ -159,11 +159,11 @@ def test_servers_can_be_killed_suspended_and_partitioned(suite):
             agency.set("x", 1)
 
             servers = agency_cluster.servers()
-            follower = next(server["name"] for server in servers if server["name"] != agency_cluster.leader())
-            agency_cluster.suspend(follower)
+            follower = next(server for server in servers if server != agency_cluster.leader())
+            follower.suspend()
             agency.increment("x")
-            assert {server["name"]: server["state"] for server in agency_cluster.servers()}[follower] == "suspended"
-            agency_cluster.resume(follower)
+            assert follower.state() == "suspended"
+            follower.resume()
 
             isolated = agency_cluster.leader()
             agency_cluster.partition([[isolated]])
@@ -171,9 +171,9 @@ def test_servers_can_be_killed_suspended_and_partitioned(suite):
             agency_cluster.heal()
 
             killed = agency_cluster.leader()
-            agency_cluster.kill(killed)
+            killed.kill()
             assert agency.get("x") == 3
-            agency_cluster.restart(killed)
+            killed.restart()
             assert agency_cluster.dump(tmp_path).exists()
 
         def test_b(agency_cluster):
@@ -189,10 +189,10 @@ def test_shared_processes_are_replaced_after_a_kill(suite):
         agents = []
 
         def test_before(agency):
-            agents.append({agent["id"] for agent in agency.agents()})
+            agents.append({agent.id for agent in agency.agents()})
 
         def test_same(agency, agency_shell):
-            assert agents[0] == {agent["id"] for agent in agency.agents()}
+            assert agents[0] == {agent.id for agent in agency.agents()}
             assert agency_shell.eval("agency::current().leader()")
 
         @pytest.mark.parametrize("what", ["kill(9)", "suspend()"])
@@ -201,7 +201,7 @@ def test_shared_processes_are_replaced_after_a_kill(suite):
 
         def test_after(agency):
             agency.set("x", 1)
-            assert agents[0].isdisjoint(agent["id"] for agent in agency.agents())
+            assert agents[0].isdisjoint(agent.id for agent in agency.agents())
     """)
 
     suite.passes("--agencysh-processes", passed=5)

@@ -120,7 +120,7 @@ def test_failed_teardowns_have_a_dump(suite):
 def test_existing_agencies_are_dumped(suite):
     suite.python(FAILING)
     with agencysh.Cluster(agents=1) as cluster:
-        result = suite.run("--agencysh-endpoint", cluster.servers()[0]["url"])
+        result = suite.run("--agencysh-endpoint", cluster.servers()[0].url)
         result.assert_outcomes(passed=1, failed=3)
         assert all(b"what was there" in content(archive) for archive in archives(result))
 
@@ -148,7 +148,7 @@ def test_running_agents_are_dumped_if_others_are_not(suite):
     suite.python("""
         def test_a(agency_cluster):
             agency_cluster.agency.set("x", "what was there")
-            agency_cluster.kill(agency_cluster.leader())
+            agency_cluster.leader().kill()
             assert False
     """)
 

@@ -11,7 +11,7 @@ pytest_plugins = "pytester"
 
 SHOWS = """
     def test_a(agency, agency_shell):
-        print("agents:", sorted(agent["id"] for agent in agency.agents()))
+        print("agents:", sorted(agent.id for agent in agency.agents()))
         agency.set("x", 1)
         assert agency_shell.eval("agency::current().leader()") == agency.leader()
 """
@@ -24,12 +24,12 @@ def cluster():
 
 
 def url(cluster):
-    return cluster.servers()[0]["url"]
+    return cluster.servers()[0].url
 
 
 def used(result, cluster):
     """Returns whether the tests used the agency of this cluster."""
-    return cluster.servers()[0]["id"] in result.stdout.str()
+    return cluster.servers()[0].id in result.stdout.str()
 
 
 def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch):
@@ -49,7 +49,7 @@ def test_precedence_is_command_line_environment_file(suite, cluster, monkeypatch
 def test_several_endpoints_are_one_agency(suite, monkeypatch):
     suite.python("def test_a(agency):\n    assert len(agency.agents()) == 3\n    agency.set('x', 1)")
     with agencysh.Cluster(agents=3) as cluster:
-        urls = [server["url"] for server in cluster.servers()]
+        urls = [server.url for server in cluster.servers()]
         suite.passes(*(f"--agencysh-endpoint={url}" for url in urls), passed=1)
         monkeypatch.setenv("AGENCYSH_ENDPOINT", ", ".join(urls))
         suite.passes(passed=1)

@@ -268,7 +268,7 @@ def test_tests_that_need_more_servers_are_skipped(suite):
     )
 
     with agencysh.Cluster(agents=1) as cluster:
-        result = suite.run("-rs", "--agencysh-endpoint", cluster.servers()[0]["url"])
+        result = suite.run("-rs", "--agencysh-endpoint", cluster.servers()[0].url)
         result.assert_outcomes(passed=1, skipped=1)
         result.stdout.fnmatch_lines(["*more_test.rhai:2: it requires 3 DB-servers, found 0"])
         assert cluster.agency.get("Target/b") == 1
@@ -277,7 +277,7 @@ def test_tests_that_need_more_servers_are_skipped(suite):
 def test_remaining_keys_on_existing_servers_are_errors(suite):
     suite.script('fn cluster() { #{ agents: 1 } }\nfn test_a() { agency::current().set("Testing/x", 1); }')
     with agencysh.Cluster(agents=1) as cluster:
-        result = suite.run("--agencysh-endpoint", cluster.servers()[0]["url"])
+        result = suite.run("--agencysh-endpoint", cluster.servers()[0].url)
         result.assert_outcomes(passed=1, errors=1)
         result.stdout.fnmatch_lines(["*the key Testing/x*"])
 
@@ -298,3 +298,32 @@ def test_ctrl_c_interrupts_a_script(suite):
 
     assert process.returncode == pytest.ExitCode.INTERRUPTED, output
     assert "KeyboardInterrupt" in output
+
+
+JSUNITY = """
+    const jsunity = require("jsunity");
+    function Shop() {
+        let ready = 0;
+        return {
+            setUpAll() { ready += 1; },
+            testReady() { assertEqual(1, ready); },
+            testWrong() { assertEqual(2, ready); },
+        };
+    }
+    jsunity.run(Shop);
+    return jsunity.done();
+"""
+
+
+def test_jsunity_files_are_collected_if_they_are_named_or_configured(suite):
+    suite.script(JSUNITY, "js/shop.js")
+    suite.script("throw 1;", "web/app_test.js")
+    suite.passes(passed=0)
+
+    result = suite.passes("js/shop.js", passed=1, failed=1)
+    result.stdout.fnmatch_lines(["*--> *shop.js:7:*"])
+    suite.passes("js/shop.js::test_ready", passed=1)
+    suite.passes("web/app_test.js", passed=0, errors=1)
+
+    suite.ini("agencysh_js_files = js/*.js")
+    suite.passes("-m", "jsunity", "-k", "Ready", passed=1)

@@ -15,7 +15,7 @@ FAILING = {
             agency.set("x", 1)
 
         def test_a(agency):
-            pytest.fail(f"seen {agency.leader()} {agency.set('x', 1)}", pytrace=False)
+            pytest.fail(f"seen {agency.leader().id} {agency.set('x', 1)}", pytrace=False)
         """,
     ),
     "agency_cluster": (
@@ -23,7 +23,7 @@ FAILING = {
         """
         @pytest.mark.agency_cluster(backend="simulated")
         def test_a(agency_cluster):
-            pytest.fail(f"seen {agency_cluster.agency.leader()}", pytrace=False)
+            pytest.fail(f"seen {agency_cluster.agency.leader().id}", pytrace=False)
         """,
     ),
 }

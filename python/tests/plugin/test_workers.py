@@ -35,7 +35,7 @@ def test_each_worker_has_its_own_agency(suite):
         assert agency.read("/") == {}
         agency.set("x", round)
         assert agency.get("x") == round
-        note(agents=sorted(agent["id"] for agent in agency.agents()), key=repr(agency))
+        note(agents=sorted(agent.id for agent in agency.agents()), key=repr(agency))
     """
     )
     suite.passes("-n2", passed=12)
@@ -57,7 +57,7 @@ def test_all_fixtures_work_in_workers(suite):
                 assert agency_shell.eval("1") == 1
 
             def test_b(self, agency_cluster, round):
-                agency_cluster.kill(agency_cluster.leader())
+                agency_cluster.leader().kill()
                 agency_cluster.agency.set("x", 1)
     """)
 
@@ -74,7 +74,7 @@ def test_keys_in_an_existing_agency_do_not_clash(suite):
                 assert agency.get("n") == 5
         """)
         # each worker runs each test
-        suite.passes("--dist=each", "--tx=2*popen", "--agencysh-endpoint", cluster.servers()[0]["url"], passed=12)
+        suite.passes("--dist=each", "--tx=2*popen", "--agencysh-endpoint", cluster.servers()[0].url, passed=12)
         assert not cluster.agency.exists("Tests")
 
 
@@ -136,7 +136,7 @@ def test_scripts_on_an_existing_agency_run_one_at_a_time(suite):
         suite.script(text + tests, f"{name}_test.rhai")
 
     with agencysh.Cluster(agents=1) as cluster:
-        suite.passes("-n2", "--agencysh-endpoint", cluster.servers()[0]["url"], passed=16)
+        suite.passes("-n2", "--agencysh-endpoint", cluster.servers()[0].url, passed=16)
 
 
 def test_loadfile_keeps_files_together(suite):

@@ -93,7 +93,7 @@ def test_no_writes_are_lost_with_the_leader(agency_cluster):
     agency = agency_cluster.agency
     agency.set("Plan/Version", 7)
     killed = agency_cluster.leader()
-    agency_cluster.kill(killed)
+    killed.kill()
     assert agency.get("Plan/Version") == 7
     assert agency_cluster.leader() != killed
 
@@ -104,15 +104,15 @@ def test_other_tests_are_not_affected(agency):
 
 
 def test_a_new_cluster_has_all_servers(agency_cluster):
-    assert [server["state"] for server in agency_cluster.servers()] == ["running"] * 3
+    assert [server.state() for server in agency_cluster.servers()] == ["running"] * 3
 
 
 def test_a_suspended_follower_catches_up(agency_cluster):
     servers = agency_cluster.servers()
-    follower = next(server["name"] for server in servers if server["name"] != agency_cluster.leader())
-    agency_cluster.suspend(follower)
+    follower = next(server for server in servers if server != agency_cluster.leader())
+    follower.suspend()
     agency_cluster.agency.set("x", 1)
-    agency_cluster.resume(follower)
+    follower.resume()
     assert agency_cluster.agency.get("x") == 1
 
 

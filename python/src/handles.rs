@@ -1,0 +1,183 @@
+//! The handles of scripts that Python refers to. Their classes are in `_handles.py`.
+
+use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::time::Instant;
+
+use agencysh::{AgencyClient, Cluster};
+use agencysh_natives::handle::HandleType;
+use agencysh_os::lock;
+use pyo3::exceptions::PyTypeError;
+use pyo3::prelude::*;
+use pyo3::pyclass::{PyTraverseError, PyVisit};
+use pyo3::types::PyWeakrefReference;
+use rhai::Dynamic;
+
+use crate::agency::Agency;
+use crate::clients::ClientPool;
+use crate::errors;
+use crate::exit::ExitGuard;
+use crate::shell::Shell;
+use crate::signals::drop_detached;
+use crate::timeouts::deadline_within;
+
+/// Holds a handle until its shell is closed. After that, the handle must not keep the servers running.
+type Slot = Mutex<Option<Dynamic>>;
+
+/// The handles and agencies that one shell has passed to Python.
+#[derive(Default)]
+pub(crate) struct Handles {
+    shell: OnceLock<Py<PyWeakrefReference>>,
+    slots: Mutex<Vec<Weak<Slot>>>,
+    pools: Mutex<Vec<Weak<ClientPool>>>,
+}
+
+impl Handles {
+    /// Sets the shell that runs the methods of the handles.
+    pub(crate) fn set_shell(&self, shell: &Bound<'_, Shell>) -> PyResult<()> {
+        let shell = PyWeakrefReference::new(shell.as_any())?.unbind();
+        self.shell.get_or_init(|| shell);
+        Ok(())
+    }
+
+    /// Creates the Python object for a handle. `deadline` applies to its methods.
+    pub(crate) fn wrap<'py>(
+        &self,
+        py: Python<'py>,
+        handle_type: &HandleType,
+        handle: Dynamic,
+        deadline: Option<Instant>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        let shell = self.shell.get().and_then(|shell| shell.bind(py).upgrade());
+        let shell = shell
+            .ok_or_else(|| errors::closed(py, "shell"))?
+            .cast_into::<Shell>()?
+            .unbind();
+
+        let client = handle.clone().try_cast::<AgencyClient>();
+        let slot = track(&self.slots, Mutex::new(Some(handle)));
+        let value = ScriptValue {
+            shell,
+            slot: Some(slot),
+            deadline,
+        };
+        if let Some(client) = client {
+            return Ok(Bound::new(py, Agency::new(self.new_pool(client, None), value))?.into_any());
+        }
+
+        let _guard = ExitGuard::new()?;
+        py.import("agencysh")?
+            .getattr(handle_type.name)?
+            .call_method1("_of", (value,))
+    }
+
+    /// Creates the clients of an agency, which are interrupted and closed with the shell.
+    pub(crate) fn new_pool(&self, client: AgencyClient, servers: Option<Cluster>) -> Arc<ClientPool> {
+        track(&self.pools, ClientPool::new(client, servers))
+    }
+
+    /// The clients of all agencies that are in use.
+    pub(crate) fn pools(&self) -> Vec<Arc<ClientPool>> {
+        lock(&self.pools).iter().filter_map(Weak::upgrade).collect()
+    }
+
+    /// Takes all handles away from their Python objects.
+    pub(crate) fn take_all(&self) -> Vec<Dynamic> {
+        let slots = std::mem::take(&mut *lock(&self.slots));
+        slots
+            .iter()
+            .filter_map(Weak::upgrade)
+            .filter_map(|slot| lock(&*slot).take())
+            .collect()
+    }
+}
+
+/// Shares a value and adds it to a list. Values that have been dropped are removed before the list grows.
+fn track<T>(list: &Mutex<Vec<Weak<T>>>, value: T) -> Arc<T> {
+    let value = Arc::new(value);
+    let mut list = lock(list);
+    if list.len() == list.capacity() {
+        list.retain(|entry| entry.strong_count() > 0);
+    }
+    list.push(Arc::downgrade(&value));
+    value
+}
+
+/// A handle with the shell that runs its methods. Python objects have it as their attribute `_script_value`.
+#[pyclass(frozen, module = "agencysh._agencysh")]
+pub(crate) struct ScriptValue {
+    #[pyo3(get)]
+    pub(crate) shell: Py<Shell>,
+    /// `None` stands for the agency of the shell.
+    slot: Option<Arc<Slot>>,
+    /// Applies to its methods, and to those of the handles that they return.
+    pub(crate) deadline: Option<Instant>,
+}
+
+impl Drop for ScriptValue {
+    fn drop(&mut self) {
+        // This may be the last reference to a cluster.
+        drop_detached(self.slot.take());
+    }
+}
+
+impl ScriptValue {
+    /// Refers to `agency::current()`, which has the permissions of scripts, without waiting for the shell.
+    pub(crate) fn current_agency(shell: Py<Shell>) -> Self {
+        Self {
+            shell,
+            slot: None,
+            deadline: None,
+        }
+    }
+
+    /// Returns the handle behind a Python object, if there is one.
+    ///
+    /// # Errors
+    /// Its shell is closed, or belongs to the parent process.
+    pub(crate) fn handle_of(object: &Bound<'_, PyAny>) -> PyResult<Option<Dynamic>> {
+        let _guard = ExitGuard::new()?;
+        let value = object.getattr_opt("_script_value")?.unwrap_or_else(|| object.clone());
+        value
+            .cast::<Self>()
+            .ok()
+            .map(|value| value.get().handle(object.py()))
+            .transpose()
+    }
+
+    pub(crate) fn with_deadline(&self, py: Python<'_>, deadline: Option<Instant>) -> Self {
+        Self {
+            shell: self.shell.clone_ref(py),
+            slot: self.slot.clone(),
+            deadline,
+        }
+    }
+
+    fn handle(&self, py: Python<'_>) -> PyResult<Dynamic> {
+        let open = self.shell.get().open(py)?;
+        let handle = match &self.slot {
+            Some(slot) => lock(&**slot).clone(),
+            None => Self::handle_of(&open.evaluate(py, "agency::current()", rhai::Scope::new(), self.deadline)?)?,
+        };
+        handle.ok_or_else(|| errors::closed(py, "shell"))
+    }
+}
+
+#[pymethods]
+impl ScriptValue {
+    /// Returns the same cluster with a deadline on its clock.
+    fn within(slf: &Bound<'_, Self>, seconds: f64) -> PyResult<Self> {
+        let cluster = cluster_of(slf.as_any())?;
+        let deadline = deadline_within(cluster.control().environment(), slf.get().deadline, seconds)?;
+        Ok(slf.get().with_deadline(slf.py(), deadline))
+    }
+
+    fn __traverse__(&self, visit: PyVisit<'_>) -> Result<(), PyTraverseError> {
+        visit.call(&self.shell)
+    }
+}
+
+/// Returns the servers behind an `agencysh.Cluster`.
+pub(crate) fn cluster_of(object: &Bound<'_, PyAny>) -> PyResult<Cluster> {
+    let cluster = ScriptValue::handle_of(object)?.and_then(Dynamic::try_cast::<Cluster>);
+    cluster.ok_or_else(|| PyTypeError::new_err("cluster must be an agencysh.Cluster"))
+}

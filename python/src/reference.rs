@@ -1,0 +1,55 @@
+//! The reference of scripts as data, from which `_manager.py` creates its classes.
+
+use agencysh_natives::handle;
+use agencysh_natives::reference::{NativeDoc, element_type, functions_of, methods_of};
+use agencysh_runtime::script::stdlib::PRELUDE;
+use pyo3::prelude::*;
+use serde_json::{Value, json};
+
+use crate::values::from_json;
+
+/// Returns the types of handles and the modules of a shell, each with its functions.
+#[pyfunction]
+pub(crate) fn reference(py: Python<'_>) -> PyResult<Bound<'_, PyAny>> {
+    let handles = handle::types().iter().map(|handle| {
+        json!({
+            "name": handle.name,
+            "noun": handle.noun,
+            "properties": handle.properties,
+            "key": handle.key_property,
+            "functions": methods_of(handle).map(function_json).collect::<Value>(),
+        })
+    });
+    let modules = PRELUDE
+        .iter()
+        .map(|(name, _)| *name)
+        .chain(["wait"])
+        .map(|name| json!({"name": name, "functions": functions_of(name).map(function_json).collect::<Value>()}));
+
+    from_json(
+        py,
+        &json!({"handles": handles.collect::<Value>(), "modules": modules.collect::<Value>()}),
+    )
+}
+
+fn function_json(function: &NativeDoc) -> Value {
+    let parameters = function.signature.parameters.iter().map(|parameter| {
+        json!({"name": parameter.name, "types": parameter.types, "optional": parameter.label.contains('?')})
+    });
+    json!({
+        "name": function.name,
+        "callee": function.signature.callee,
+        "parameters": parameters.collect::<Value>(),
+        "result": function.signature.result,
+        "element": element_type(function),
+        "summary": function.summary,
+        "description": function.description,
+        "errors": function.errors,
+    })
+}
+
+/// Returns the member that was probably meant by a name which a type of handles does not have.
+#[pyfunction]
+pub(crate) fn intended_member(type_name: &str, name: &str) -> Option<String> {
+    handle::intended_member(handle::type_named(type_name)?, name)
+}
