@@ -39,6 +39,7 @@ __all__ = [
     "ScriptError",
     "ScriptExit",
     "Server",
+    "ServerControl",
     "Shard",
     "Shell",
     "TestRun",
@@ -53,9 +54,10 @@ def __getattr__(name: str) -> object:
     if name not in __all__:
         raise AttributeError(f"module 'agencysh' has no attribute '{name}'")
 
-    from agencysh import _agencysh, _cluster, _errors, _manager
+    from agencysh import _agencysh, _cluster, _errors, _harness, _manager
 
-    value = next(vars(module)[name] for module in (_agencysh, _cluster, _errors, _manager) if name in vars(module))
+    modules = (_agencysh, _cluster, _errors, _harness, _manager)
+    value = next(vars(module)[name] for module in modules if name in vars(module))
     globals()[name] = value
     return value
 

@@ -17,6 +17,7 @@ from agencysh._errors import PreconditionFailed as PreconditionFailed
 from agencysh._errors import ScriptError as ScriptError
 from agencysh._errors import ScriptExit as ScriptExit
 from agencysh._handles import Handle as Handle
+from agencysh._harness import ServerControl as ServerControl
 from agencysh._manager import BaseAgency, BaseShell
 from agencysh._manager import Collection as Collection
 from agencysh._manager import Cursor as Cursor
@@ -49,6 +50,7 @@ __all__ = [
     "ScriptError",
     "ScriptExit",
     "Server",
+    "ServerControl",
     "Shard",
     "Shell",
     "TestRun",

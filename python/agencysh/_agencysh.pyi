@@ -18,6 +18,7 @@ __all__ = [
     "AsyncCall",
     "Change",
     "Changes",
+    "LentServers",
     "ScriptValue",
     "Shell",
     "TestRun",
@@ -34,6 +35,12 @@ class AsyncCall:
     def __new__(cls, shell: Shell) -> AsyncCall: ...
     def run(self, function: Callable[[], Any]) -> Any: ...
     def cancel(self, shell: Shell) -> None: ...
+
+@final
+class LentServers:
+    def __new__(
+        cls, servers: dict[str, Any], actions: dict[str, Callable[[str], None]], start_timeout: float
+    ) -> LentServers: ...
 
 @final
 class ScriptValue:

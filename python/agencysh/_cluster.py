@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import functools
 import os
+from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
-from agencysh._agencysh import Agency, Shell, check_launch
+from agencysh._agencysh import Agency, LentServers, Shell, check_launch
 from agencysh._errors import AgencyshError
+from agencysh._harness import ServerControl, lent_actions
 from agencysh._manager import BaseCluster
 
 if TYPE_CHECKING:
@@ -69,6 +71,26 @@ class Cluster(BaseCluster):
         """
         cluster = object.__new__(cls)
         cluster._open(topology=topology)
+        return cluster
+
+    @classmethod
+    def attach(cls, servers: Mapping[str, Any], harness: ServerControl, start_timeout: float = 120) -> Self:
+        """Attaches to servers that ``harness`` has started, and lets it perform all actions on them.
+
+        ``servers`` has ``agents``, and optionally ``dbservers`` and ``coordinators``. Each is a list of endpoints, or
+        of dicts with ``endpoint`` and ``name``; the default names are ``agent1``, ``dbserver1`` and so on. It may also
+        have ``jwt_secret_file``, ``ca_file``, ``client_cert``, ``client_key`` and ``insecure``::
+
+            with agencysh.Cluster.attach({"agents": endpoints}, harness) as cluster:
+                cluster.leader().kill()
+
+        Returns when all servers are ready. ``start_timeout`` (seconds) limits that wait, and the wait after each
+        restart. The servers keep running when the cluster is closed.
+
+        Errors: an `AgencyshError` of the kind ``cluster.not_ready`` or ``usage.options``.
+        """
+        cluster = object.__new__(cls)
+        cluster._open(cluster=LentServers(dict(servers), lent_actions(harness), start_timeout))
         return cluster
 
     def _open(self, **target: Any) -> Shell:

@@ -9,6 +9,7 @@ use pyo3::sync::PyOnceLock;
 use pyo3::types::PyType;
 
 use crate::exit::ExitGuard;
+use crate::harness::HarnessException;
 use crate::values::from_json;
 
 const MODULE: &str = "agencysh._errors";
@@ -52,7 +53,16 @@ pub(crate) fn of_client(py: Python<'_>, error: ClientError) -> PyErr {
 
 /// Exception for an error of a host.
 pub(crate) fn of_host(py: Python<'_>, error: &HostError) -> PyErr {
-    new_exception(py, error).unwrap_or_else(|error| error)
+    let exception = new_exception(py, error).unwrap_or_else(|error| error);
+    let source = std::error::Error::source(error).and_then(|source| source.downcast_ref::<HarnessException>());
+    if let Some(source) = source {
+        let cause = source.exception.clone_ref(py);
+        if ends_run(py, &cause) {
+            return cause;
+        }
+        exception.set_cause(py, Some(cause));
+    }
+    exception
 }
 
 fn new_exception(py: Python<'_>, error: &HostError) -> PyResult<PyErr> {

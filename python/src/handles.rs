@@ -16,6 +16,7 @@ use crate::agency::Agency;
 use crate::clients::ClientPool;
 use crate::errors;
 use crate::exit::ExitGuard;
+use crate::harness::LentServers;
 use crate::shell::Shell;
 use crate::signals::drop_detached;
 use crate::timeouts::deadline_within;
@@ -178,6 +179,10 @@ impl ScriptValue {
 
 /// Returns the servers behind an `agencysh.Cluster`.
 pub(crate) fn cluster_of(object: &Bound<'_, PyAny>) -> PyResult<Cluster> {
+    if let Ok(lent) = object.cast::<LentServers>() {
+        return Ok(lent.get().0.clone());
+    }
+
     let cluster = ScriptValue::handle_of(object)?.and_then(Dynamic::try_cast::<Cluster>);
     cluster.ok_or_else(|| PyTypeError::new_err("cluster must be an agencysh.Cluster"))
 }

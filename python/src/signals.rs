@@ -51,8 +51,13 @@ pub(crate) fn check_signals() {
 
     LAST_CHECK.set(Some(Instant::now()));
     let handled = Host::on_caller_stack(|| Python::try_attach(|py| py.check_signals()));
-    let Some(Err(error)) = handled else { return };
+    if let Some(Err(error)) = handled {
+        interrupt_with(error);
+    }
+}
 
+/// Interrupts the innermost blocking call of the main thread, which then raises `error`. Does nothing on other threads.
+pub(crate) fn interrupt_with(error: PyErr) {
     let interrupt = BLOCKING_CALLS.with_borrow_mut(|calls| {
         let call = calls.last_mut()?;
         call.raised = Some(error);

@@ -1,0 +1,62 @@
+"""`ServerControl`: how a harness lends control of its servers."""
+
+from __future__ import annotations
+
+import inspect
+from typing import Callable, Protocol
+
+_ACTIONS = ("kill", "stop", "restart", "suspend", "resume")
+
+
+class ServerControl(Protocol):
+    """The actions that a harness performs on its own servers. See `Cluster.attach`.
+
+    Inherit from this class and override the actions that you lend, or pass any object that has some of these methods.
+    Each gets the name of a server, and runs on the thread that has requested it. Deadlines take effect when it returns.
+    Its exception becomes the ``__cause__`` of an `AgencyshError` of the kind ``cluster.harness_failed``.
+    """
+
+    def kill(self, name: str, /) -> None:
+        """Ends a server at once, and returns when it has ended."""
+        raise _not_lent("kill")
+
+    def stop(self, name: str, /) -> None:
+        """Shuts a server down, and returns when it has ended. A suspended server gets `resume` first."""
+        raise _not_lent("stop")
+
+    def restart(self, name: str, /) -> None:
+        """Starts a server with the same endpoint and data. It need not wait until the server is ready.
+
+        A running server gets `stop` first. If the harness does not lend that, this method has to end the server.
+        """
+        raise _not_lent("restart")
+
+    def suspend(self, name: str, /) -> None:
+        """Freezes a server, as SIGSTOP does."""
+        raise _not_lent("suspend")
+
+    def resume(self, name: str, /) -> None:
+        """Lets a suspended server continue."""
+        raise _not_lent("resume")
+
+
+def _not_lent(action: str) -> NotImplementedError:
+    return NotImplementedError(f"this harness does not lend '{action}'")
+
+
+def lent_actions(harness: ServerControl) -> dict[str, Callable[[str], None]]:
+    """Returns the methods that a harness implements, by name."""
+    actions = {}
+    for action in _ACTIONS:
+        method = getattr(harness, action, None)
+        if method is None or getattr(method, "__func__", None) is getattr(ServerControl, action):
+            continue
+
+        # Calling a coroutine function would seem to succeed, and do nothing.
+        if not callable(method) or inspect.iscoroutinefunction(method):
+            raise TypeError(f"the harness's '{action}' must be a function that is not async")
+        actions[action] = method
+
+    if not actions:
+        raise TypeError(f"the harness lends nothing: give it one of the methods {', '.join(_ACTIONS)}")
+    return actions

@@ -1,0 +1,78 @@
+//! Servers whose control a harness lends. The protocol is in `_harness.py`.
+
+use std::collections::HashMap;
+use std::error::Error;
+
+use agencysh::{Action, Cluster, Host, ServerControl};
+use pyo3::exceptions::PyKeyboardInterrupt;
+use pyo3::prelude::*;
+
+use crate::exit::{ExitGuard, attach_unless_exiting};
+use crate::{errors, signals, timeouts, values};
+
+/// The functions of a harness, by the names of their actions.
+struct Actions(HashMap<String, Py<PyAny>>);
+
+impl ServerControl for Actions {
+    fn supports(&self, action: &Action) -> bool {
+        self.0.contains_key(action.name())
+    }
+
+    fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let function = self.0.get(action.name()).ok_or("this action is not lent")?;
+        Host::on_caller_stack(|| attach_unless_exiting(|py| call(py, function, server)).ok())
+            .ok_or("Python has shut down")?
+            .map_err(Into::into)
+    }
+}
+
+fn call(py: Python<'_>, function: &Py<PyAny>, server: &str) -> Result<(), HarnessException> {
+    let Err(exception) = function.call1(py, (server,)) else {
+        return Ok(());
+    };
+
+    // A script must not catch Ctrl-C or `pytest.fail`.
+    if errors::ends_run(py, &exception) {
+        signals::interrupt_with(exception.clone_ref(py));
+    }
+    Err(HarnessException {
+        message: exception.to_string(),
+        exception,
+    })
+}
+
+/// An exception of the harness. Unlike a `PyErr`, it can be displayed on a script's stack, where Python must not run.
+#[derive(Debug)]
+pub(crate) struct HarnessException {
+    message: String,
+    pub(crate) exception: PyErr,
+}
+
+impl std::fmt::Display for HarnessException {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(&self.message)
+    }
+}
+
+impl Error for HarnessException {}
+
+/// The attached servers of a harness, which a shell accepts as its `cluster`.
+#[pyclass(frozen, module = "agencysh._agencysh")]
+pub(crate) struct LentServers(pub(crate) Cluster);
+
+#[pymethods]
+impl LentServers {
+    #[new]
+    fn new(servers: &Bound<'_, PyAny>, actions: HashMap<String, Py<PyAny>>, start_timeout: f64) -> PyResult<Self> {
+        let py = servers.py();
+        let start_timeout = timeouts::seconds("start_timeout", start_timeout)?;
+        let servers = {
+            let _guard = ExitGuard::new()?;
+            values::json(&values::normalize(servers)?).map_err(|error| error.into_error("servers"))?
+        };
+
+        let attached = signals::run_detached(py, move || Cluster::attach(&servers, Actions(actions), start_timeout))?;
+        let attached = attached.ok_or_else(|| PyKeyboardInterrupt::new_err(()))?;
+        attached.map(Self).map_err(|error| errors::of_host(py, &error.into()))
+    }
+}
