@@ -136,7 +136,7 @@ private fn check_losses(lost) {
 
     let shown = lost.extract(0, global::MAX_SHOWN_LOSSES);
     let more = if lost.len() > shown.len() { ` and ${lost.len() - shown.len()} more` } else { "" };
-    let message = `data would be lost: ${shown.join(", ")}${more}; --dry-run shows it, --force accepts it`;
+    let message = `data would be lost: ${shown.join(", ")}${more}; preview the change, or force it`;
     throw errors::of_kind("usage.force", message, #{});
 }
 

@@ -16,7 +16,7 @@ use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
 use super::help::examples;
-use super::{ExitCode, Failure, GlobalOptions, dump, output, parse_seconds};
+use super::{ExitCode, Failure, GlobalOptions, dump, option_hints, output, parse_seconds};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -130,7 +130,7 @@ fn failure(error: ProcessClusterError) -> Failure {
         ProcessClusterError::Interrupted => ExitCode::INTERRUPTED,
         _ => ExitCode::FAILED,
     };
-    (with_causes(&error), code)
+    (option_hints::append(error.kind(), &with_causes(&error)), code)
 }
 
 pub(super) fn run(options: &GlobalOptions, command: &ClusterCommand) -> ExitCode {

@@ -11,7 +11,7 @@ use agencysh_natives::reference::{self, NativeDoc};
 use agencysh_natives::{NAMESPACES, Permission, required_permissions};
 use agencysh_runtime::nearest;
 
-use super::{ExitCode, output};
+use super::{ExitCode, option_hints, output};
 use crate::host::stdlib;
 
 /// The namespace for translated scripts.
@@ -260,7 +260,11 @@ fn facts(doc: &NativeDoc) -> String {
 }
 
 fn restricting_options(permissions: &[Permission]) -> String {
-    let options: Vec<_> = permissions.iter().map(|permission| permission.option()).collect();
+    let options: Vec<_> = permissions
+        .iter()
+        .copied()
+        .map(option_hints::restricting_option)
+        .collect();
     options.join(", ")
 }
 

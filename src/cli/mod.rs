@@ -5,7 +5,7 @@
 //!
 //! * `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
 //! * `option_scope`: which shared options each command honours
-//! * `output`, `report`, `exit`: stdout and stderr, errors, exit codes
+//! * `output`, `report`, `option_hints`, `exit`: stdout and stderr, errors, the options that help with them, exit codes
 //! * `session`: the cluster of `inspect` and `admin`; it also runs their commands for the REPL, and so knows both
 //! * `interrupt`: Ctrl-C
 
@@ -25,6 +25,7 @@ mod init;
 mod inspect;
 mod interrupt;
 mod lsp;
+mod option_hints;
 mod option_scope;
 mod options;
 mod output;

@@ -16,7 +16,7 @@ use super::output::{self, LogOutput, OutputFormat};
 use super::report::Reporter;
 use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
-use super::{CommandResult, UsageError};
+use super::{CommandResult, UsageError, option_hints};
 use crate::host::{Host, HostBuilder, Permissions, Target};
 
 const SHORT_FORMAT: &str = "short_format";
@@ -242,15 +242,17 @@ impl GlobalOptions {
             .builder()?
             .restrictions()
             .permitted_path(path, FinalSymlink::Follow);
-        permitted
-            .map(drop)
-            .map_err(|error| UsageError::option("cannot write the output", error.message()))
+        permitted.map(drop).map_err(|error| {
+            UsageError::option(
+                "cannot write the output",
+                option_hints::append(error.kind(), error.message()),
+            )
+        })
     }
 
     /// A builder with all options except target, deadline and output.
     pub(super) fn builder(&self) -> CommandResult<HostBuilder> {
         let mut builder = Host::builder()
-            .use_cli_option_names()
             .permissions(self.permissions()?)
             .limits(self.restrictions.limits())
             .options(self.to_json())

@@ -17,7 +17,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 use toml::Spanned;
 
-use super::{CommandResult, UsageError, options, output};
+use super::{CommandResult, UsageError, option_hints, options, output};
 use crate::host::{Host, HostBuilder, read_script};
 
 const FILE_NAME: &str = "agencysh.toml";
@@ -194,7 +194,7 @@ impl<'a> ProjectFile<'a> {
         let real = real.map_err(|error| self.error(span.clone(), &error.to_string()))?;
         if !real.starts_with(self.folder) {
             let permitted = self.restrictions.permitted_path(&real, FinalSymlink::Follow);
-            permitted.map_err(|error| self.error(span, error.message()))?;
+            permitted.map_err(|error| self.error(span, &option_hints::append(error.kind(), error.message())))?;
         }
         Ok(real)
     }

@@ -11,7 +11,7 @@ use agencysh_runtime::script::FoldedFrame;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 
-use super::output;
+use super::{option_hints, output};
 use crate::host::{HostError, ScriptError};
 
 /// Number of calls shown at either end of a long call stack.
@@ -43,7 +43,7 @@ impl Reporter {
     pub(super) fn host_error(&self, error: &HostError) {
         match error {
             HostError::Script(error) => self.script_error(error),
-            other => self.without_location(other, None),
+            other => self.without_location(other, option_hints::for_kind(other.kind())),
         }
     }
 
@@ -95,7 +95,7 @@ impl Reporter {
         for line in error.notes(call_stack(error, calls)) {
             group = group.element(Level::NOTE.message(escape(&line)));
         }
-        if let Some(hint) = &error.hint {
+        if let Some(hint) = &option_hints::full_hint(error) {
             group = group.element(Level::HELP.message(escape(hint)));
         }
         self.renderer.render(&[group])

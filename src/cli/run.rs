@@ -17,7 +17,9 @@ use super::project::{Project, ProjectHosts};
 use super::repl::show::print_handles;
 use super::script_files::scripts_below;
 use super::watch::FileWatch;
-use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt, options, output};
+use super::{
+    CommandResult, ExitCode, GlobalOptions, OutputFormat, UsageError, help, interrupt, option_hints, options, output,
+};
 use crate::host::testing::{LaunchOverrides, find_files};
 use crate::host::{
     Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Session, Target, read_script_from,
@@ -128,7 +130,12 @@ fn file_builder(options: &GlobalOptions, file: &Path) -> CommandResult<HostBuild
     // The script gets the cluster that `test` would start.
     let requirements = ClusterRequirements::by_default(project.cluster, is_for_arangosh);
     let target = LaunchOverrides::default().target(&requirements, &builder.restrictions(), None);
-    let target = target.map_err(|error| UsageError::option("[cluster] of agencysh.toml", error.message()))?;
+    let target = target.map_err(|error| {
+        UsageError::option(
+            "[cluster] of agencysh.toml",
+            option_hints::append(error.kind(), error.message()),
+        )
+    })?;
     Ok(builder.target(target))
 }
 
@@ -518,6 +525,6 @@ fn finding_json(finding: &ScriptError) -> serde_json::Value {
         "column": location.and_then(|location| location.column),
         "kind": finding.kind,
         "message": finding.message,
-        "hint": finding.hint,
+        "hint": option_hints::full_hint(finding),
     })
 }

@@ -15,7 +15,7 @@ use agencysh_ui::{Feed, Model, Server, standalone_page};
 use clap::Args;
 
 use super::session::Session;
-use super::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt, output};
+use super::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt, option_hints, output};
 use crate::host::{Host, Permission};
 
 #[derive(Debug, Args)]
@@ -67,8 +67,12 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
         let code = session.report_gaps(model.gaps(), ExitCode::OK);
         Ok((source, model, code, run.require(Permission::Processes).is_ok()))
     });
-    let (source, model, code, may_start_browser) =
-        opened.map_err(|error| (error.message(), ExitCode::of_error(&error)))?;
+    let (source, model, code, may_start_browser) = opened.map_err(|error| {
+        (
+            option_hints::append(error.kind(), &error.message()),
+            ExitCode::of_error(&error),
+        )
+    })?;
 
     if let Some(target) = &args.html {
         let written = standalone_page(&model).and_then(|page| atomic_file::write_output(target, page));

@@ -11,7 +11,7 @@ use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
 use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
 use agencysh_natives::test::TestRegistry;
-use agencysh_natives::{MessageAdapter, NAMESPACES, NativeContext, NativeContextBuilder, NativeError, Permissions};
+use agencysh_natives::{NAMESPACES, NativeContext, NativeContextBuilder, NativeError, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -22,7 +22,7 @@ use super::interrupt::TestRunCancelHandle;
 use super::script_stack::ScriptStack;
 use super::target_settings::SharedTargetSettings;
 use super::testing::services::HostTestServices;
-use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, hints, stdlib};
+use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, stdlib};
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
@@ -64,8 +64,6 @@ pub struct HostBuilder {
     pub(super) module_sources: HashMap<String, Arc<str>>,
     pub(super) while_waiting: Option<Arc<dyn Fn() + Send + Sync>>,
     pub(super) cancel: TestRunCancelHandle,
-    /// Whether messages name options of the command line.
-    pub(super) uses_cli_option_names: bool,
     /// Whether the variables of scripts are leaked instead of freed, because the process is about to exit.
     pub(super) leaks_data: bool,
     /// Whether the value of a script keeps its `js` objects, which are valid only as long as the host.
@@ -307,13 +305,6 @@ impl HostBuilder {
         self
     }
 
-    /// Lets messages name options of the command line instead of settings.
-    #[doc(hidden)]
-    pub fn use_cli_option_names(mut self) -> Self {
-        self.uses_cli_option_names = true;
-        self
-    }
-
     /// Leaks the data of scripts instead of freeing it, which is faster for programs that exit after a run.
     pub(crate) fn leak_data(mut self) -> Self {
         self.leaks_data = true;
@@ -357,11 +348,6 @@ impl HostBuilder {
             control.set_wait_hook(hook);
         }
 
-        let adapt_message: Option<fn(&str, &mut String)> = if self.uses_cli_option_names {
-            None
-        } else {
-            Some(hints::replace_in_message)
-        };
         let log_queue = Arc::downgrade(self.log_levels.queue());
         let mut context = NativeContextBuilder {
             control,
@@ -374,7 +360,6 @@ impl HostBuilder {
                     program: self.target_settings.server_program.clone(),
                     module_folders: self.module_folders.clone(),
                 }),
-                Arc::new(MessageAdapter(adapt_message)),
                 Arc::new(exit.clone()),
             ],
             ..self.context

@@ -216,13 +216,13 @@ impl From<agencysh_cluster::ClusterError> for HostError {
 
 impl From<NativeError> for HostError {
     fn from(error: NativeError) -> Self {
-        Self::Native(Box::new(error.into()))
+        Self::Native(Box::new(ScriptError::from(error).without_secrets()))
     }
 }
 
 impl From<ScriptError> for HostError {
     fn from(error: ScriptError) -> Self {
-        Self::Script(Box::new(error))
+        Self::Script(Box::new(error.without_secrets()))
     }
 }
 

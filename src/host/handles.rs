@@ -73,9 +73,7 @@ impl Host {
                 let _running = self.lock_run()?;
                 self.start_run(None, self.timeout);
                 let client = target.client(&self.context.control);
-                client
-                    .map_err(|error| self.native_error(error))?
-                    .ok_or(HostError::NoTarget)?
+                client?.ok_or(HostError::NoTarget)?
             }
         };
 
@@ -90,7 +88,7 @@ impl Host {
     pub fn cluster(&self) -> Result<Cluster, HostError> {
         self.owner.check()?;
         let clusters = self.context.extension::<Clusters>();
-        let cluster = clusters.current().map_err(|error| self.native_error(error))?;
+        let cluster = clusters.current()?;
         Ok(cluster
             .with_control(self.context.control.independent())
             .restrict_hosts(None))

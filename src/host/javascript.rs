@@ -56,14 +56,14 @@ impl Host {
         let undeclared_names = result.as_ref().map(|translation| translation.undeclared_names.clone());
         Ok(TranslatedEntry {
             undeclared_names: undeclared_names.unwrap_or_default(),
-            script: script_of(text, result).map_err(|error| self.script_error(error.into()))?,
+            script: script_of(text, result).map_err(ScriptError::from)?,
         })
     }
 
     /// As [`Self::run_str`], for JavaScript. Returns the value of the last statement.
     pub(crate) fn run_javascript(&self, name: &str, text: &str, arguments: &[String]) -> RunResult {
         let script = self.interpreter.resolver.translate(name, text, &Form::Entry);
-        let script = script.map_err(|error| self.script_error(error.into()))?;
+        let script = script.map_err(ScriptError::from)?;
         self.run_str_with_args(name, &script.text, arguments)
     }
 

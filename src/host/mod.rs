@@ -11,7 +11,7 @@
 //! * `clusters`: creates the clusters of a run, within its permissions
 //! * `run`: runs of scripts; `script_stack`: their stack
 //! * `javascript`: JavaScript, translated in memory
-//! * `future`: runs for async programs; `hints`: hints for embedding programs
+//! * `future`: runs for async programs
 //! * `handles`: the agency, the cluster and test runs of a host; `interrupt`: ends runs from other threads
 //! * `session`: a REPL session; `probe`: quick requests to its target
 //! * `error`: errors of all of these
@@ -23,7 +23,6 @@ mod clusters;
 mod error;
 mod future;
 mod handles;
-mod hints;
 mod interrupt;
 #[cfg(feature = "javascript")]
 mod javascript;

@@ -18,7 +18,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{Host, HostError, ScriptError, hints};
+use super::{Host, HostError, ScriptError};
 
 /// Result of a script.
 #[derive(Debug, Clone)]
@@ -132,16 +132,13 @@ impl Host {
     #[expect(clippy::disallowed_methods, reason = "the host names the script")]
     pub(crate) fn script_text(&self, path: &Path) -> Result<String, HostError> {
         let permitted = self.context.check_script_path(path);
-        permitted.map_err(|error| self.script_error(error.into()))?;
+        permitted.map_err(ScriptError::from)?;
 
         // a missing file has the same error in both languages
         let is_named = self.builder.javascript_files.iter().any(|file| file == path);
         if (is_named || is_javascript(path)) && path.exists() {
             let translated = self.interpreter.resolver.translate_file(path, &Form::Main);
-            return Ok(translated
-                .map_err(|error| self.script_error(error.into()))?
-                .text
-                .clone());
+            return Ok(translated.map_err(ScriptError::from)?.text.clone());
         }
         Ok(read_script(path)?)
     }
@@ -358,21 +355,8 @@ impl Host {
     }
 
     fn explain_error(&self, error: &EvalAltResult, name: &str) -> HostError {
-        self.script_error(self.linter().explain_run(error, name))
-    }
-
-    pub(super) fn script_error(&self, mut error: ScriptError) -> HostError {
-        if !self.builder.uses_cli_option_names {
-            hints::replace_option_names(&mut error);
-        }
-        error.with_source_from(&self.context).without_secrets().into()
-    }
-
-    pub(super) fn native_error(&self, error: NativeError) -> HostError {
-        match self.script_error(error.into()) {
-            HostError::Script(error) => HostError::Native(error),
-            other => other,
-        }
+        let error = self.linter().explain_run(error, name);
+        error.with_source_from(&self.context).into()
     }
 
     /// A control without a deadline, for clients that write to the log of this host.
@@ -391,7 +375,7 @@ impl Host {
         self.start_run(None, self.timeout);
         let result = work(&self.context);
         agencysh_runtime::log::log_queued_lines(&self.context);
-        result.map_err(|error| self.script_error(error.into()))
+        result.map_err(|error| ScriptError::from(error).into())
     }
 
     /// As [`Self::call`], with Rhai values.
@@ -414,9 +398,7 @@ impl Host {
         let expression = expression.to_owned();
         let control = &self.context.control;
         let evaluate = |name: &'static str| {
-            control
-                .check_run()
-                .map_err(|stop| self.script_error(stop_error(stop)))?;
+            control.check_run().map_err(stop_error)?;
             self.run_on_script_stack(move |interpreter| {
                 let ast = interpreter.compile(&variables, name, &expression)?;
                 interpreter
@@ -613,7 +595,7 @@ impl Host {
             self.run_on_script_stack(move |interpreter| Linter::new(interpreter).certain_error(&name, &text))?;
         error.map_or(Ok(()), |mut error| {
             error.message.push_str("; the script was not started");
-            Err(self.script_error(sources.with_original_locations(error)))
+            Err(HostError::from(sources.with_original_locations(error)))
         })
     }
 
@@ -651,7 +633,7 @@ impl Host {
     /// Converts the result of a run. A cleanup that has failed at its end is an error even after `exit(0)`.
     pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
         match (self.outcome_of_script(name, result), self.exit.failed_cleanups()) {
-            (Ok(_), Some(failure)) => Err(self.script_error(ScriptError::new("cleanup.failed", failure))),
+            (Ok(_), Some(failure)) => Err(HostError::from(ScriptError::new("cleanup.failed", failure))),
             (Err(HostError::Script(mut error)), Some(failure)) => {
                 error.message = format!("{}; {failure}", error.message);
                 error.context.insert("cleanup".to_owned(), failure.into());
@@ -672,7 +654,7 @@ impl Host {
             && let Err(stop) = control.check_run()
             && (result.is_ok() || matches!(stop, Stop::TooMuchOutput { .. }))
         {
-            return Err(self.script_error(stop_error(stop)));
+            return Err(HostError::from(stop_error(stop)));
         }
 
         if let Some(mut error) = self.exit.error() {
@@ -685,7 +667,7 @@ impl Host {
             } else {
                 error = self.interpreter.sources.with_original_locations(error);
             }
-            return Err(self.script_error(error));
+            return Err(HostError::from(error));
         }
 
         if let Some(code) = self.exit.exit_code() {

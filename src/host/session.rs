@@ -225,7 +225,7 @@ impl Session {
             .host
             .context
             .permitted_path(path, agencysh_natives::FinalSymlink::Follow);
-        permitted.map(Into::into).map_err(|error| self.host.native_error(error))
+        Ok(permitted?.into())
     }
 
     pub(crate) fn set_last_value(&self, outcome: &ScriptOutcome) {

@@ -335,7 +335,7 @@ fn a_dump_is_read_at_a_moment() {
         &agencysh(&["doctor", "--embedded=1", "--at", "1"]),
         2,
         "",
-        "--at needs a dump",
+        "an earlier moment needs a dump",
     );
 }
 

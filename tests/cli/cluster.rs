@@ -803,7 +803,7 @@ fn a_data_folder_with_tls_endpoints_requires_tls() {
         let result = agencysh(&[&args[..], then].concat());
 
         let expected = if then.is_empty() {
-            "start them with --tls"
+            "start them with TLS, or use another directory; --tls"
         } else {
             "without --tls"
         };

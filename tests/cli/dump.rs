@@ -214,7 +214,7 @@ fn invalid_arguments_are_usage_errors() {
         (&["dump", "--pack", "tar"], "possible values: zip, gzip, folder"),
         (&["dump", "log", "/nothing/at/all", "x"], "cannot read the dump"),
         (&["dump", "log", file!(), "x"], "not an agency dump"),
-        (&["get", "x", "--agent", "1"], "--agent needs a dump"),
+        (&["get", "x", "--agent", "1"], "choosing an agent needs a dump"),
     ] {
         let result = agencysh(args);
         assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);

@@ -45,6 +45,24 @@ fn permission_errors_name_the_option() {
 
 #[cfg(feature = "emulator")]
 #[test]
+fn every_test_report_names_the_option() {
+    let folder = Folder::new();
+    for code in [
+        r#"fn test_it() { env::get("PATH"); }"#,
+        r#"env::get("PATH"); fn test_it() {}"#,
+    ] {
+        folder.file("env_test.rhai", code);
+        for format in ["junit", "tap", "jsonl", "github"] {
+            let args = ["test", "--env=HOME", "--no-dump", "--report", format];
+            let result = output_of(program().current_dir(folder.path()).args(args));
+            assert_contains(&result.stdout, "name the variable with --env");
+            assert_contains(&result.stderr, "name the variable with --env");
+        }
+    }
+}
+
+#[cfg(feature = "emulator")]
+#[test]
 fn a_read_only_run_writes_nothing() {
     let write = "agency::current().set(\"Test/x\", 1)";
     let result = agencysh(&["--embedded=1", "--read-only", "-e", write]);

@@ -48,8 +48,8 @@ fn an_unsupported_test_is_no_success_in_any_report_unless_it_is_allowed() {
         &[
             "UNSUPPORTED a_test.rhai::test_a",
             "\"x\"",
-            "--arangod",
             "a consequence",
+            "--arangod",
             "3 tests: 1 passed, 2 unsupported",
         ],
     );
@@ -234,7 +234,7 @@ fn every_seed_counts_in_the_report() {
         &[
             "\"1\"",
             "\"2\"",
-            "--seed 2",
+            "with the seed 2",
             "passed with 1 of 4 seeds",
             "1 passed, 1 unsupported",
         ],

@@ -115,7 +115,7 @@ fn a_rhai_test_controls_the_servers_of_the_harness() {
 
     folder.file("signal.js", "instanceManager.arangods[0].suspend();");
     let refused = result_of(&folder, servers, &["--no-exec", "--javascript.unit-tests=signal.js"], 1);
-    assert_failed(&refused["signal.js"], "--no-exec");
+    assert_failed(&refused["signal.js"], "control of processes and servers is not allowed");
 }
 
 #[test]

@@ -87,6 +87,9 @@ fn errors_name_settings_instead_of_options() {
         (&host, "fs::read(\"/etc/passwd\")"),
         (&host, "agency::current()"),
         (&host, "cluster::current()"),
+        (&host, r#"js::require("missing")"#),
+        (&host, r#"model::read_paths([], #{ at: "1" })"#),
+        (&host, r#"import "output" as output; output::typed_strictly("{")"#),
     ] {
         let error = host.eval(code).unwrap_err().to_json();
         assert!(
@@ -96,9 +99,12 @@ fn errors_name_settings_instead_of_options() {
     }
 
     let caught = eval_json(&host, "try { fs::read(\"x\"); } catch (e) { return e.message; }").to_string();
-    assert!(caught.contains("the `permissions` of the host"), "{caught}");
+    assert!(
+        caught.contains("allow its directory in the run's permissions"),
+        "{caught}"
+    );
     let error = host.cluster().unwrap_err().message();
-    assert!(error.ends_with("give the host a target with servers"), "{error}");
+    assert!(error.ends_with("give it a target with servers"), "{error}");
 }
 
 #[test]

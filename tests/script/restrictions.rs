@@ -35,7 +35,7 @@ fn assert_denied(builder: HostBuilder, script: &str, kind: &str) {
         "{script}: {error}"
     );
     assert!(
-        error.message.contains("`permissions` of the host"),
+        error.message.contains("in the run's permissions"),
         "no remedy: {}",
         error.message
     );

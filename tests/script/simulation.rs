@@ -162,7 +162,7 @@ fn a_run_in_real_time_cannot_launch_a_simulated_cluster() {
     let error = host.eval("cluster::launch(#{ backend: `simulated` })").unwrap_err();
 
     assert_eq!(error.kind(), "cluster.unsupported");
-    assert!(error.message().contains("--simulated"), "{error}");
+    assert!(error.message().contains("a simulated target"), "{error}");
 }
 
 #[test]

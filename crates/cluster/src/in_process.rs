@@ -564,7 +564,7 @@ impl Backend for InProcess {
             Action::Restart(arguments) if !arguments.is_empty() => {
                 agencysh_client::unsupported::add(
                     control,
-                    "a restart with arguments without --backend processes".to_owned(),
+                    "a restart with arguments without the backend `processes`".to_owned(),
                 );
                 return Err(ClusterError::Unsupported(
                     "servers inside this process have no command line",

@@ -67,7 +67,7 @@ impl Cluster {
             }
             (BackendKind::Simulated, None) => {
                 return Err(ClusterError::Unsupported(
-                    "a simulated cluster needs a simulated run: use --simulated",
+                    "a simulated cluster needs a simulated run: give the run a simulated target",
                 ));
             }
             (_, Some(_)) => return Err(needs_real_time()),

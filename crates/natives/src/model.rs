@@ -54,7 +54,10 @@ fn usage_error(kind: &str, message: impl Into<String>) -> NativeError {
 pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Result<Source> {
     let Some(path) = dump else {
         if at.is_some() {
-            return Err(usage_error("usage.at", "--at needs a dump; `agencysh dump` takes one"));
+            return Err(usage_error(
+                "usage.at",
+                "reading an earlier moment needs a dump; `agencysh dump` takes one",
+            ));
         }
         return Ok(Source::Live(current_client(run)?));
     };
@@ -269,7 +272,7 @@ pub mod natives {
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
         let run = &NativeContext::of(ctx)?;
         let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
-        let at = at.map_err(|problem| usage_error("usage.at", format!("--at: {problem}")))?;
+        let at = at.map_err(|problem| usage_error("usage.at", format!("invalid moment: {problem}")))?;
 
         let paths = arguments
             .iter()
@@ -284,7 +287,7 @@ pub mod natives {
         if agent.is_some() && dump.is_none() {
             return Err(usage_error(
                 "usage.agent",
-                "--agent needs a dump; `agencysh dump` takes one",
+                "choosing an agent needs a dump; `agencysh dump` takes one",
             ));
         }
 

@@ -259,10 +259,6 @@ pub fn at_call(mut error: Box<EvalAltResult>, call: &Call) -> Box<EvalAltResult>
     error
 }
 
-/// Lets the embedding program rewrite error messages. The function receives the kind and the message.
-#[derive(Debug, Default)]
-pub struct MessageAdapter(pub Option<fn(&str, &mut String)>);
-
 /// Adds position and function name to an error. It is a separate, cold function to keep successful calls fast.
 #[cold]
 fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAltResult> {
@@ -271,13 +267,6 @@ fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAlt
             error = error.with_context(NUMBER_KEY, run.extension::<ForeignErrors>().keep(foreign));
         }
         error = attribute_to_deadline(error, &run.control);
-    }
-
-    if let Ok(run) = NativeContext::of(call)
-        && let Some(adapt) = run.extension::<MessageAdapter>().0
-    {
-        let ErrorFields { kind, message, .. } = &mut *error.0;
-        adapt(kind, message);
     }
 
     if let Some(stop) = &error.0.stop

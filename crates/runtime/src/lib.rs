@@ -87,7 +87,7 @@ pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, s
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};
 pub use engine_error::EngineError;
-pub use error::{ErrorName, MessageAdapter, NativeError, NativeResult, call};
+pub use error::{ErrorName, NativeError, NativeResult, call};
 pub use json_parser::JsonParser;
 pub use large_integer::LargeInteger;
 pub use limits::{Limits, MAX_CALL_DEPTH};

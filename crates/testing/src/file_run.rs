@@ -440,7 +440,7 @@ impl<'a> FileRun<'a> {
     /// the emulator's backend is the cause, and as skipped otherwise.
     fn options_not_applied(&mut self, cause: &str) -> Box<Failure> {
         if self.options_host.as_ref().is_some_and(TestHost::has_servers_in_process) {
-            let feature = "server options from getOptions with --simulated or --embedded";
+            let feature = "server options from getOptions on simulated or embedded servers";
             self.unsupported.insert(feature.to_owned());
         }
 
@@ -451,7 +451,8 @@ impl<'a> FileRun<'a> {
     /// Skips the file if its phases cannot run on the servers of this host.
     fn check_phases(&mut self, script: &TestScript, host: &TestHost) -> Result<(), Box<Failure>> {
         if self.runner.hosts.shares_servers() {
-            let cause = "running servers are left as they are; --arangod gives each file its own";
+            let cause =
+                "running servers are left as they are; a run that starts arangod itself gives each file its own";
             if !self.options.names.is_empty() {
                 return Err(self.options_not_applied(cause));
             }

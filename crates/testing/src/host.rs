@@ -108,9 +108,6 @@ pub trait ScriptHost {
     /// Adds location, stack trace and hint to an error of the script with this name.
     fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError;
 
-    /// Replaces command-line options in a hint with the equivalent settings of this host.
-    fn adapt_hint(&self, error: Box<ScriptError>) -> Box<ScriptError>;
-
     /// Returns output and log messages since the last call.
     fn take_output(&self) -> String;
 

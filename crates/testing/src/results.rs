@@ -209,8 +209,7 @@ impl TestResult {
     /// A sentence that says what is [unsupported](Self::unsupported) and what to do; `None` if nothing is unsupported.
     pub fn unsupported_message(&self) -> Option<String> {
         let features = self.unsupported.join(", ");
-        (!features.is_empty())
-            .then(|| format!("the emulator does not support {features}; use a real server with --arangod PROGRAM"))
+        (!features.is_empty()).then(|| format!("the emulator does not support {features}; use a real arangod"))
     }
 
     /// Returns whether it has ended with a failure, even if that does not count because the test is unsupported.

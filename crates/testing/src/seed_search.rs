@@ -18,7 +18,7 @@ pub(crate) fn note_seed(result: &mut FileResult) {
     let Some(seed) = result.seed else { return };
     for test in result.tests.iter_mut().chain(&mut result.unsupported_phases) {
         if test.verdict == Verdict::Unsupported {
-            test.notes.push(format!("this is the result with --seed {seed}"));
+            test.notes.push(format!("this is the result with the seed {seed}"));
         }
     }
 }

@@ -111,10 +111,10 @@ impl TestHost {
     fn timeout_error(&self, mut error: Box<ScriptError>, name: &str, limit: TimeLimit) -> Box<ScriptError> {
         let (kind, mut message, hint) = if limit.is_run_deadline(&self.context().control) {
             let message = format!("the deadline of all tests passed before the end of {name}");
-            ("test.deadline", message, "--deadline sets the time limit of all tests")
+            ("test.deadline", message, "give the tests a later deadline")
         } else {
             let message = format!("{name} took longer than {} s", limit.timeout.as_secs_f64());
-            (TIMEOUT_KIND, message, "--test-timeout sets the time limit of a test")
+            (TIMEOUT_KIND, message, "give the test a longer timeout")
         };
 
         let call = self.context().extension::<TimeoutTrace>().waiting_call();
@@ -134,7 +134,7 @@ impl TestHost {
         error.kind = kind.to_owned();
         error.message = message;
         error.hint = Some(hint.to_owned());
-        self.adapt_hint(error)
+        Box::new(error.without_secrets())
     }
 
     /// Converts a script error to a failure. After a timeout, the failure also shows what the servers are doing.

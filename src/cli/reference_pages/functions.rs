@@ -5,6 +5,7 @@ use agencysh_natives::{Permission, RequiredPermissions, required_permissions};
 
 use super::page::{Page, escape_html, heading_id};
 use crate::cli::doc::{self, ARANGOSH_PREFIX, JS};
+use crate::cli::option_hints;
 use crate::host::stdlib;
 
 pub(super) const FOLDER: &str = "functions";
@@ -83,7 +84,7 @@ fn index(modules: &[String]) -> Page {
 
     page.block(RESTRICTED_INTRODUCTION);
     for permission in Permission::ALL {
-        page.block(&format!("### `{}`", permission.option()));
+        page.block(&format!("### `{}`", option_hints::restricting_option(permission)));
         let cases = [
             ("Always", restricted_functions(permission, |needs| needs.always)),
             (
@@ -158,7 +159,8 @@ fn add_function(page: &mut Page, function: &NativeDoc) {
         ("arangosh equivalent", escape_html(&function.arangosh_equivalent)),
     ];
     if let Some(needs) = required_permissions(&function.full_name()) {
-        let options = |permissions: &[Permission]| code_list(permissions.iter().map(|needed| needed.option()));
+        let options =
+            |permissions: &[Permission]| code_list(permissions.iter().copied().map(option_hints::restricting_option));
         facts.push(("Restricted by", options(needs.always)));
         facts.push(("Restricted for some arguments by", options(needs.sometimes)));
     }

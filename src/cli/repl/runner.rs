@@ -19,7 +19,7 @@ use super::show::{self, ShownValue, is_opaque};
 use super::{arguments, has_typed_ahead, pager, tokens};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{
-    ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, output, run, script_commands, session,
+    ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, option_hints, output, run, script_commands, session,
 };
 use crate::host::{RunResult, Session, Target, TargetProbe, stdlib};
 
@@ -142,7 +142,8 @@ impl<'o> EntryRunner<'o> {
             (Action::Help | Action::ListCommands, name) => self.show_reference(Some(name), "help functions"),
             (Action::Save, file) => {
                 let path = self.session.borrow().permitted_path(&expand_path(file));
-                let path = path.map_err(|error| std::io::Error::other(error.to_string()));
+                let path =
+                    path.map_err(|error| std::io::Error::other(option_hints::append(error.kind(), &error.message())));
                 if let Err(error) = path.and_then(|path| save_entries(&self.entries, &path)) {
                     self.fail(&format!("cannot write '{file}': {error}"), None);
                 }

@@ -7,10 +7,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use agencysh_natives::NativeContext;
 use agencysh_os::{atomic_file, lock};
+use agencysh_testing::Failure;
 use agencysh_testing::reports::jsonl;
 
 use super::report::{ReportError, ReportOption, create_folder_of};
 use super::write_limit::WriteLimit;
+use crate::cli::option_hints;
 use crate::host::testing::{Event, Observer, TestRun};
 
 /// Writes events to a file or stdout.
@@ -84,6 +86,28 @@ impl JsonLines {
 
 impl Observer for JsonLines {
     fn on_event(&self, event: Event<'_>) {
-        self.write(jsonl::line(event));
+        let line = match event {
+            Event::TestEnded { file, result } => {
+                let result = &mut result.clone();
+                add_option_hints(&mut result.failures);
+                jsonl::line(Event::TestEnded { file, result })
+            }
+            Event::FileEnded { result } => {
+                let result = &mut result.clone();
+                add_option_hints(&mut result.failures);
+                for test in result.tests.iter_mut().chain(&mut result.unsupported_phases) {
+                    add_option_hints(&mut test.failures);
+                }
+                jsonl::line(Event::FileEnded { result })
+            }
+            _ => jsonl::line(event),
+        };
+        self.write(line);
+    }
+}
+
+fn add_option_hints(failures: &mut [Failure]) {
+    for failure in failures {
+        failure.error.hint = option_hints::full_hint(&failure.error);
     }
 }

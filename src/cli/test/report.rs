@@ -10,7 +10,7 @@ use agencysh_testing::reports::{github, junit, legacy, tap};
 use clap::ValueEnum;
 
 use super::write_limit::WriteLimit;
-use crate::cli::Reporter;
+use crate::cli::{Reporter, option_hints};
 use crate::host::ScriptError;
 use crate::host::testing::TestRun;
 
@@ -78,7 +78,7 @@ impl ReportOption {
         let text = match self.format {
             ReportFormat::Junit => junit::report(run, render)?,
             ReportFormat::Tap => tap::report(run, render),
-            ReportFormat::Github => github::report(run),
+            ReportFormat::Github => github::report(run, render_annotation),
             ReportFormat::Jsonl => return Ok(()),
         };
         let Some(file) = &self.file else {
@@ -139,12 +139,16 @@ fn render(error: &ScriptError) -> String {
     Reporter::new(false).render(error)
 }
 
+fn render_annotation(error: &ScriptError) -> String {
+    format!("{}: {}", error.kind, option_hints::append(&error.kind, &error.message))
+}
+
 /// Fails if a restricted test has planted a link that redirects the path of one of the runner's files.
 pub(super) fn check_path(file: &Path, restrictions: &NativeContext) -> io::Result<()> {
     let checked = restrictions.permitted_host_path(file);
     checked
         .map(drop)
-        .map_err(|error| io::Error::other(error.message().to_owned()))
+        .map_err(|error| io::Error::other(option_hints::append(error.kind(), error.message())))
 }
 
 /// Creates a file's missing parent directories, provided that its path passes [`check_path`].

@@ -322,6 +322,8 @@ fn unsupported_features(run: &TestRun) -> String {
         text += "run these tests with --arangod PROGRAM, or accept a run without them with --allow-unsupported\n";
     } else if run.is_clean() && !run.succeeded() {
         text += "no test has passed, so the run does not succeed; run these tests with --arangod PROGRAM\n";
+    } else {
+        text += "--arangod PROGRAM runs these tests on a real server\n";
     }
     text
 }

@@ -218,8 +218,7 @@ impl HarnessReporter<'_> {
         let mut text = format!("test {name} ... {verdict}\n");
         if !result.unsupported.is_empty() {
             text += &indented(&format!(
-                "the emulator does not support {}; use a real server with the option `arangod` of the cluster, \
-                 as `agencysh test --arangod` does",
+                "the emulator does not support {}; use a real server with the option `arangod` of the cluster",
                 result.unsupported.join(", ")
             ));
         }

@@ -155,7 +155,7 @@ impl ScriptHost for RecordingHost {
         };
         client.map_err(|error| {
             let error = error.into_engine_error(Position::NONE);
-            self.adapt_hint(self.host.linter().explain_run(&error, "").into())
+            Box::new(self.host.linter().explain_run(&error, "").without_secrets())
         })
     }
 
@@ -165,10 +165,6 @@ impl ScriptHost for RecordingHost {
 
     fn explain(&self, error: &EvalAltResult, script: &str) -> ScriptError {
         self.host.linter().explain(error, script)
-    }
-
-    fn adapt_hint(&self, error: Box<ScriptError>) -> Box<ScriptError> {
-        to_script_error(self.host.script_error(*error))
     }
 
     fn take_output(&self) -> String {

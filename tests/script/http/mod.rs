@@ -468,7 +468,7 @@ fn h26_method_names_ignore_case() {
 fn a_run_without_an_agency_suggests_the_options() {
     let error = run_within(RunControl::default(), "", "agency::current()").unwrap_err();
     assert_eq!(error["kind"].to_string(), "agency.no_target");
-    assert!(text(&error, "message").contains("--embedded"));
+    assert!(text(&error, "message").contains("give the run a target"));
 }
 
 #[test]

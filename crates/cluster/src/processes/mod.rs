@@ -74,7 +74,7 @@ pub enum ProcessClusterError {
     #[error("'{}' is not a topology file", .path.display())]
     Topology { path: PathBuf, source: serde_json::Error },
     /// The topology file does not exist.
-    #[error("no topology file '{}': `cluster up --topology FILE` writes it and removes it at its end", .path.display())]
+    #[error("no topology file '{}': `cluster up` writes it and removes it at its end", .path.display())]
     NoTopology { path: PathBuf },
     /// The directory of the topology file does not exist.
     #[error("the directory of the topology file '{}' does not exist", .path.display())]
@@ -87,7 +87,7 @@ pub enum ProcessClusterError {
     InUse { data: PathBuf },
     /// The persisted agents have other ports, or their number differs.
     #[error(
-        "the {} agents in '{}' have persisted the ports {ports:?}: start all of them without --port-base, \
+        "the {} agents in '{}' have persisted the ports {ports:?}: start all of them without a port base, \
          or use another directory",
         .ports.len(),
         .data.display()
@@ -95,7 +95,7 @@ pub enum ProcessClusterError {
     AgentsMismatch { data: PathBuf, ports: Vec<u16> },
     /// The persisted agents use TLS and the new ones do not, or the reverse.
     #[error(
-        "the agents in '{}' have persisted endpoints {} TLS: start them {} --tls, or use another directory",
+        "the agents in '{}' have persisted endpoints {} TLS: start them {} TLS, or use another directory",
         .data.display(),
         with_or_without(*.tls),
         with_or_without(*.tls)

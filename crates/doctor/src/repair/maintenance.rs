@@ -67,7 +67,8 @@ pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
             .warn("if a hot backup is running, it may fail or be inconsistent")),
         Lease::Active { .. } => {
             refuse!(
-                "a hot backup holds its lock and needs the maintenance; wait for its end, or say --force if none runs"
+                "a hot backup holds its lock and needs the maintenance; wait for its end, or if none runs: \
+                 agencysh maintenance off --force"
             )
         }
     }

@@ -171,7 +171,7 @@ impl Source {
         match self {
             Self::Live(client) => live::follow(client, last, repeats_when_idle, visit),
             Self::Dump(_) => Err(SourceError::Unavailable(
-                "a dump does not change; give --endpoint to follow a running agency".to_owned(),
+                "a dump does not change; name the endpoint of a running agency to follow it".to_owned(),
             )),
         }
     }

@@ -56,7 +56,7 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
         EvalAltResult::ErrorDataTooLarge(part, _) => simple(
             "limit.size",
             &format!("a value became too large: {}", part.to_lowercase()),
-            "--max-string, --max-array and --max-map, or the limits of the host, can be raised",
+            "the run's limits can be raised",
         ),
         EvalAltResult::ErrorUnboundThis(_) => simple(
             "script.unbound_this",
@@ -82,8 +82,7 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
 
     // advice about Rhai is of no use to the author of JavaScript
     if names.linter.interpreter.sources.is_translated(&source.name) {
-        let command = format!("agencysh port --stdout {}", source.name);
-        return diagnostic.with_hint(Hint::new(format!("`{command}` shows the Rhai that this file runs as")));
+        return diagnostic.with_hint(Hint::new("this file runs as its translation into Rhai"));
     }
     if source.name.ends_with(".js") {
         let hint = Hint::new(format!("this is a host of Rhai: {}", javascript::PORT_ADVICE));
@@ -107,20 +106,14 @@ pub fn stop_error(stop: Stop) -> ScriptError {
         Stop::Interrupted => ("run.interrupted", None),
         Stop::TooManyOperations { .. } => (
             "limit.operations",
-            Some("is there an infinite loop? --max-operations, or the limits of the host, can be raised"),
+            Some("is there an infinite loop? the run's limits can be raised"),
         ),
-        Stop::TooMuchMemory { .. } => (
-            "limit.memory",
-            Some("--max-memory, or the limits of the host, can be raised"),
-        ),
-        Stop::TooMuchOutput { .. } => (
-            "limit.output",
-            Some("print less, or raise --max-output or the limits of the host"),
-        ),
+        Stop::TooMuchMemory { .. } => ("limit.memory", Some("the run's limits can be raised")),
+        Stop::TooMuchOutput { .. } => ("limit.output", Some("print less, or raise the run's limits")),
         Stop::ScriptDeadline { .. } => (stop.kind(), None),
         _ => (
             "deadline.reached",
-            Some("give it more time with --deadline, or find what it waits for"),
+            Some("give the run a later deadline, or find what it waits for"),
         ),
     };
 

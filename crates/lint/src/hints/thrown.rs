@@ -63,28 +63,25 @@ fn thrown_text(value: &Dynamic) -> String {
 /// Suggested fix for errors of a kind.
 pub fn hint_for(kind: &str) -> Option<&'static str> {
     Some(match kind {
-        "agency.unreachable" => "is an agent running there? --embedded starts an agency of its own",
+        "agency.unreachable" => "is an agent running there?",
         "agency.no_leader" => "is a majority of the agents running? agency.health() shows each of them",
-        "agency.unauthorized" => "give the agents' secret with --jwt-secret-file",
+        "agency.unauthorized" => "connect with the agents' JWT secret",
         "agency.unknown_outcome" => "agency.inquire(ids) returns the outcome once the agency is available again",
         "agency.operation_failed" => {
             "does the operation match the type of the value at the path? keys must not contain '/'"
         }
         "agency.cas_exhausted" => "other clients write the same path; retry, or write less often",
         "fs.outside_temp" => "remove it anyway with a second argument: remove_dir_all(path, true)",
-        "http.tls" => {
-            "--ca-file names the certificates to trust, and --insecure turns verification off; \
-             in scripts, the options are ca_file and insecure"
-        }
-        "http.tls_client" => "name a certificate that the server trusts with --client-cert and --client-key",
+        "http.tls" => "name the certificates to trust (ca_file), or turn verification off (insecure)",
+        "http.tls_client" => "connect with a client certificate that the server trusts",
         "http.no_tls" => "the endpoint of a server without TLS begins with http:// or tcp://",
         "http.tls_only" => "the endpoint of a server with TLS begins with https:// or ssl://",
         "http.plaintext_auth" => {
             "the server must redirect to https:// and announce ssl:// endpoints; \
-             to trust an agent without TLS, name it with --endpoint, too"
+             to trust an agent without TLS, name it among the endpoints, too"
         }
         "http.too_large" => "read a smaller part: agency.get of a path further down; agencysh dump takes up to 1 GiB",
-        "limit.memory" => "--max-memory, or the limits of the host, can be raised",
+        "limit.memory" => "the run's limits can be raised",
         "script.stack_overflow" => "is there an infinite recursion?",
         "deadline.script" => "the script's own deadline: time::clear_deadline() removes it",
         _ => return None,

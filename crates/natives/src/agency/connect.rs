@@ -41,8 +41,7 @@ pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<
 /// `agency.no_target` if the run has no agency. Also fails if the agency does not start.
 pub fn current_client(run: &Arc<NativeContext>) -> Result<AgencyClient> {
     let client = run.extension::<AgencyTarget>().client(&run.control)?.ok_or_else(|| {
-        let message = "this run has no agency: start it with --endpoint or --embedded, \
-            or use agency::connect(#{ endpoints: [...] })";
+        let message = "this run has no agency: give it a target, or use agency::connect(#{ endpoints: [...] })";
         NativeError::arango("agency.no_target", ErrorCode::SimpleClientCouldNotConnect, message)
     })?;
     Ok(with_permissions(run, client))

@@ -94,8 +94,7 @@ impl ArangoTarget {
         }
 
         let Some(connector) = &*first else {
-            let message = "there is no current server: start the run with --endpoint or --embedded, \
-                or use arango::reconnect(endpoint)";
+            let message = "there is no current server: give the run a target, or use arango::reconnect(endpoint)";
             return Err(NativeError::arango(
                 "arango.no_connection",
                 ErrorCode::SimpleClientCouldNotConnect,

@@ -151,7 +151,7 @@ impl Clusters {
     pub fn current(&self) -> Result<&Cluster> {
         let has_left = self.has_left_current.load(Ordering::Relaxed);
         self.current.as_ref().filter(|_| !has_left).ok_or_else(|| {
-            let message = "this run has no cluster: start it with --simulated, --embedded, --processes or --topology";
+            let message = "this run has no cluster: give it a target with servers";
             NativeError::arango("cluster.not_ours", ErrorCode::Forbidden, message)
         })
     }

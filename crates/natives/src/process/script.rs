@@ -50,7 +50,7 @@ pub(super) fn configure(run: &Run, request: &mut SpawnRequest, file: &str) -> Re
     let target = run.extension::<ArangoTarget>();
     let connection = target.current(&run.control)?;
     if run.control.environment().simulation().is_some() {
-        let entry = "a shell in the background without --backend embedded";
+        let entry = "a shell in the background without the backend `embedded`";
         agencysh_client::unsupported::add(&run.control, entry.to_owned());
         let message = "another process cannot reach simulated servers: use embedded servers or processes";
         return Err(NativeError::arango(

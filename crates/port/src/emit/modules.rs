@@ -139,7 +139,8 @@ impl<'a> Emitter<'a> {
                 (Some(_), _) => object_of(module).member(name),
             },
             Path::Missing(Missing::Module(name)) => {
-                let advice = "there is no such file; name its directory in --module-path or in agencysh.toml";
+                let advice =
+                    "there is no such file; add its directory to the module path, for example in agencysh.toml";
                 self.unsupported(span, &format!("the module {name}"), advice)
             }
             Path::Missing(Missing::Builtin(name)) => {

@@ -59,49 +59,37 @@ impl Permission {
         Self::Environment,
     ];
 
-    /// The command-line option that revokes or restricts the permission.
-    pub fn option(self) -> &'static str {
-        match self {
-            Self::Files => "--fs-root",
-            Self::Network => "--no-net",
-            Self::Ports => "--no-port-test",
-            Self::Environment => "--env",
-            Self::Processes => "--no-exec",
-            Self::AgencyWrites => "--read-only",
-        }
-    }
-
     fn denial(self) -> Denial {
         match self {
             Self::Files => Denial {
                 subject: "file access",
                 kind: "permission.files",
-                hint: "name its directory with --fs-root",
+                hint: "allow its directory",
             },
             Self::Network => Denial {
                 subject: "network access",
                 kind: "permission.network",
-                hint: "name the server with --endpoint or --net, or remove --no-net",
+                hint: "allow the server",
             },
             Self::Ports => Denial {
                 subject: "testing ports",
                 kind: "permission.ports",
-                hint: "remove --no-net and --no-port-test",
+                hint: "allow it",
             },
             Self::Environment => Denial {
                 subject: "access to the environment",
                 kind: "permission.environment",
-                hint: "name the variable with --env",
+                hint: "allow the variable",
             },
             Self::Processes => Denial {
                 subject: "control of processes and servers",
                 kind: "permission.processes",
-                hint: "remove --no-exec",
+                hint: "allow it",
             },
             Self::AgencyWrites => Denial {
                 subject: "writing to the agency",
                 kind: "permission.agency_writes",
-                hint: "remove --read-only",
+                hint: "allow it",
             },
         }
     }
@@ -110,7 +98,7 @@ impl Permission {
     pub fn denied(self, object: Option<&str>) -> NativeError {
         let Denial { subject, kind, hint } = self.denial();
         let subject = object.map_or_else(|| subject.to_owned(), |object| format!("{subject} ('{object}')"));
-        let message = format!("{subject} is not allowed in this run; {hint}, or permit it where the host is built");
+        let message = format!("{subject} is not allowed in this run; {hint} in the run's permissions");
         NativeError::arango(kind, ErrorCode::Forbidden, message)
     }
 }

@@ -1,11 +1,13 @@
 //! GitHub workflow commands, which annotate the lines that failed.
 
-use super::unsupported_line;
+use super::{RenderError, unsupported_line};
 use crate::{Failure, TestRun, Verdict};
 
 /// Reports an error for each failure, and a warning for each failed attempt of a flaky test. An unsupported test is an
 /// error, or a warning if its file allows unsupported tests. Failures within such a test are always warnings.
-pub fn report(run: &TestRun) -> String {
+///
+/// `render` should leave out the location, which the annotation shows.
+pub fn report(run: &TestRun, render: RenderError) -> String {
     let mut text = String::new();
     for file in &run.files {
         for test in file.results() {
@@ -21,12 +23,12 @@ pub fn report(run: &TestRun) -> String {
                 "warning"
             };
             for failure in &test.failures {
-                text += &line(command, &title, &file.name(), failure);
+                text += &line(command, &title, &file.name(), failure, render);
             }
         }
 
         for failure in file.failures_outside_tests() {
-            text += &line("error", &file.display_name(), &file.name(), failure);
+            text += &line("error", &file.display_name(), &file.name(), failure, render);
         }
     }
 
@@ -36,13 +38,12 @@ pub fn report(run: &TestRun) -> String {
     text
 }
 
-fn line(command: &str, title: &str, file: &str, failure: &Failure) -> String {
+fn line(command: &str, title: &str, file: &str, failure: &Failure, render: RenderError) -> String {
     let location = failure.error.location.as_ref();
     let file = location.map_or(file, |location| location.source.as_str());
     let line = location.map_or(1, |location| location.line);
     let title = format!("{title} ({})", failure.phase);
-    let message = format!("{}: {}", failure.error.kind, failure.error.message);
-    annotation(command, file, line, &title, &message)
+    annotation(command, file, line, &title, &render(&failure.error))
 }
 
 fn annotation(command: &str, file: &str, line: usize, title: &str, message: &str) -> String {

@@ -123,7 +123,7 @@ fn not_found(path: &str) -> NativeError {
     let reason = if is_file_path(path) {
         "there is no such file"
     } else {
-        "name its directory in --module-path or in agencysh.toml"
+        "add its directory to the module path"
     };
     let message = format!("module '{path}' not found: {reason}");
     NativeError::arango("import.not_found", ErrorCode::ModuleNotFound, message).with_context("module", path.to_owned())
