@@ -12,10 +12,6 @@ use agencysh_natives::cluster::Clusters;
 
 /// Settings of the host that apply to every target.
 #[derive(Clone, Default)]
-#[cfg_attr(
-    not(feature = "emulator"),
-    expect(dead_code, reason = "there are no servers to start")
-)]
 pub(super) struct SharedTargetSettings {
     /// Timeout of one operation on the agency.
     pub(super) operation_timeout: Option<Duration>,
