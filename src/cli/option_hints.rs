@@ -36,7 +36,7 @@ pub(super) fn for_kind(kind: &str) -> Option<&'static str> {
         "cluster.unsupported" => "--simulated, --embedded and --processes choose the backend",
         "cluster.no_topology" => "--topology names the file",
         "cluster.other_agents" => "--agents and --port-base set their number and their ports",
-        "cluster.other_tls" => "--tls turns TLS on",
+        "cluster.other_tls" => "--tls decides whether they use TLS",
 
         "import.not_found" => "--module-path and agencysh.toml name directories with modules",
         "usage.at" => "--at chooses a moment in a dump",
@@ -78,7 +78,10 @@ fn for_error(error: &ScriptError) -> Option<String> {
         && let Some(location) = &error.location
         && location.source.ends_with(".js")
     {
-        return Some(format!("`agencysh port --stdout {}` shows the Rhai", location.source));
+        return Some(format!(
+            "`agencysh port --stdout {}` shows the translation",
+            location.source
+        ));
     }
 
     for_kind(&error.kind).map(str::to_owned)

@@ -805,7 +805,7 @@ fn a_data_folder_with_tls_endpoints_requires_tls() {
         let expected = if then.is_empty() {
             "start them with TLS, or use another directory; --tls"
         } else {
-            "without --tls"
+            "without TLS"
         };
         assert_eq!(result.code, Some(2), "{}", result.stderr);
         assert_contains(&result.stderr, expected);

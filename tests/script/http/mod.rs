@@ -465,10 +465,10 @@ fn h26_method_names_ignore_case() {
 }
 
 #[test]
-fn a_run_without_an_agency_suggests_the_options() {
+fn a_run_without_an_agency_names_the_remedy() {
     let error = run_within(RunControl::default(), "", "agency::current()").unwrap_err();
     assert_eq!(error["kind"].to_string(), "agency.no_target");
-    assert!(text(&error, "message").contains("give the run a target"));
+    assert!(text(&error, "message").contains("give it a target"));
 }
 
 #[test]

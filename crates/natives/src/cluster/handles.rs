@@ -1,6 +1,5 @@
 //! The clusters of a run, and the values with which scripts refer to their servers and shards.
 
-use crate::cluster_error;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,6 +11,8 @@ use agencysh_cluster::{Cluster, Crash, Server};
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::prelude::*;
 use serde_json::{Map as JsonMap, Value};
+
+use crate::cluster_error;
 
 /// A script's handle to one server. Scripts see it as a `Server`, which always shows the current state.
 #[derive(Clone, Debug, PartialEq)]
