@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import difflib
 import inspect
 import keyword
 import textwrap
 from typing import TYPE_CHECKING, Any, Callable, ClassVar
 
-from agencysh._agencysh import intended_member
+from agencysh._agencysh import Agency, intended_member
 from agencysh._errors import AgencyshError
 
 if TYPE_CHECKING:
@@ -36,21 +37,39 @@ class Handle:
     def _of(cls, value: ScriptValue) -> Self:
         handle = object.__new__(cls)
         handle._script_value = value
+        if cls.__name__ == "Server":
+            # Reports need the name after the shell has been closed.
+            with contextlib.suppress(AgencyshError):
+                vars(handle)["name"] = value.shell._evaluate("handle.name", {"handle": value})
         return handle
 
-    def _evaluate(self, expression: str, **variables: object) -> Any:
+    def _evaluate(self, expression: str, /, **variables: object) -> Any:
         value = self._script_value
-        return value.shell._evaluate(expression, {"handle": value, **variables}, value)
+        return value.shell._evaluate(expression, {"handle": self, **variables}, value)
 
     def __eq__(self, other: object) -> bool:
         if other is self:
             return True
-        if isinstance(other, Handle) or (self._key and isinstance(other, (str, int))):
-            return bool(self._evaluate("handle in [other]", other=other))
-        return NotImplemented
+        if not (isinstance(other, Handle) or (self._key and isinstance(other, (str, int)))):
+            return NotImplemented
+
+        try:
+            # A comparison does not need `rebind`, which bare values skip.
+            return bool(self._evaluate("handle in [other]", other=getattr(other, "_script_value", other)))
+        except AgencyshError as error:
+            if error.kind != "host.closed":
+                raise
+
+        if not isinstance(other, Handle):
+            return other in self._known_names()
+        is_comparable = type(other) is type(self) and _origin(other) is _origin(self)
+        return is_comparable and not self._known_names().isdisjoint(other._known_names())
+
+    def _known_names(self) -> set[object]:
+        return {vars(self).get(name) for name in (self._key, "name", "short_name") if name} - {None}
 
     def __hash__(self) -> int:
-        return hash(self._key and str(getattr(self, self._key)))
+        return hash(self._key and getattr(self, self._key))
 
     def __str__(self) -> str:
         try:
@@ -79,6 +98,39 @@ class Module:
         def __getattr__(self, name):
             similar = difflib.get_close_matches(name, dir(type(self)), 1)
             raise _unknown_member(type(self).__name__, name, similar[0] if similar else None)
+
+
+def _origin(handle: Handle) -> object:
+    """Identifies the shell or the `Cluster` that a handle came from."""
+    shell = handle._script_value.shell
+    return getattr(shell, "_origin", shell)
+
+
+#: by type of handle: the expression that finds the same thing in another shell of the same cluster
+EQUIVALENTS = {
+    "Cluster": "if given == cluster::current() { cluster::current() }",
+    "Server": "if given.cluster == cluster::current() { cluster::current().find(given.name) }",
+}
+
+
+def equivalent_of(handle: object) -> str | None:
+    """Returns the entry of `EQUIVALENTS` for a handle."""
+    return next((EQUIVALENTS[base.__name__] for base in type(handle).__mro__ if base.__name__ in EQUIVALENTS), None)
+
+
+def rebind(handle: Handle, shell: Shell) -> Handle:
+    """Returns the equivalent of a handle in ``shell``. The original would keep the limits of its own shell."""
+    value = handle._script_value
+    if value.shell is shell:
+        return handle
+
+    expression = equivalent_of(handle)
+    found: Handle | None = shell._evaluate(expression, {"given": value}) if expression else None
+    if found is None:
+        raise ValueError(
+            f"this {type(handle).__name__} belongs to another shell or cluster: get it from the shell that receives it"
+        )
+    return found
 
 
 def _unknown_member(owner: str, name: str, intended: str | None) -> AttributeError:
@@ -115,10 +167,15 @@ def method(entry: dict[str, Any]) -> Callable[..., Any]:
         if isinstance(self, Module):
             return self._shell._evaluate(expression, variables)
 
+        receiver = callee.partition(".")[0]
+        if isinstance(self, Handle):
+            return self._evaluate(expression, **{receiver: self, **variables})
+
         # An agency with a prefix has no equivalent in scripts, which matters only for the methods that take paths.
         takes_paths = not variables.keys().isdisjoint(["path", "paths", "items", "transactions"])
-        value = self._script_value if isinstance(self, Handle) or takes_paths else self._receiver
-        return value.shell._evaluate(expression, {callee.partition(".")[0]: value, **variables}, value)
+        value = self._script_value if takes_paths else self._receiver
+        result = value.shell._evaluate(expression, {receiver: value, **variables}, value)
+        return result.prefix(self._prefix) if isinstance(result, Agency) and self._prefix else result
 
     call.__name__ = call.__qualname__ = entry["name"]
     call.__doc__ = _documentation(entry)

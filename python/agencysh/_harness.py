@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 from typing import Callable, Protocol
 
@@ -44,9 +45,17 @@ def _not_lent(action: str) -> NotImplementedError:
     return NotImplementedError(f"this harness does not lend '{action}'")
 
 
+def _act(action: str, method: Callable[[str], object], name: str) -> None:
+    result = method(name)
+    if inspect.iscoroutine(result):
+        result.close()
+    if inspect.isawaitable(result):
+        raise TypeError(f"the harness's '{action}' returned an awaitable: finish the action before returning")
+
+
 def lent_actions(harness: ServerControl) -> dict[str, Callable[[str], None]]:
     """Returns the methods that a harness implements, by name."""
-    actions = {}
+    actions: dict[str, Callable[[str], None]] = {}
     for action in _ACTIONS:
         method = getattr(harness, action, None)
         if method is None or getattr(method, "__func__", None) is getattr(ServerControl, action):
@@ -55,7 +64,7 @@ def lent_actions(harness: ServerControl) -> dict[str, Callable[[str], None]]:
         # Calling a coroutine function would seem to succeed, and do nothing.
         if not callable(method) or inspect.iscoroutinefunction(method):
             raise TypeError(f"the harness's '{action}' must be a function that is not async")
-        actions[action] = method
+        actions[action] = functools.partial(_act, action, method)
 
     if not actions:
         raise TypeError(f"the harness lends nothing: give it one of the methods {', '.join(_ACTIONS)}")

@@ -71,6 +71,25 @@ impl Handles {
             .call_method1("_of", (value,))
     }
 
+    /// Returns the handle behind a Python object, if there is one, with the limits of this shell.
+    ///
+    /// # Errors
+    /// It belongs to another shell, and has no equivalent in this one.
+    pub(crate) fn accept(&self, object: &Bound<'_, PyAny>) -> PyResult<Option<Dynamic>> {
+        let _guard = ExitGuard::new()?;
+        if !object.hasattr("_script_value")? {
+            return ScriptValue::handle_of(object);
+        }
+
+        let py = object.py();
+        let shell = self.shell.get().and_then(|shell| shell.bind(py).upgrade());
+        let shell = shell.ok_or_else(|| errors::closed(py, "shell"))?;
+        ScriptValue::handle_of(
+            &py.import("agencysh._handles")?
+                .call_method1("rebind", (object, shell))?,
+        )
+    }
+
     /// Creates the clients of an agency, which are interrupted and closed with the shell.
     pub(crate) fn new_pool(&self, client: AgencyClient, servers: Option<Cluster>) -> Arc<ClientPool> {
         track(&self.pools, ClientPool::new(client, servers))

@@ -56,7 +56,7 @@ impl std::fmt::Display for HarnessException {
 
 impl Error for HarnessException {}
 
-/// The attached servers of a harness, which a shell accepts as its `cluster`.
+/// The servers of a harness or of another shell, which a shell accepts as its `cluster`.
 #[pyclass(frozen, module = "agencysh._agencysh")]
 pub(crate) struct LentServers(pub(crate) Cluster);
 

@@ -24,6 +24,8 @@ enum Acquisition<'a> {
     Locked(RunGuard<'a>),
     /// The run that holds the lock is past its deadline.
     Overdue,
+    /// The deadline of the caller has passed.
+    TimedOut,
     Cancelled,
 }
 
@@ -131,8 +133,8 @@ impl OpenShell {
     ///
     /// # Errors
     /// This thread runs one; another run is past its deadline and may be waiting for this thread; the asyncio call has
-    /// been cancelled; the exception of a signal handler.
-    pub(crate) fn lock_run(&self, py: Python<'_>) -> PyResult<RunGuard<'_>> {
+    /// been cancelled; `deadline` has passed; the exception of a signal handler.
+    pub(crate) fn lock_run(&self, py: Python<'_>, deadline: Option<Instant>) -> PyResult<RunGuard<'_>> {
         if self.run_lock.is_held_by_this_thread() {
             return Err(errors::busy());
         }
@@ -150,6 +152,7 @@ impl OpenShell {
             }
             match self.run_lock.try_lock_for(interval) {
                 Some(guard) => Some(Acquisition::Locked(guard)),
+                None if deadline.is_some_and(|deadline| deadline <= self.now()) => Some(Acquisition::TimedOut),
                 None if self.is_run_overdue() => Some(Acquisition::Overdue),
                 None => None,
             }
@@ -157,9 +160,17 @@ impl OpenShell {
 
         match acquired {
             Some(Acquisition::Locked(guard)) => Ok(guard),
+            Some(Acquisition::TimedOut) => Err(errors::of_native(py, Stop::Deadline.into())),
             Some(Acquisition::Overdue) => Err(errors::blocked()),
             Some(Acquisition::Cancelled) | None => Err(errors::of_native(py, Stop::Interrupted.into())),
         }
+    }
+
+    /// The time on the clock of the servers.
+    fn now(&self) -> Instant {
+        let host = self.host.read().unwrap_or_else(PoisonError::into_inner);
+        let cluster = host.as_ref().and_then(|host| host.cluster().ok());
+        cluster.map_or_else(Instant::now, |cluster| cluster.control().environment().now())
     }
 
     fn is_run_overdue(&self) -> bool {
@@ -210,7 +221,7 @@ impl OpenShell {
         deadline: Option<Instant>,
         work: impl FnOnce(&Host) -> Result<ScriptOutcome, HostError> + Send,
     ) -> PyResult<Bound<'py, PyAny>> {
-        let _guard = self.lock_run(py)?;
+        let _guard = self.lock_run(py, deadline)?;
         let outcome = self.with_host(py, work);
         let value = outcome.and_then(|outcome| self.value(py, outcome, deadline));
         self.callbacks.clear();

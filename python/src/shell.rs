@@ -18,6 +18,7 @@ use crate::callbacks::Callbacks;
 use crate::errors;
 use crate::exit::ExitGuard;
 use crate::handles::ScriptValue;
+use crate::harness::LentServers;
 use crate::open_shell::OpenShell;
 use crate::settings::ShellSettings;
 use crate::test_run::{EventCallback, TestArguments, TestRun};
@@ -366,6 +367,14 @@ impl Shell {
         )
     }
 
+    /// For `Cluster`: returns the servers as the ``cluster`` of another shell, without waiting for a run.
+    #[pyo3(name = "_lend_servers")]
+    fn lend_servers(&self, py: Python<'_>) -> PyResult<LentServers> {
+        let cluster = self.open(py)?.with_host(py, Host::cluster)?;
+        let cluster = cluster.ok_or_else(|| errors::closed(py, "shell"))?;
+        cluster.map(LentServers).map_err(|error| errors::of_host(py, &error))
+    }
+
     /// For the pytest plugin: loads the suites of a file, and returns a run in which all their tests are skipped.
     #[pyo3(name = "_collect_tests")]
     fn collect_tests(&self, py: Python<'_>, path: PathBuf) -> PyResult<TestRun> {
@@ -432,7 +441,7 @@ impl Shell {
             // the script that called this function holds the run lock
             open.with_host(py, agency_during_run)?
         } else {
-            let _guard = open.lock_run(py)?;
+            let _guard = open.lock_run(py, None)?;
             open.with_host(py, Host::agency)?
         };
         let client = client.ok_or_else(|| errors::closed(py, "shell"))?;

@@ -202,7 +202,7 @@ def test_agents_report_their_configuration() -> None:
         end = time.monotonic() + 60
         while True:
             leader, agents, health = agency.leader(), agency.agents(), agency.health()
-            leaders = [agent for agent in agents if agent == leader]
+            leaders = [agent for agent in agents if agency.config(agent)["leaderId"] == agent.id]
             leaders += [health["leader_id"], agency.config(leader)["leaderId"]]
             if health["healthy"] and leaders == [leader] * 3:
                 break

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import pydoc
+import threading
 import weakref
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -31,6 +33,7 @@ def test_handles_compare_as_in_scripts(shell: Shell) -> None:
     assert first.id == first == first.short_name
     assert first not in [second, second.id, log, None, 1.5, shell.cluster]
     assert isinstance(log.id, int) and log == log.id and log.cluster == shell.cluster
+    assert log in {log.id}
     assert set(log.participants()) - set(log.followers()) == {log.leader()}
     assert shell.agency.get("Supervision/Health")[first]["Status"] == "GOOD"
     assert shell.eval("agency::current()") == shell.agency != shell.agency.prefix("x")
@@ -97,8 +100,9 @@ def test_mistakes_are_explained(shell: Any) -> None:
         server.name = "other"
     with pytest.raises(TypeError, match=r"stop\(self, \*\*options\)"):
         server.stop({"timeout": 1})
-    with pytest.raises(agencysh.AgencyshError, match="timeout"):
+    with pytest.raises(agencysh.AgencyshError, match="timeout") as raised:
         server.stop(timout=1)
+    assert "<call>" not in str(raised.value)
     with pytest.raises(ValueError, match="prefix"):
         shell.agency.prefix("x").pop("list")
 
@@ -130,3 +134,66 @@ def test_a_handle_keeps_its_shell_until_it_is_closed() -> None:
     with pytest.raises(agencysh.AgencyshError, match="closed"):
         server.state()
     assert "closed" in repr(server)
+
+
+def test_servers_keep_their_names_after_close(shell: Shell) -> None:
+    first, again, second = map(shell.cluster.find, ["dbserver1", "dbserver1", "dbserver2"])
+    shell.close()
+    assert first.name == "dbserver1" == first == again != second
+
+
+def test_a_derived_agency_keeps_the_prefix(shell: Shell) -> None:
+    shell.agency.prefix("P").with_velocypack(True).set("x", 1)
+    assert (shell.agency.get("x"), shell.agency.get("P/x")) == (None, 1)
+
+
+def test_within_applies_in_a_callback(shell: Shell) -> None:
+    def check() -> bool:
+        with pytest.raises(agencysh.DeadlineExceeded):
+            shell.cluster.within(1).sleep(10)
+        return True
+
+    shell.wait.poll(check)
+
+
+def test_handles_of_another_shell_do_not_escape_the_limits(shell: Shell) -> None:
+    server = shell.cluster.find("dbserver1")
+    server.suspend()
+    with Shell(cluster=shell.cluster, permissions={"read_only": True}, deadline=1) as other:
+        other.eval("""
+            fn write(servers) { servers.agency().set("x", 1) }
+            fn ask(server) { server.request("GET", "/_api/version", #{ timeout: 30 }) }
+        """)
+        with pytest.raises(ValueError, match="another shell"):
+            other.call("write", shell.agency)
+        with pytest.raises(agencysh.PermissionDenied):
+            other.call("write", shell.cluster)
+
+        limited = shell.cluster.within(10)
+        with pytest.raises(agencysh.DeadlineExceeded):
+            other.call("ask", server)
+        limited.sleep(1)
+
+        with agencysh.Cluster(agents=1, backend="simulated") as unrelated, pytest.raises(ValueError):
+            other.call("ask", unrelated.leader())
+
+
+def test_a_fault_does_not_wait_for_another_thread() -> None:
+    with agencysh.Cluster(agents=1) as cluster:
+        agent = cluster.leader()
+        agent.suspend()
+        resuming = threading.Timer(0.3, agent.resume)
+        resuming.start()
+        assert cluster.leader(timeout=20) == agent
+        resuming.join()
+
+
+def test_within_limits_the_wait_for_a_busy_shell() -> None:
+    with ThreadPoolExecutor() as pool, Shell(launch={"backend": "embedded", "agents": 1}) as shell:
+        cluster = shell.cluster
+
+        def check() -> bool:
+            error = pool.submit(cluster.within(0.1).leader).exception(20)
+            return isinstance(error, agencysh.DeadlineExceeded)
+
+        shell.wait.poll(check, timeout=20)

@@ -74,3 +74,14 @@ def test_a_harness_without_usable_actions_is_refused():
     for harness, problem in ((Asynchronous(), "not async"), (object(), "lends nothing")):
         with pytest.raises(TypeError, match=problem):
             agencysh.Cluster.attach({"agents": ["tcp://127.0.0.1:1"]}, harness)
+
+
+def test_an_action_that_returns_an_awaitable_fails(harness):
+    async def kill(name):
+        pass
+
+    harness.kill = lambda name: kill(name)
+    with agencysh.Cluster.attach({"agents": [harness.servers.leader().endpoint]}, harness) as cluster:
+        leader = cluster.leader()
+        with pytest.raises(agencysh.AgencyshError, match="returned an awaitable"):
+            leader.kill()

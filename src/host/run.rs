@@ -88,6 +88,15 @@ fn is_data(value: &Dynamic, budget: &mut usize) -> bool {
     value.is_int() || value.is_string() || value.is_unit() || value.is_bool() || value.is_float()
 }
 
+/// Removes the references to code that the user has not written.
+fn without_location(mut error: HostError) -> HostError {
+    if let HostError::Script(script) = &mut error {
+        script.location = None;
+        script.trace.clear();
+    }
+    error
+}
+
 fn catches_errors(text: &str) -> bool {
     tokenize(text)
         .iter()
@@ -389,7 +398,7 @@ impl Host {
     /// Evaluates an expression with variables, which is how a binding uses handles. The last script stays callable.
     ///
     /// `deadline` is a time on the clock of the host, and applies besides its own. Inside a function that a script of
-    /// this host has called, the expression is part of that run, and has the limits of that run instead.
+    /// this host has called, the expression is part of that run, and the limits of that run apply too.
     ///
     /// # Errors
     /// The expression fails.
@@ -409,18 +418,29 @@ impl Host {
         };
 
         self.owner.check()?;
+        let remaining = || deadline.map(|deadline| deadline.saturating_duration_since(control.environment().now()));
         if self.run_lock.is_held_by_this_thread() {
-            return self.outcome_of_script("<callback>", evaluate("<callback>")?);
+            let outcome = control.with_script_timeout(remaining().unwrap_or(Duration::MAX), || -> RunResult {
+                // A sleep ends at this kind of deadline without an error.
+                let check = || match remaining() {
+                    Some(Duration::ZERO) => control.check(),
+                    _ => Ok(()),
+                };
+                check().map_err(stop_error)?;
+                let outcome = self.outcome_of_script("<callback>", evaluate("<callback>")?)?;
+                check().map_err(stop_error)?;
+                Ok(outcome)
+            });
+            return outcome.map_err(without_location);
         }
 
         let _running = self.lock_run()?;
-        let remaining = deadline.map(|deadline| deadline.saturating_duration_since(control.environment().now()));
-        self.start_run(None, remaining.into_iter().chain(self.timeout).min());
+        self.start_run(None, remaining().into_iter().chain(self.timeout).min());
         let outcome = evaluate("<call>").and_then(|result| self.to_outcome("<call>", result));
 
         // Handles share the control of this host, and may be passed to another host after the deadline.
         self.reset_limits(None);
-        outcome
+        outcome.map_err(without_location)
     }
 
     /// Calls a function of a script without running its statements. Errors refer to the script as `name`.

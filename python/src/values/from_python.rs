@@ -15,7 +15,7 @@ use crate::callbacks::Callbacks;
 use crate::functions;
 use crate::handles::ScriptValue;
 
-/// Converts an object that is no plain data, such as a handle; returns `None` if it has no equivalent.
+/// Converts an object that is not plain data, such as a handle; returns `None` if it has no equivalent.
 type Fallback<'a, T> = &'a dyn Fn(&Bound<'_, PyAny>) -> PyResult<Option<T>>;
 
 /// Reason why a Python object cannot be converted.
@@ -97,7 +97,7 @@ pub(crate) fn dynamic(object: &Bound<'_, PyAny>, callbacks: &Arc<Callbacks>) -> 
         if object.is_callable() {
             return Ok(Some(functions::pointer(object.clone().unbind(), callbacks)?.into()));
         }
-        ScriptValue::handle_of(object)
+        callbacks.handles.accept(object)
     })
 }
 
