@@ -285,6 +285,21 @@ pub(super) mod natives {
         Ok(list)
     }
 
+    /// Returns the seed of this run, however many numbers have been drawn.
+    ///
+    /// `random::current_seed() -> integer`
+    ///
+    /// A host without a seed returns a random number, which is the same at each call.
+    ///
+    /// ```rhai
+    /// random::seed(7);
+    /// random::float();
+    /// assert::equal(random::current_seed(), 7);
+    /// ```
+    fn current_seed(run: &Run) -> Result<INT> {
+        Ok(agencysh_runtime::random::current_seed(run).cast_signed())
+    }
+
     /// Seeds the random numbers of this run, so that they can be repeated.
     ///
     /// `random::seed(number: integer) -> ()`

@@ -12,18 +12,26 @@ use crate::prelude::*;
 pub(super) struct RandomSource {
     /// Created on first use from the system's random source, or by `seed`.
     generator: Mutex<Option<StdRng>>,
+    /// The latest seed that was given, or the one that [`current_seed`] has chosen.
+    seed: Mutex<Option<u64>>,
 }
 
 impl RandomSource {
     /// Makes all later numbers reproducible.
     pub(super) fn seed(&self, seed: u64) {
         *lock(&self.generator) = Some(StdRng::seed_from_u64(seed));
+        *lock(&self.seed) = Some(seed);
     }
 }
 
 /// Makes all later numbers of a run reproducible.
 pub fn seed_generator(run: &Run, seed: u64) {
     run.random.seed(seed);
+}
+
+/// Returns the seed of a run. A run without one gets a random number, which does not seed its generator.
+pub fn current_seed(run: &Run) -> u64 {
+    *lock(&run.random.seed).get_or_insert_with(agencysh_control::random_seed)
 }
 
 /// Calls `draw` with the generator of the run.
