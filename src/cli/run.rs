@@ -205,6 +205,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
 
         let result = read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
         note_unsupported(&host);
+        print_failure_notes(&host, &result);
         exit_code(options, &result, ExitCode::of_exit_call);
         cluster = host
             .cluster()
@@ -339,7 +340,18 @@ fn read_and_run(
     let result =
         text.and_then(|text| interrupt::run_script(host.interrupt_handle(), options.reporter(), || run(&text)));
     note_unsupported(host);
+    print_failure_notes(host, &result);
     result
+}
+
+/// Prints the texts of `errors::add_note` if the script has failed.
+fn print_failure_notes(host: &Host, result: &RunResult) {
+    let has_passed = result.as_ref().is_ok_and(|outcome| outcome.exit_code.unwrap_or(0) == 0);
+    if !has_passed || host.has_failed_suites() {
+        for note in host.take_failure_notes() {
+            output::eprintln(&format!("note: {note}"));
+        }
+    }
 }
 
 /// Reports the unsupported features that the run requested. The script may have caught the error, or never got one.
@@ -387,6 +399,7 @@ fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResu
         host.run_str_with_args("<eval>", code, args)
     });
     note_unsupported(&host);
+    print_failure_notes(&host, &result);
     Ok(result)
 }
 

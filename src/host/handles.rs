@@ -25,6 +25,12 @@ impl Host {
         Clusters::take_unsupported(&self.context)
     }
 
+    /// The texts of `errors::add_note` since the last call.
+    #[cfg(feature = "cli")]
+    pub(crate) fn take_failure_notes(&self) -> Vec<String> {
+        agencysh_natives::FailureNotes::take(&self.context)
+    }
+
     /// Returns whether anything has failed in a suite that a script ran by itself, as jsunity suites do.
     pub fn has_failed_suites(&self) -> bool {
         self.context

@@ -1,15 +1,33 @@
 //! `errors`: error maps and ArangoDB's error numbers.
 
+use std::collections::VecDeque;
+use std::sync::Mutex;
+
 use agencysh_js::FinallyHook;
 use agencysh_runtime::error::{format_error, is_error_map};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::tree::expand_trees;
-use agencysh_runtime::{EngineError, check_keys};
+use agencysh_runtime::{EngineError, NativeContext, check_keys};
 use rhai::Module;
 
 use crate::caught_error::CaughtError;
+
+/// Number of notes that a run keeps. The oldest ones are dropped.
+const MAX_NOTES: usize = 100;
+
+/// The texts of `errors::add_note`, for whoever reports the failure of a script or a test.
+#[derive(Debug, Default)]
+pub struct FailureNotes(Mutex<VecDeque<String>>);
+
+impl FailureNotes {
+    /// Returns the notes since the last call, the oldest first.
+    pub fn take(run: &NativeContext) -> Vec<String> {
+        let notes = run.extension::<Self>();
+        lock(&notes.0).drain(..).collect()
+    }
+}
 
 /// Defines a constant for each error, such as `errors::FAILED`.
 pub(super) fn define_constants(module: &mut Module) {
@@ -173,6 +191,26 @@ pub(super) mod natives {
     /// ```
     fn of_kind(kind: &str, message: &str, context: Option<Map>) -> Result<Map> {
         Ok(with_context(&plain(kind, message), context))
+    }
+
+    /// Adds a note that is printed only if the current test or script fails.
+    ///
+    /// `errors::add_note(text: string) -> ()`
+    ///
+    /// The text may have several lines. Only the latest 100 notes are kept.
+    ///
+    /// ```rhai
+    /// let shards = random::range(1, 9);
+    /// errors::add_note(`the collection had ${shards} shards`);
+    /// ```
+    fn add_note(run: &Run, text: &str) -> Result<()> {
+        let notes = run.extension::<FailureNotes>();
+        let mut notes = lock(&notes.0);
+        if notes.len() == MAX_NOTES {
+            notes.pop_front();
+        }
+        notes.push_back(crate::escape_within_lines(text));
+        Ok(())
     }
 
     /// Calls `action` and returns its result, and calls `cleanup` however the action ends.

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use agencysh_cluster::{IncidentKind, IncidentMonitor};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::activity::Activity;
-use agencysh_natives::kill_children;
 use agencysh_natives::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestSuite, sequence};
+use agencysh_natives::{FailureNotes, kill_children};
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::sources::Sources;
 use serde_json::Value;
@@ -654,8 +654,12 @@ impl<'a> FileRun<'a> {
     }
 
     /// Records the unsupported features that were requested since the last test or hook, unless they came after the
-    /// `failure` with which that code has ended.
+    /// `failure` with which that code has ended. A failure also gets the notes that the code has added.
     fn note_unsupported(&mut self, host: &TestHost, failure: Option<&Failure>) {
+        if failure.is_some() {
+            self.result.notes.extend(FailureNotes::take(host.context()));
+        }
+
         let features = Clusters::take_unsupported(host.context());
         if failure.is_some_and(|failure| failure.came_first) {
             self.result.notes.extend(unsupported_after_failure(features));

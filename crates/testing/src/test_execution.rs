@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::sequence::{self, Step};
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
-use agencysh_natives::with_causes;
+use agencysh_natives::{FailureNotes, with_causes};
 use rhai::{Dynamic, FnPtr};
 
 use crate::file_run::FileHost;
@@ -47,6 +47,10 @@ impl FileHost<'_> {
 
             // a crash or an error of a sanitizer fails the test, without a retry
             let incidents = self.new_incidents();
+            let notes = FailureNotes::take(self.host.context());
+            if !passed || !incidents.is_empty() {
+                result.notes.extend(notes);
+            }
             if !incidents.is_empty() {
                 if passed {
                     self.record_timeline(&begin, None, &mut result);

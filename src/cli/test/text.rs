@@ -141,7 +141,7 @@ impl TextReport {
         }
 
         for note in &result.notes {
-            text += &format!("    note: {note}\n");
+            text += &format!("    note: {}\n", note.replace('\n', "\n      "));
         }
         text
     }
