@@ -318,3 +318,28 @@ fn a_seed_repeats_the_outcomes_of_a_writer() {
 
     assert_eq!(eval(&options, code), eval(&options, code));
 }
+
+#[test]
+fn a_failure_prints_a_schedule_of_faults_that_can_be_pasted() {
+    let run = |code: &str| {
+        let code = &format!(r#"import "agency/nemesis" as nemesis; {code}"#);
+        agencysh(&["--simulated=3,2,1", "eval", code])
+    };
+    let failed = run("nemesis::run(nemesis::schedule(#{ count: 2, max_seconds: 1 })); assert(false);");
+    let (progress, rest) = failed
+        .stderr
+        .split_once("note: to repeat these faults, or some of them:\n")
+        .unwrap();
+
+    let repeated = run(rest.split_inclusive("]);").next().unwrap());
+
+    let steps = |text: &str| {
+        text.lines()
+            .filter(|line| line.starts_with("nemesis: step"))
+            .collect::<String>()
+    };
+    assert_eq!(repeated.code, Some(0), "{repeated:?}");
+    assert!(progress.contains("step 2 of 2"), "{failed:?}");
+    assert_eq!(steps(&repeated.stderr), steps(progress));
+    assert!(!repeated.stderr.contains("to repeat"), "{repeated:?}");
+}

@@ -178,3 +178,17 @@ fn attaching_names_the_server_that_is_down() {
     let error = Cluster::attach(&servers, Harness::new(ALL), Duration::ZERO).unwrap_err();
     assert!(error.to_string().contains("north does not respond"), "{error}");
 }
+
+#[test]
+fn the_nemesis_draws_only_faults_that_it_can_heal() {
+    let harness = Harness::new(&["kill", "suspend", "resume"]);
+    let code = r#"
+        import "agency/nemesis" as nemesis;
+        assert::throws(|| nemesis::run([#{ fault: "kill", server: "dbserver1" }]), "cluster.not_ours");
+        nemesis::run([#{ fault: "suspend", server: "dbserver1" }]);
+        nemesis::schedule(#{ count: 50 }).all(|step| step.fault == "suspend")
+    "#;
+
+    assert_eq!(eval_json(&harness.host(), code), json!(true));
+    assert_eq!(harness.calls.all(), ["suspend dbserver1", "resume dbserver1"]);
+}

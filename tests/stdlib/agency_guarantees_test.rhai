@@ -12,6 +12,7 @@ const NOT_OPERATIONS = #{
     agents: "credentials_in",
     cluster: "adopt agency capabilities check_alive current cut delay heal launch lose_responses partition run_tool "
         + "shutdown snapshot start_tool stop_tool wait_tool",
+    nemesis: "run schedule",
     server: "kill log_tail power_off resume state status stop suspend",
 };
 

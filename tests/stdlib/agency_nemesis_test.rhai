@@ -1,0 +1,87 @@
+//! Tests of the schedules of `nemesis`, and of how their faults begin and end.
+
+import "agency/nemesis" as nemesis;
+
+fn cluster() { #{ agents: 3, dbservers: 3, coordinators: 1 } }
+
+fn servers_down() { cluster::current().servers().filter(|server| server.state() != "running") }
+
+fn test_a_schedule_depends_only_on_the_seed() {
+    random::seed(7);
+    let schedule = nemesis::schedule();
+    random::digits(100);
+
+    assert::equal(schedule.len(), 10);
+    assert::equal(nemesis::schedule(), schedule);
+    assert::equal(nemesis::schedule(#{ seed: 7, count: 4 }), schedule.extract(0, 4));
+    assert(nemesis::schedule(#{ seed: 8 }) != schedule);
+}
+
+fn test_the_default_has_every_role_and_one_fault_at_a_time() {
+    let schedule = nemesis::schedule(#{ seed: 1, count: 300 });
+
+    for fault in ["kill", "suspend", "restart"] {
+        for server in ["agent1", "dbserver1", "coordinator1"] {
+            assert(schedule.some(|step| step.fault == fault && step.server == server));
+        }
+    }
+    assert(schedule.some(|step| step.fault == "election") && schedule.some(|step| step.fault == "move_shard"));
+    assert(schedule.all(|step| step.overlap == () && step.fault != "partition"));
+}
+
+fn test_a_mistake_in_the_last_step_prevents_the_first() {
+    let server = cluster::current().find("dbserver1");
+    let reboot_id = server.reboot_id();
+
+    for step in [
+        "kill",
+        #{ fault: "kil", server: "agent1" },
+        #{ fault: "kill" },
+        #{ fault: "kill", server: "agent9" },
+        #{ fault: "kill", server: "agent1", second: 1 },
+        #{ fault: "kill", server: "agent1", seconds: -1 },
+        #{ fault: "suspend", server: "dbserver1" },
+        #{ fault: "move_shard", shard: "s1" },
+        #{ fault: "delay", server: "agent1" },
+    ] {
+        let error = assert::throws(|| nemesis::run([#{ fault: "kill", server: server, overlap: true }, step]));
+        assert(error.message.starts_with("step 2 of the schedule: "), error.message);
+    }
+    assert::equal(server.reboot_id(), reboot_id);
+}
+
+fn test_a_move_changes_the_leader_of_a_shard() {
+    let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
+    let leader = shard.leader();
+
+    nemesis::run([#{ fault: "move_shard" }]);
+
+    assert(shard.leader() != leader);
+    db::drop("orders");
+}
+
+fn test_a_timeout_heals_all_faults_that_overlap() {
+    test::skip_without("faults");
+    let server = cluster::current().find("dbserver1");
+    let reboot_id = server.reboot_id();
+    let schedule = [
+        #{ fault: "partition", server: "dbserver2", overlap: true },
+        #{ fault: "kill", server: "dbserver1", overlap: true },
+        #{ fault: "suspend", server: "coordinator1", seconds: 1000 },
+    ];
+
+    assert::throws(|| nemesis::run(schedule, #{ timeout: 8 }), "wait.timeout");
+
+    assert::equal(servers_down(), []);
+    assert(server.reboot_id() > reboot_id);
+    cluster::current().wait_until_healthy();
+}
+
+fn test_a_deadline_heals_the_fault() {
+    time::set_deadline(8);
+    assert::throws(|| nemesis::run([#{ fault: "suspend", server: "dbserver1", seconds: 1000 }]), "deadline.script");
+    time::clear_deadline();
+
+    assert::equal(servers_down(), []);
+    cluster::current().wait_until_healthy();
+}
