@@ -113,7 +113,7 @@ fn show_failover(orders) {
     server.cluster.wait_until_healthy();
 
     let writes = writer.stop();
-    assert::equal(writes.acknowledged.filter(|key| !orders.exists(key)), []);
+    assert::equal(writer.anomalies(), []);
     print(`  of ${writes.acknowledged.len()} writes that were acknowledged meanwhile, none is lost`);
 }
 

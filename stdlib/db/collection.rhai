@@ -138,11 +138,12 @@ fn shard(document, options) {
 fn shard_of(document) { this.shard_of(document, #{}) }
 fn shard_of(document, options) { adapter::value(this._handle, "getResponsibleShard", [document], options) }
 
-/// Starts to insert documents in the background, until `writer.stop()` returns their keys by outcome.
+/// Starts to write documents in the background; `writer.anomalies()` then checks that none was lost.
 ///
 /// `collection.start_writer(options?: map) -> Writer`
 ///
-/// Options: `per_second` (10); `timeout` (5 s) of one write. `agencysh doc writer` has the details.
+/// Options: `operations` (`["insert"]`), to which you can add `"update"` and `"remove"`; `per_second` (10);
+/// `timeout` (5 s) of one write. `agencysh doc writer` has the details.
 /// Errors: `argument.invalid` unless this is a document collection that accepts the writer's keys.
 fn start_writer() { this.start_writer(#{}) }
 fn start_writer(options) {

@@ -4,8 +4,9 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::connection::{Writer, WriterOptions};
+use agencysh_client::connection::{ReadBackError, Writer, WriterOptions};
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::random::current_seed;
 use serde_json::json;
 
 use crate::arango::ArangoTarget;
@@ -14,6 +15,7 @@ use crate::handle::{Declaration, Handle};
 const DEFAULT_WRITES_PER_SECOND: FLOAT = 10.0;
 const WRITES_PER_SECOND: RangeInclusive<FLOAT> = 0.001..=1000.0;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
+const OPERATIONS: [&str; 3] = ["insert", "update", "remove"];
 
 /// The `Writer` of a script. It stops when its last copy is dropped.
 pub(crate) type SharedWriter = Arc<Writer>;
@@ -39,14 +41,15 @@ impl Handle for SharedWriter {
 
 #[natives("writer")]
 pub mod natives {
-    /// Starts to insert documents in the background; `collection.start_writer()` checks its collection and calls this.
+    /// Starts to write documents in the background; `collection.start_writer()` checks its collection and calls this.
     ///
     /// `writer::start(database: string, collection: string, options?: map) -> Writer`
     ///
-    /// The writer sends one document at a time to the server that is current now, each with a new key, and never
-    /// retries. It runs until `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time
-    /// passes, and the same seed gives the same writes. Options: `per_second` (10), the highest rate; `timeout` (5 s),
-    /// after which the outcome of a write is unknown.
+    /// The writer sends one write at a time to the server that is current now, and never retries. It runs until
+    /// `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time passes. Its choices come
+    /// from the seed of the run, and do not affect `random`. Options: `operations` (`["insert"]`), to which you can add
+    /// `"update"` and `"remove"`; `per_second` (10), the highest rate; `timeout` (5 s), after which the outcome of a
+    /// write is unknown.
     /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
     ///
     /// ```rhai
@@ -54,7 +57,7 @@ pub mod natives {
     /// time::sleep(1);
     /// assert::equal(writer.stop().failed, []);
     /// ```
-    #[options("per_second", "timeout")]
+    #[options("operations", "per_second", "timeout")]
     fn start(run: &Run, database: &str, collection: &str, options: CallOptions) -> Result<SharedWriter> {
         run.require(Permission::AgencyWrites)?;
         let per_second = options.number("per_second")?.unwrap_or(DEFAULT_WRITES_PER_SECOND);
@@ -65,11 +68,26 @@ pub mod natives {
         let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
         ensure!(!timeout.is_zero(), "timeout must be above 0");
 
+        let operations = options
+            .strings("operations")?
+            .unwrap_or_else(|| vec!["insert".to_owned()]);
+        if let Some(unknown) = operations.iter().find(|name| !OPERATIONS.contains(&name.as_str())) {
+            bail!("unknown operation '{unknown}': use insert, update or remove");
+        }
+        let has = |operation: &str| operations.iter().any(|name| name == operation);
+        ensure!(
+            has("insert"),
+            "operations must include 'insert', because a writer changes only its own documents"
+        );
+
         let options = WriterOptions {
             database,
             collection,
             interval: Duration::from_secs_f64(per_second.recip()),
             timeout,
+            updates: has("update"),
+            removes: has("remove"),
+            seed: current_seed(run),
         };
         let connection = run.extension::<ArangoTarget>().current(&run.control)?;
         let writer = Writer::start(&connection, options, &run.control).map_err(|error| {
@@ -79,24 +97,19 @@ pub mod natives {
         Ok(Arc::new(writer))
     }
 
-    /// Stops a writer after the write in flight, and returns the keys of its documents by outcome.
+    /// Stops a writer after the write in flight, and returns the key of each write by outcome.
     ///
     /// `writer.stop() -> map`
     ///
     /// The server has confirmed the keys in `acknowledged`. Those in `failed` were rejected or never sent. Those in
     /// `unknown` may have been written, as after a timeout. `errors` has the number of writes for each error message.
-    /// A second call returns the same.
+    /// A key appears once for each write to it. A second call returns the same.
     /// Errors: `deadline.script`.
     ///
     /// ```rhai
-    /// let orders = db::create("orders", #{ replicationFactor: 2 });
-    /// let writer = orders.start_writer();
-    /// let shard = orders.shards()[0];
-    /// let leader = shard.leader();
-    /// leader.kill();
-    /// shard.wait_for_failover(leader);
-    /// let lost = writer.stop().acknowledged.filter(|key| !orders.exists(key));
-    /// assert::equal(lost, []);
+    /// let writer = db::create("orders").start_writer();
+    /// time::sleep(1);
+    /// assert(writer.stop().acknowledged.len() > 0);
     /// ```
     fn stop(run: &Run, writer: &mut SharedWriter) -> Result<Dynamic> {
         let writes = writer.stop(&run.control)?;
@@ -106,5 +119,42 @@ pub mod natives {
             "unknown": writes.unknown,
             "errors": writes.errors,
         })))
+    }
+
+    /// Stops a writer, reads its documents, and returns the writes whose outcome they contradict.
+    ///
+    /// `writer.anomalies(options?: map) -> array`
+    ///
+    /// Each anomaly has a `kind`: `"lost"` if an acknowledged insert or update is missing, `"resurrected"` if a removed
+    /// document exists, and `"unexpected"` if a failed insert or update exists. A write with an unknown outcome may
+    /// take effect at any time, or never. `key`, `operation` and `number` identify the write.
+    ///
+    /// `history` lists the requests for the key, each with `number`, `time` (seconds since the writer started),
+    /// `operation`, `outcome` and possibly `error`. If the response showed the document before the operation, `found`
+    /// has the numbers of the updates in it, or is `"missing"`.
+    ///
+    /// Each call reads again, from the server that the writer wrote to. Options: `timeout`.
+    /// Errors: `writer.read` (4) when a document cannot be read; `deadline.script`.
+    ///
+    /// ```rhai
+    /// let orders = db::create("orders", #{ replicationFactor: 2 });
+    /// let writer = orders.start_writer(#{ operations: ["insert", "update", "remove"] });
+    /// let shard = orders.shards()[0];
+    /// let leader = shard.leader();
+    /// leader.kill();
+    /// shard.wait_for_failover(leader);
+    /// assert::equal(writer.anomalies(), []);
+    /// ```
+    #[options("timeout")]
+    fn anomalies(run: &Run, writer: &mut SharedWriter, options: CallOptions) -> Result<Dynamic> {
+        options.within_timeout(&run.control, || match writer.anomalies(&run.control) {
+            Ok(anomalies) => Ok(from_json(json!(anomalies))),
+            Err(ReadBackError::Stopped(stop)) => Err(stop.into()),
+            Err(ReadBackError::Failed(reason)) => {
+                let remedy = "its coordinator and all shards of the collection must be available";
+                let message = format!("cannot read the documents of the {writer}: {reason}; {remedy}");
+                Err(NativeError::arango("writer.read", ErrorCode::Internal, message))
+            }
+        })
     }
 }

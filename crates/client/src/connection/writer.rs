@@ -1,4 +1,4 @@
-//! A client that inserts documents in the background, and records the outcome of each write.
+//! A client that writes documents in the background, records the outcome of each write, and checks the result.
 //!
 //! Its loop is one asynchronous function. A simulation runs the loop as a task, so that a seed reproduces it. In real
 //! time, the loop has its own thread, on which requests and sleeps block.
@@ -11,18 +11,23 @@ use std::{fmt, io};
 use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
 use percent_encoding::utf8_percent_encode;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use super::Connection;
 use super::connection::{PATH_SEGMENT, with_database};
+use super::history::{self, Anomaly, Event, Found, Operation, Outcome, UPDATE_PREFIX};
 use crate::client::{BoxFuture, finish};
 use crate::http::{HttpClient, HttpError, Request, Response};
 use crate::{AsyncTransport, ClientAuth};
 use agencysh_control::{RunControl, Stop};
 
 const STOP_POLL_INTERVAL: Duration = Duration::from_millis(5);
+const KEYS_PER_READ: usize = 1000;
+const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Where a [`Writer`] writes, and how often.
+/// Where a [`Writer`] writes, what, and how often.
 #[derive(Debug, Clone, Copy)]
 pub struct WriterOptions<'a> {
     /// Name of the database.
@@ -33,9 +38,15 @@ pub struct WriterOptions<'a> {
     pub interval: Duration,
     /// Timeout of one write.
     pub timeout: Duration,
+    /// Whether the writer also updates the documents that it has inserted.
+    pub updates: bool,
+    /// Whether it also removes them.
+    pub removes: bool,
+    /// Seed for the choice of operations and documents.
+    pub seed: u64,
 }
 
-/// The keys of a [`Writer`]'s documents by outcome, each list in the order of the writes.
+/// The key of each write of a [`Writer`] by outcome, each list in the order of the writes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Writes {
     /// The server has confirmed these.
@@ -60,24 +71,31 @@ impl Writes {
     }
 }
 
-enum Outcome {
-    Acknowledged,
+/// Why a [`Writer`] could not read its documents.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadBackError {
+    /// The run was interrupted, or its deadline has passed.
+    #[error(transparent)]
+    Stopped(#[from] Stop),
+    /// There was no response, or one that leaves the state of a document open.
+    #[error("{0}")]
     Failed(String),
-    Unknown(String),
 }
 
-impl Outcome {
-    fn of(result: Result<Response, HttpError>) -> Self {
-        match result {
-            Ok(response) => match response.status {
-                201 | 202 => Self::Acknowledged,
-                400 | 401 | 403 | 404 => Self::Failed(error_message(&response)),
-                // Even a conflict proves nothing, because the coordinator may have sent the write twice.
-                _ => Self::Unknown(error_message(&response)),
-            },
-            Err(error) if error.may_have_arrived() => Self::Unknown(error.to_string()),
-            Err(error) => Self::Failed(error.to_string()),
+/// Returns the outcome of a request, and the state in which it found the document.
+fn interpret(operation: Operation, key: &str, response: &Response) -> (Outcome, Option<Found>) {
+    let body = || serde_json::from_slice::<Value>(&response.body).unwrap_or_default();
+    match (response.status, operation) {
+        (200..=202, Operation::Insert) => (Outcome::Acknowledged, None),
+        (200..=202, Operation::Read) => (Outcome::Acknowledged, Found::of(key, &body())),
+        (200..=202, _) => (Outcome::Acknowledged, Found::of(key, &body()["old"])),
+        (404, Operation::Read | Operation::Update) => {
+            (Outcome::Failed(error_message(response)), Found::of(key, &body()))
         }
+        (400 | 401 | 403, _) | (404, Operation::Insert) => (Outcome::Failed(error_message(response)), None),
+        // The coordinator may have sent the write twice. So even a conflict proves nothing, and neither does a removal
+        // that finds no document.
+        _ => (Outcome::Unknown(error_message(response)), None),
     }
 }
 
@@ -90,7 +108,8 @@ fn error_message(response: &Response) -> String {
 /// The state that a writer shares with its loop.
 #[derive(Debug, Default)]
 struct Progress {
-    writes: Writes,
+    /// All requests with their keys, in order.
+    events: Vec<(String, Event)>,
     is_writing: bool,
     is_stopped: bool,
 }
@@ -102,17 +121,39 @@ impl Progress {
         self.is_writing
     }
 
-    fn end_write(&mut self, key: String, outcome: Outcome) {
-        self.writes.record(key, outcome);
-        self.is_writing = false;
+    fn next_number(&self) -> u64 {
+        self.events.len() as u64 + 1
     }
 }
 
-/// Inserts documents one at a time and without retries, until it is stopped or dropped.
+/// The document API of one collection.
+#[derive(Debug, Clone)]
+struct Documents {
+    url: String,
+    auth: ClientAuth,
+}
+
+impl Documents {
+    fn request(&self, method: &'static str, suffix: &str, body: Option<Value>) -> Result<Request, String> {
+        let auth = self.auth.header().map_err(|error| error.to_string())?;
+        let request = Request::new(method, format!("{}{suffix}", self.url)).auth(auth);
+        Ok(match body {
+            Some(body) => request
+                .header("content-type", "application/json")
+                .body(body.to_string()),
+            None => request,
+        })
+    }
+}
+
+/// Writes documents one at a time and without retries, until it is stopped or dropped.
 #[derive(Debug)]
 pub struct Writer {
     /// `DATABASE/COLLECTION`
     name: String,
+    documents: Documents,
+    http: HttpClient,
+    started: Instant,
     progress: Arc<Mutex<Progress>>,
     /// Controls the thread's requests and sleeps.
     background: RunControl,
@@ -124,17 +165,34 @@ impl Writer {
     /// # Errors
     /// The thread or task cannot be started.
     pub fn start(connection: &Connection, options: WriterOptions<'_>, control: &RunControl) -> io::Result<Self> {
+        let collection = utf8_percent_encode(options.collection, PATH_SEGMENT);
+        let path = with_database(options.database, &format!("/_api/document/{collection}"));
         let writer = Self {
             name: format!("{}/{}", options.database, options.collection),
+            documents: Documents {
+                url: format!("{}{path}", connection.endpoint().url()),
+                auth: connection.auth().clone(),
+            },
+            http: connection.http.clone(),
+            started: control.environment().now(),
             progress: Arc::default(),
             background: RunControl::default(),
         };
 
-        let collection = utf8_percent_encode(options.collection, PATH_SEGMENT);
-        let path = with_database(options.database, &format!("/_api/document/{collection}"));
+        // Removals are rarer than inserts, so that documents of every age remain for the final check.
+        let mut operations = vec![Operation::Insert; 2];
+        if options.updates {
+            operations.extend([Operation::Update; 2]);
+        }
+        if options.removes {
+            operations.push(Operation::Remove);
+        }
+
         let workload = Workload {
-            url: format!("{}{path}", connection.endpoint().url()),
-            auth: connection.auth().clone(),
+            documents: writer.documents.clone(),
+            operations,
+            seed: options.seed,
+            started: writer.started,
             interval: options.interval,
             timeout: options.timeout,
             progress: Arc::clone(&writer.progress),
@@ -157,12 +215,80 @@ impl Writer {
     /// # Errors
     /// The deadline passes first.
     pub fn stop(&self, control: &RunControl) -> Result<Writes, Stop> {
+        let mut writes = Writes::default();
+        for (key, event) in self.final_events(control)? {
+            if event.operation != Operation::Read {
+                writes.record(key, event.outcome);
+            }
+        }
+        Ok(writes)
+    }
+
+    /// Stops the writer, reads all its documents, and returns the anomalies in the order of their keys.
+    ///
+    /// # Errors
+    /// A document cannot be read, or the deadline passes.
+    pub fn anomalies(&self, control: &RunControl) -> Result<Vec<Anomaly>, ReadBackError> {
+        let mut histories = BTreeMap::<String, Vec<Event>>::new();
+        for (key, event) in self.final_events(control)? {
+            histories.entry(key).or_default().push(event);
+        }
+
+        let number = lock(&self.progress).next_number();
+        let mut histories: Vec<_> = histories.into_iter().collect();
+        let mut anomalies = Vec::new();
+        for batch in histories.chunks_mut(KEYS_PER_READ) {
+            let time = seconds_between(self.started, control.environment().now());
+            let keys: Vec<&str> = batch.iter().map(|(key, _)| key.as_str()).collect();
+            let states = self.read(&keys, control)?;
+
+            for ((key, events), found) in batch.iter_mut().zip(states) {
+                events.push(Event {
+                    number,
+                    time,
+                    operation: Operation::Read,
+                    outcome: Outcome::Acknowledged,
+                    found: Some(found),
+                });
+                anomalies.extend(history::anomalies(key, events));
+            }
+        }
+        Ok(anomalies)
+    }
+
+    /// Stops the loop, and waits for the write in flight.
+    fn final_events(&self, control: &RunControl) -> Result<Vec<(String, Event)>, Stop> {
         lock(&self.progress).is_stopped = true;
         while lock(&self.progress).is_writing {
             control.sleep(STOP_POLL_INTERVAL)?;
         }
-        Ok(lock(&self.progress).writes.clone())
+        Ok(lock(&self.progress).events.clone())
     }
+
+    /// Returns one state for each key.
+    fn read(&self, keys: &[&str], control: &RunControl) -> Result<Vec<Found>, ReadBackError> {
+        let request = self.documents.request("PUT", "?onlyget=true", Some(json!(keys)));
+        let request = request.map_err(ReadBackError::Failed)?.timeout(READ_TIMEOUT);
+        let response = self.http.send(request, control).map_err(|error| match error {
+            HttpError::Stopped(stop) => ReadBackError::Stopped(stop),
+            other => ReadBackError::Failed(other.to_string()),
+        })?;
+        if !(200..=202).contains(&response.status) {
+            return Err(ReadBackError::Failed(error_message(&response)));
+        }
+
+        let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+        let states = keys.iter().enumerate().map(|(position, key)| {
+            let value = &body[position];
+            Found::of(key, value).ok_or_else(|| ReadBackError::Failed(format!("the response for '{key}' is {value}")))
+        });
+        states.collect()
+    }
+}
+
+/// Rounds to milliseconds.
+fn seconds_between(start: Instant, end: Instant) -> f64 {
+    (end.saturating_duration_since(start).as_secs_f64() * 1000.0).round() / 1000.0
 }
 
 impl fmt::Display for Writer {
@@ -179,8 +305,11 @@ impl Drop for Writer {
 }
 
 struct Workload {
-    url: String,
-    auth: ClientAuth,
+    documents: Documents,
+    /// Each element is equally likely.
+    operations: Vec<Operation>,
+    seed: u64,
+    started: Instant,
     interval: Duration,
     timeout: Duration,
     progress: Arc<Mutex<Progress>>,
@@ -188,34 +317,81 @@ struct Workload {
 
 impl Workload {
     async fn run(self, transport: Arc<dyn AsyncTransport>) {
-        // The prefix separates the keys of several writers in one collection.
+        // The prefix separates the keys of several writers in one collection, even if they have the same seed.
         let prefix = transport.random() >> 32;
-        let mut number = 0_u64;
+        let mut generator = StdRng::seed_from_u64(self.seed);
+        // The keys of the documents that must exist.
+        let mut keys: Vec<String> = Vec::new();
 
         while lock(&self.progress).begin_write() {
-            number += 1;
-            let key = format!("{prefix:08x}-{number}");
             let start = transport.now();
-            let outcome = self.insert(&*transport, &key).await;
-            lock(&self.progress).end_write(key, outcome);
+            // Both are always drawn, so that an outcome does not shift the later choices.
+            let operation = self.operations[generator.random_range(0..self.operations.len())];
+            let choice = generator.random::<u32>() as usize;
+
+            if operation == Operation::Insert || keys.is_empty() {
+                let key = format!("{prefix:08x}-{}", lock(&self.progress).next_number());
+                if self.perform(&*transport, Operation::Insert, &key).await.outcome == Outcome::Acknowledged {
+                    keys.push(key);
+                }
+            } else {
+                let position = choice % keys.len();
+                let event = self.change(&*transport, operation, &keys[position]).await;
+                if event.may_have_removed() || event.found == Some(Found::Missing) {
+                    keys.swap_remove(position);
+                }
+            }
+            lock(&self.progress).is_writing = false;
 
             let elapsed = transport.now().saturating_duration_since(start);
             transport.sleep(self.interval.saturating_sub(elapsed)).await;
         }
     }
 
-    async fn insert(&self, transport: &dyn AsyncTransport, key: &str) -> Outcome {
-        let auth = match self.auth.header() {
-            Ok(auth) => auth,
-            Err(error) => return Outcome::Failed(error.to_string()),
+    /// Updates or removes a document, and returns the last event.
+    async fn change(&self, transport: &dyn AsyncTransport, operation: Operation, key: &str) -> Event {
+        // A removal with an unknown outcome would excuse an earlier loss, so the document must be seen first.
+        if operation == Operation::Remove {
+            let read = self.perform(transport, Operation::Read, key).await;
+            if !matches!(read.found, Some(Found::Updates(_))) {
+                return read;
+            }
+        }
+        self.perform(transport, operation, key).await
+    }
+
+    /// Sends one request, and records it.
+    async fn perform(&self, transport: &dyn AsyncTransport, operation: Operation, key: &str) -> Event {
+        let number = lock(&self.progress).next_number();
+        let time = seconds_between(self.started, transport.now());
+        let (method, suffix, body) = match operation {
+            Operation::Insert => ("POST", String::new(), Some(json!({ "_key": key }))),
+            Operation::Update => {
+                let patch = json!({ format!("{UPDATE_PREFIX}{number}"): true });
+                ("PATCH", format!("/{key}?returnOld=true"), Some(patch))
+            }
+            Operation::Remove => ("DELETE", format!("/{key}?returnOld=true"), None),
+            Operation::Read => ("GET", format!("/{key}"), None),
         };
 
-        let request = Request::new("POST", self.url.as_str())
-            .header("content-type", "application/json")
-            .body(json!({ "_key": key }).to_string())
-            .auth(auth)
-            .timeout(self.timeout);
-        Outcome::of(transport.send(request).await)
+        let (outcome, found) = match self.documents.request(method, &suffix, body) {
+            Ok(request) => match transport.send(request.timeout(self.timeout)).await {
+                Ok(response) => interpret(operation, key, &response),
+                Err(error) if error.may_have_arrived() => (Outcome::Unknown(error.to_string()), None),
+                Err(error) => (Outcome::Failed(error.to_string()), None),
+            },
+            Err(message) => (Outcome::Failed(message), None),
+        };
+
+        let event = Event {
+            number,
+            time,
+            operation,
+            outcome,
+            found,
+        };
+        lock(&self.progress).events.push((key.to_owned(), event.clone()));
+        event
     }
 }
 
