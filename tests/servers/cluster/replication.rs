@@ -492,3 +492,11 @@ fn ds64_a_failure_point_keeps_a_follower_that_is_not_planned() {
     c.assert_replicated(1);
     assert_eq!(c.of_copy(&servers[1], "count"), Value::Null);
 }
+
+#[test]
+fn c6_2_both_edge_indexes_are_planned_with_the_name_edge() {
+    with_both_versions(&json!({ "type": 3 }), |c| {
+        let indexes = c.read("Plan")["indexes"].take();
+        assert_eq!([&indexes[1]["name"], &indexes[2]["name"]], ["edge", "edge"]);
+    });
+}

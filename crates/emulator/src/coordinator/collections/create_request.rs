@@ -463,8 +463,8 @@ fn builtin_index(id: &str, kind: &str, name: &str, field: &str) -> Json {
 fn default_properties(collection_type: u64) -> Map<String, Json> {
     let mut indexes = vec![builtin_index("0", "primary", "primary", "_key")];
     if collection_type == EDGE_COLLECTION {
-        indexes.push(builtin_index("1", "edge", "edge_from", "_from"));
-        indexes.push(builtin_index("2", "edge", "edge_to", "_to"));
+        indexes.push(builtin_index("1", "edge", "edge", "_from"));
+        indexes.push(builtin_index("2", "edge", "edge", "_to"));
     }
 
     object(json!({
