@@ -374,6 +374,53 @@ fn a_power_failure_loses_only_writes_without_wait_for_sync() {
 }
 
 #[test]
+fn ds44_requests_for_a_leader_that_has_shut_down_fail_at_once_until_it_is_replaced() {
+    with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
+        c.insert("a");
+        c.cluster.control.stop(&c.planned()[0]).unwrap();
+        simulated::sleep(SECOND);
+
+        for (method, path, body) in [
+            ("GET", "document/c/a", None),
+            ("POST", "document/c", Some(json!([{}, {}]))),
+            ("PATCH", "document/c/a", Some(json!({ "n": 1 }))),
+            ("DELETE", "document/c/a", None),
+            ("GET", "collection/c/count", None),
+            ("PUT", "collection/c/truncate", None),
+            ("POST", "cursor", Some(json!({ "query": "FOR d IN c RETURN d" }))),
+            ("POST", "cursor", Some(json!({ "query": "INSERT {} INTO c" }))),
+        ] {
+            let path = format!("/_db/{}/_api/{path}", c.database);
+            let (response, elapsed) = timed(|| c.cluster.send_to_coordinator(method, &path, body));
+            response.assert_error(503, 1478);
+            assert!(elapsed < SECOND, "{method} {path}");
+        }
+
+        wait_until("a new leader serves", || c.send("GET", "/a", Value::Null).status == 200);
+        assert_eq!(c.count(), 1);
+    });
+}
+
+#[test]
+fn ds44_a_list_that_fails_for_one_shard_is_written_to_the_others() {
+    let cluster = TestCluster::with_members(3, 1);
+    let c = Collection::create(
+        &cluster,
+        "_system",
+        json!({ "numberOfShards": 3, "replicationFactor": 1 }),
+    );
+    cluster.control.stop("dbserver1").unwrap();
+    simulated::sleep(SECOND);
+
+    c.send("POST", "", vec![json!({}); 60].into()).assert_error(503, 1478);
+
+    cluster.control.restart("dbserver1").unwrap();
+    simulated::sleep(SECOND);
+    assert_ne!(c.count(), 0);
+    assert_ne!(c.count(), 60);
+}
+
+#[test]
 fn ds46_a_write_whose_response_is_lost_takes_effect_once() {
     with_both_versions(&json!({ "replicationFactor": 2 }), |c| {
         let lossy_leader = Fault::LoseResponses {

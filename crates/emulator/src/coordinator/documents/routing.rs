@@ -1,4 +1,5 @@
-//! Requests to the leaders of shards. They are held, not failed, while a shard gets a new leader.
+//! Requests to the leaders of shards. They are held while a shard gets a new leader, unless the old one has shut
+//! down in an orderly way.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,9 +27,10 @@ const LAST_RETRY_DELAY: Duration = Duration::from_millis(500);
 const LOST_SHARD_TIMEOUT: Duration = Duration::from_millis(1500);
 
 impl Coordinator {
-    /// Sends requests at the same time. Returns their outcomes in the same order, or the first error.
+    /// Sends requests at the same time. Returns their outcomes in the same order, or the first error. As in
+    /// arangod, an error of one shard does not keep the others from executing their part.
     pub(super) async fn ask_shards(&self, requests: Vec<(ShardName, Operation)>) -> ApiResult<Vec<Vec<Outcome>>> {
-        let mut responses = vec![Vec::new(); requests.len()];
+        let mut responses = Vec::new();
         let mut tasks = JoinSet::new();
         for (position, (shard, operation)) in requests.into_iter().enumerate() {
             let (backend, timeout) = (Arc::clone(&self.backend), self.timing.forward_timeout);
@@ -40,11 +42,15 @@ impl Coordinator {
         }
 
         while let Some(response) = tasks.join_next().await {
-            let (position, response) = response.map_err(|_| ApiError::ShuttingDown)?;
-            // `ask_leader` retries all refusals except the one for the write concern
-            responses[position] = response?.map_err(|_| self.write_concern_error())?;
+            responses.push(response.map_err(|_| ApiError::ShuttingDown)?);
         }
-        Ok(responses)
+        responses.sort_by_key(|(position, _)| *position);
+
+        // `ask_leader` retries all refusals except the one for the write concern
+        responses
+            .into_iter()
+            .map(|(_, response)| response?.map_err(|_| self.write_concern_error()))
+            .collect()
     }
 
     /// Awaits the requests of a query to the `selected` shards, or to all if there is no selection. Unlike other
@@ -95,6 +101,7 @@ fn no_leader(shard: &ShardName) -> ApiError {
 }
 
 /// Sends a request until a leader of its shard has executed it, or has refused it because the write concern is not met.
+/// Fails at once if the leader has shut down.
 async fn ask_leader(
     backend: &dyn CoordinatorBackend,
     request: &ShardRequest,
@@ -111,9 +118,9 @@ async fn ask_leader(
             return Err(ErrorCode::ArangoDataSourceNotFound.into());
         }
 
-        if let Some(leader) = shard.leader(&tree)
-            && let Some(endpoint) = tree.endpoint(leader)
-        {
+        if let Some(leader) = shard.leader(&tree) {
+            // A server withdraws its endpoint in an orderly shutdown, but not in a crash.
+            let endpoint = tree.endpoint(leader).ok_or_else(|| no_leader(shard))?;
             let target = format!("{REQUEST_PATH}?to={leader}&index={index}");
             // a suspended leader never responds, so the request is given up as soon as the shard has another leader
             let response = tokio::select! {
