@@ -547,3 +547,21 @@ fn c6_2_both_edge_indexes_are_planned_with_the_name_edge() {
         assert_eq!([&indexes[1]["name"], &indexes[2]["name"]], ["edge", "edge"]);
     });
 }
+
+#[test]
+fn c7_4_a_satellite_collection_leaves_a_failed_server_and_returns_to_it() {
+    let cluster = TestCluster::with_members(3, 1);
+    let c = Collection::create(&cluster, "_system", json!({ "replicationFactor": "satellite" }));
+
+    // first a follower, then the leader
+    for (position, count) in [(1, 1), (0, 2)] {
+        let server = c.planned().remove(position);
+        cluster.control.suspend(&server).unwrap();
+        wait_until("the server has left the shard", || !c.planned().contains(&server));
+        c.insert(&format!("k{count}"));
+
+        cluster.control.resume(&server).unwrap();
+        wait_until("the server is planned again", || c.planned().len() == 3);
+        c.assert_replicated(count);
+    }
+}

@@ -34,8 +34,17 @@ fn failed_followers(tree: &Tree, shard: &Shard<'_>) -> usize {
     followers.filter(|server| !is_alive(tree, server)).count()
 }
 
+/// Returns whether a server that has no replica of the shard may get one.
+fn has_free_server(tree: &Tree, shard: &Shard<'_>) -> bool {
+    let has_replica = |id: &str| shard.servers.iter().any(|server| server_id(server) == id);
+    eligible_servers(tree, has_replica).next().is_some()
+}
+
 /// Returns whether a shard needs another follower. A failed leader counts as a replica: nobody could copy its data.
 fn lacks_follower(tree: &Tree, shard: &Shard<'_>, replication_factor: u64) -> bool {
+    if replication_factor == SATELLITE {
+        return has_free_server(tree, shard);
+    }
     ((shard.servers.len() - failed_followers(tree, shard)) as u64) < replication_factor
 }
 
@@ -57,7 +66,7 @@ pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     let parameters: ShardParameters = context.job.parameters()?;
     replan_shard(context, &parameters, |shard, replication_factor| {
         if replication_factor == SATELLITE {
-            return Ok(without_cleaned_followers(context.tree, shard));
+            return Ok(remaining_for_satellite(context.tree, shard));
         }
 
         let current = shard.group().complete_copies();
@@ -71,9 +80,17 @@ pub(super) fn remove_follower(context: &JobContext<'_>) -> StepResult {
     })
 }
 
-fn without_cleaned_followers<'a>(tree: &Tree, shard: &Shard<'a>) -> Vec<&'a str> {
+/// The servers that keep their replicas of a satellite collection: all but the cleaned and the FAILED followers.
+fn remaining_for_satellite<'a>(tree: &Tree, shard: &Shard<'a>) -> Vec<&'a str> {
+    // While the leader is down too, a failed follower may be the first to come back with the data.
+    let has_leader = shard.leader().is_some_and(|leader| tree.server(leader).is_good());
+
     let mut servers = shard.servers.clone();
-    servers.retain(|server| *server == shard.servers[0] || !tree.server(server).is_cleaned());
+    servers.retain(|id| {
+        let server = tree.server(id);
+        let is_lost = has_leader && server.is_failed() && !server.is_in_maintenance();
+        *id == shard.servers[0] || !(server.is_cleaned() || is_lost)
+    });
     servers
 }
 
@@ -242,7 +259,10 @@ fn needed_job(tree: &Tree, shard: &Shard<'_>) -> Option<JobKind> {
     let servers = &shard.servers;
     let replication_factor = shard.collection.replication_factor()?;
     if replication_factor == SATELLITE {
-        return (without_cleaned_followers(tree, shard) != *servers).then_some(JobKind::RemoveFollower);
+        if remaining_for_satellite(tree, shard) != *servers {
+            return Some(JobKind::RemoveFollower);
+        }
+        return has_free_server(tree, shard).then_some(JobKind::AddFollower);
     }
 
     let alive = servers.iter().filter(|server| is_alive(tree, server)).count() as u64;
@@ -250,10 +270,9 @@ fn needed_job(tree: &Tree, shard: &Shard<'_>) -> Option<JobKind> {
     let has_failed_follower = failed_followers(tree, shard) > 0;
 
     if lacks_follower(tree, shard, replication_factor) {
-        let mut candidates = eligible_servers(tree, |id| servers.iter().any(|server| server_id(server) == id));
         // A server without a health record is not alive either, but it may just be starting.
         let is_failover = servers.iter().any(|id| tree.server(id).is_failed());
-        (is_failover || candidates.next().is_some()).then_some(JobKind::AddFollower)
+        (is_failover || has_free_server(tree, shard)).then_some(JobKind::AddFollower)
     } else if alive > replication_factor || (alive == replication_factor && has_failed_follower) {
         (servers.len() > 1).then_some(JobKind::RemoveFollower)
     } else {

@@ -250,18 +250,13 @@ fn c7_4_the_replacement_of_a_follower_can_be_delayed() {
 }
 
 #[test]
-fn c7_4_shards_with_one_copy_and_copies_of_satellites_are_not_failed_over() {
-    for (replication_factor, servers) in [
-        (json!(1), ["PRMR-b"].as_slice()),
-        (json!("satellite"), &["PRMR-a", "PRMR-b"]),
-    ] {
-        let mut cluster = with_shards(replication_factor, servers);
-        cluster.suspend("PRMR-b");
-        cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
-        assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
-        assert!(cluster.jobs("failedLeader").is_empty() && cluster.jobs("failedFollower").is_empty());
+fn c7_4_shards_with_one_copy_are_not_failed_over() {
+    let mut cluster = with_shards(json!(1), &["PRMR-b"]);
+    cluster.suspend("PRMR-b");
+    cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
+    assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
+    assert!(cluster.jobs("failedLeader").is_empty() && cluster.jobs("failedFollower").is_empty());
 
-        cluster.run(5.0);
-        assert_eq!(planned(&cluster, "s6"), json!(servers));
-    }
+    cluster.run(5.0);
+    assert_eq!(planned(&cluster, "s6"), json!(["PRMR-b"]));
 }
