@@ -397,16 +397,24 @@ fn a_member_waits_for_the_agency() {
 }
 
 #[test]
-fn an_agent_unknown_to_a_complete_agency_exits() {
+fn an_agent_unknown_to_a_complete_agency_keeps_running_alone() {
     let cluster = RunningCluster::start(&["--agents", "1"]);
     let agent = server(&cluster, "agent1")["endpoint"].as_str().unwrap().to_owned();
     let args = ["--agency.activate", "true", "--agency.size", "3", "--agency.endpoint"];
-    let start = |endpoint| Member::start(&[&args[..], &[endpoint, "--server.authentication", "false"]].concat());
+    let with_peer = |endpoint| [&args[..], &[endpoint, "--server.authentication", "false"]].concat();
 
-    let (code, text) = start(&agent).ended();
-    assert_eq!(code, Some(1), "{text}");
-    assert!(text.contains("does not know this agent"), "{text}");
-    start("tcp://127.0.0.1:9").logs("1 of 3 are known (http://127.0.0.1:9: Connection refused");
+    let address = format!("127.0.0.1:{}", reserve_ports(1));
+    let mut stranger = Member::start_at(&format!("tcp://{address}"), &with_peer(&agent));
+    stranger.logs("--agency.disaster-recovery-id");
+
+    let config = get(&json!({ "url": format!("http://{address}") }), "/_api/agency/config").unwrap();
+    assert_eq!(config["leaderId"], "");
+    assert_eq!(config["configuration"]["agency size"], 3);
+    assert_eq!(config["configuration"]["pool"].as_object().unwrap().len(), 1);
+    let read = ureq::post(format!("http://{address}/_api/agency/read")).send(r#"[["/"]]"#);
+    assert!(matches!(read, Err(ureq::Error::StatusCode(503))), "{read:?}");
+
+    Member::start(&with_peer("tcp://127.0.0.1:9")).logs("1 of 3 are known (http://127.0.0.1:9: Connection refused");
 }
 
 #[test]

@@ -65,7 +65,8 @@ fn votes_and_entries_of_foreign_agents_are_rejected() {
         call("POST", &url, "gossip", &gossip.to_string())
             .assert_json(200, signed_with(json!({ "pool": pool, "commitIndex": commit_index })));
         gossip["id"] = json!("AGNT-x");
-        call("POST", &url, "gossip", &gossip.to_string()).assert_error(403, 403);
+        let refusal = json!({ "error": true, "code": 403, "errorNum": 403, "errorMessage": "agency pool is complete" });
+        call("POST", &url, "gossip", &gossip.to_string()).assert_json(500, refusal);
         call("POST", &url, "gossip", "{}").assert_error(400, 400);
         call("GET", &url, "activeAgents", "").assert_json(200, signed_with(json!({ "active": pool })));
 

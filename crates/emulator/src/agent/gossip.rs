@@ -2,6 +2,7 @@
 //! until the pool is complete (agency-protocol.md §1.8).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -18,7 +19,7 @@ use super::AgentConfig;
 use crate::tasks::BackgroundTasks;
 use crate::web::peer_client::{PeerClient, PeerError};
 use crate::web::{ApiError, ApiResult, ListenerConfig, ServerLimits, auth, listener, response, to_url};
-use crate::{environment, lock};
+use crate::{ARANGODB_VERSION, environment, lock};
 
 const GOSSIP_ROUTE: &str = "/_api/agency_priv/gossip";
 /// Time between two rounds of requests.
@@ -39,12 +40,6 @@ pub enum GossipError {
     /// There are more agents than the configured agency size.
     #[error("{found} agents want to join an agency of {size}: {pool}")]
     TooMany { found: usize, size: usize, pool: String },
-    /// The agency is complete without this agent.
-    #[error(
-        "the agency of {url} is complete and does not know this agent, {id}; to restart one of its agents, use that \
-         agent's data directory, or if that is lost, --agency.disaster-recovery-id with that agent's id"
-    )]
-    NotInPool { url: String, id: String },
 }
 
 /// The agents that gossip has found.
@@ -77,6 +72,10 @@ pub(super) struct GossipMessage {
 struct GossipState {
     config: AgentConfig,
     known: Mutex<DiscoveredPool>,
+    /// The number of agents that the pool should have.
+    size: usize,
+    /// True once an agency that is complete without this agent has refused it.
+    is_rejected: AtomicBool,
 }
 
 impl GossipState {
@@ -89,6 +88,26 @@ impl GossipState {
             incarnations: known.incarnations,
             commit_index: None,
         }
+    }
+
+    /// The response to `GET /_api/agency/config` of an agent that belongs to no agency.
+    fn describe(&self) -> Json {
+        let mut configuration = self.config.to_json(false, 1);
+        configuration["pool"] = json!(lock(&self.known).members);
+        configuration["active"] = json!([]);
+        configuration["agency size"] = json!(self.size);
+        configuration["pool size"] = json!(self.size);
+
+        json!({
+            "term": 0,
+            "leaderId": "",
+            "commitIndex": 0,
+            "lastCompactionAt": 0,
+            "nextCompactionAfter": self.config.compaction.step,
+            "configuration": configuration,
+            "engine": "rocksdb",
+            "version": ARANGODB_VERSION,
+        })
     }
 
     /// Adds the agents in another agent's message.
@@ -105,7 +124,8 @@ impl GossipState {
     }
 }
 
-/// Exchanges gossip with the agents at `peers` until `size` agents are known, and returns them.
+/// Exchanges gossip with the agents at `peers` until `size` agents are known, and returns them. Like arangod, an agent
+/// that a complete agency refuses keeps running, and never gets further.
 ///
 /// # Errors
 /// [`GossipError`].
@@ -124,11 +144,13 @@ pub async fn discover(
     let state = Arc::new(GossipState {
         config: config.clone(),
         known: Mutex::new(known),
+        size,
+        is_rejected: AtomicBool::new(false),
     });
 
     tokio::select! {
         biased;
-        result = find_agents(&state, peers, size) => result?,
+        () = find_agents(&state, peers) => {}
         never = serve(listener, &state) => match never {},
     }
 
@@ -181,8 +203,9 @@ fn urls_of_others<'a>(config: &AgentConfig, endpoints: impl Iterator<Item = &'a 
     urls
 }
 
-/// Returns when `size` agents are known.
-async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Result<(), GossipError> {
+/// Returns when the pool is complete.
+async fn find_agents(state: &GossipState, peers: &[String]) {
+    let size = state.size;
     let client = PeerClient::new(state.config.authentication.as_ref());
     let mut report_at = Instant::now() + FIRST_REPORT_DELAY;
     while lock(&state.known).members.len() < size {
@@ -195,10 +218,15 @@ async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Resu
                     "responds".to_owned()
                 }
                 Ok((StatusCode::FORBIDDEN, _)) => {
-                    return Err(GossipError::NotInPool {
-                        url,
-                        id: state.config.id.clone(),
-                    });
+                    if !state.is_rejected.swap(true, Ordering::Relaxed) {
+                        tracing::error!(
+                            "the agency of {url} is complete and does not know this agent, {}; to restart one of its \
+                             agents, use that agent's data directory, or if that is lost, \
+                             --agency.disaster-recovery-id with that agent's id",
+                            state.config.id
+                        );
+                    }
+                    "does not know this agent".to_owned()
                 }
                 Ok((StatusCode::UNAUTHORIZED, _)) => "has another JWT secret".to_owned(),
                 Ok((status, _)) => format!("responds with {status}"),
@@ -225,8 +253,6 @@ async fn find_agents(state: &GossipState, peers: &[String], size: usize) -> Resu
 
         tokio::time::sleep(ROUND_INTERVAL).await;
     }
-
-    Ok(())
 }
 
 fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
@@ -242,10 +268,15 @@ async fn send_gossip(
 ) -> Result<(StatusCode, Option<GossipMessage>), PeerError> {
     let response = client.send_json(url, Method::POST, GOSSIP_ROUTE, Some(message), REQUEST_TIMEOUT);
     let (status, body): (_, Json) = response.await?;
+
+    // A refusal is sent with status 500, and only its body tells it from other errors.
+    if body["code"] == StatusCode::FORBIDDEN.as_u16() {
+        return Ok((StatusCode::FORBIDDEN, None));
+    }
     Ok((status, serde_json::from_value(body).ok()))
 }
 
-/// Handles gossip; other requests fail, as the agent is still starting.
+/// Handles requests while the pool is incomplete.
 async fn serve(listener: &TcpListener, state: &Arc<GossipState>) -> std::convert::Infallible {
     let authenticated = Arc::clone(state);
     let config = ListenerConfig {
@@ -271,8 +302,12 @@ fn check(state: &GossipState, head: &Parts) -> ApiResult<()> {
 
 async fn handle(state: Arc<GossipState>, request: Request<Body>) -> Response {
     let (head, body) = request.into_parts();
-    if let Err(error) = check(&state, &head) {
-        return response::encode_json(Err(error));
+    match check(&state, &head) {
+        Ok(()) => {}
+        Err(ApiError::Starting) if state.is_rejected.load(Ordering::Relaxed) => {
+            return response::encode_json(respond_as_rejected(&state, &head));
+        }
+        Err(error) => return response::encode_json(Err(error)),
     }
 
     // a body that cannot be read counts as empty, which is a bad parameter below
@@ -282,4 +317,13 @@ async fn handle(state: Arc<GossipState>, request: Request<Body>) -> Response {
         state.merge(message);
         response::ok(&json!(state.message()))
     }))
+}
+
+/// An agent that was refused shows its configuration, so that a coordinator reports it as GOOD, but it has no leader.
+fn respond_as_rejected(state: &GossipState, head: &Parts) -> ApiResult {
+    match head.uri.path().strip_prefix("/_api/agency/") {
+        Some("config") if head.method == Method::GET => Ok(response::ok(&state.describe())),
+        Some(_) => Err(ApiError::NoLeader),
+        None => Err(ApiError::Starting),
+    }
 }

@@ -3,6 +3,7 @@
 //! The emulated agents do not use them; see `peers`. A client of these endpoints is a foreign agent: it
 //! gets valid responses, but no vote and no log entries, and is not added to the pool.
 
+use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::{Value as Json, json};
 
@@ -81,7 +82,10 @@ pub(super) async fn gossip(agent: &Agent, mut request: ApiRequest) -> ApiResult 
         ..
     } = message.map_err(|_| ApiError::BadParameter)?;
     if !agent.config.pool.iter().any(|(member, _)| *member == id) {
-        return Err(ApiError::forbidden("agency pool is complete"));
+        // arangod sends the body of a 403 with status 500.
+        let mut refusal = ApiError::forbidden("agency pool is complete").into_response();
+        *refusal.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
+        return Ok(refusal);
     }
 
     super::config::change_endpoint(agent, &id, &endpoint).await?;
