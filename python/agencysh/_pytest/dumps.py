@@ -101,9 +101,9 @@ def attach_seed(node: pytest.Item | pytest.File, report: pytest.TestReport, seed
     # node ids are relative to the root directory, arguments to the working directory
     path = os.path.relpath(node.path, node.config.invocation_params.dir)
     tests = "::".join([path, *node.nodeid.split("::")[1:]])
-    backend = ["--agencysh-simulated"] if session_of(node.config).target.kind == "simulated" else []
+    backend = session_of(node.config).target.arguments()
     command = shlex.join(["pytest", tests, *backend, "--agencysh-seed", str(seed)])
-    report.sections.append(("agencysh simulation", f"to repeat with the same seed: {command}"))
+    report.sections.append(("agencysh seed", f"to repeat with the same seed: {command}"))
 
 
 def attach_to(item: pytest.Item, report: pytest.TestReport) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -36,7 +37,7 @@ _OPTIONS = [
     Option("topology", "FILE", "topology file of a running cluster", "AGENCYSH_TOPOLOGY"),
     Option("embedded", "N", "number of agents in the test process, must be odd (default: 3)"),
     Option("simulated", None, "run agents and the clusters of agency_cluster in simulated time"),
-    Option("seed", "N", "seed of simulated clusters (default: a random one)", "AGENCYSH_SEED"),
+    Option("seed", "N", "seed of tests in scripts and of simulated clusters (default: a random one)", "AGENCYSH_SEED"),
     Option("processes", None, "start agents and the clusters of agency_cluster as processes"),
     Option("arangod", "PROGRAM", "program to start with --agencysh-processes, such as a real arangod"),
     Option("jwt-secret-file", "FILE", "file with the JWT secret of the agents", "AGENCYSH_JWT_SECRET_FILE"),
@@ -100,10 +101,18 @@ class Target:
         """Whether its servers are started for the tests."""
         return self.kind in ("embedded", "simulated", "processes")
 
-    @property
-    def simulates_scripts(self) -> bool:
-        """Whether tests in scripts run on simulated servers, unless their file declares others."""
-        return self.kind == "simulated" or not self.is_explicit
+    def arguments(self) -> list[str]:
+        """Returns the command-line options that select these servers, without credentials."""
+        if not self.is_explicit:
+            return []
+        if self.kind == "endpoint":
+            return ["--agencysh-endpoint=" + re.sub("//.*@", "//", endpoint) for endpoint in self.endpoints]
+        if self.kind == "topology":
+            return [f"--agencysh-topology={self.topology}"]
+        if self.kind == "embedded":
+            return [f"--agencysh-embedded={self.agents}"]
+        program = [] if self.arangod is None else [f"--agencysh-arangod={self.arangod}"]
+        return [f"--agencysh-{self.kind}", *program]
 
     def launch(self) -> dict[str, Any]:
         """Returns the options of `agencysh.Cluster` for all started servers."""

@@ -57,7 +57,7 @@ class ScriptFile(pytest.File):
 
     _run: Optional[FileRun] = None
 
-    #: seed of the last run, unless the options select servers that are not simulated
+    #: seed of the last run
     seed: Optional[int] = None
 
     def collect(self) -> Iterator[pytest.Item]:
@@ -128,8 +128,7 @@ class ScriptFile(pytest.File):
     def _shell(self, session: Session) -> Shell:
         from agencysh import Shell
 
-        if session.target.simulates_scripts:
-            self.seed = _random_seed() if session.target.seed is None else session.target.seed
+        self.seed = _random_seed() if session.target.seed is None else session.target.seed
         return Shell(permissions="all", seed=self.seed, **session.target.script_shell())
 
     @contextlib.contextmanager

@@ -86,6 +86,11 @@ def test_a_failure_in_a_script_is_repeated_with_its_file(suite):
     assert_is_repeated(suite)
 
 
+def test_a_script_draws_the_same_numbers_again_on_the_same_backend(suite):
+    suite.script("fn test_a() { throw `seen AGNT` + `-${random::digits(20)} on ${cluster::current().backend}`; }")
+    assert_is_repeated(suite, "--agencysh-embedded=1")
+
+
 def test_other_servers_have_no_seed(suite):
     suite.python("def test_a(agency):\n    assert False")
     result = suite.run("--agencysh-embedded=1")
