@@ -156,7 +156,7 @@ pub unsafe extern "C" fn agencysh_call(
 /// `strict`, `skipped_checks`, `dumps` (a folder).
 ///
 /// The result is an object: `passed`, `flaky`, `failed`, `skipped`, `failures` (numbers), `success`, `duration`,
-/// `stopped` (null, "interrupted" or "deadline"), and `files`: each with `file`, `round`, `success`, `duration`,
+/// `stopped` (null, "interrupted" or "deadline"), and `files`: each with `file`, `seed`, `success`, `duration`,
 /// `failures`, `skip_reason`, `output`, `notes` and `tests`; those with `test` (the name), `verdict` ("passed",
 /// "flaky", "failed", "skipped"), `attempts`, `duration`, `set_up`, `tear_down`, `failures` (errors, as
 /// agencysh_error_json() has them, with `phase`), `skip_reason`, `output`, `notes`.

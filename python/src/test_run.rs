@@ -23,7 +23,7 @@ use crate::values::from_json;
 ///
 /// ``files`` is a list of dicts:
 ///
-/// * A file has ``file``, ``round``, ``success``, ``duration``, ``failures`` (those outside of tests), ``skip_reason``,
+/// * A file has ``file``, ``seed``, ``success``, ``duration``, ``failures`` (those outside of tests), ``skip_reason``,
 ///   ``output``, ``notes`` and ``tests``, a list of dicts. ``unsupported_phases`` has such dicts for what is
 ///   unsupported outside of tests.
 /// * A test has ``test`` (the name of the function), ``verdict`` (``"passed"``, ``"flaky"``, ``"failed"``,

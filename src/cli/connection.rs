@@ -2,12 +2,12 @@
 
 use std::io::{BufRead, BufReader, IsTerminal, Write};
 use std::path::PathBuf;
-use std::sync::{Once, OnceLock};
+use std::sync::{Arc, Once, OnceLock};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
-use agencysh_control::random_seed;
+use agencysh_control::{long_random_seed, random_seed};
 use agencysh_natives::with_causes;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args};
@@ -50,12 +50,15 @@ pub(super) struct ConnectionArgs {
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     simulated: Option<ClusterSize>,
-    /// Seed of the simulation and of `random` [default: a random one]
+    /// Seed of `random` on every backend, and of the simulation [default: a random one]
     #[arg(long, value_name = "N", env = "AGENCYSH_SEED")]
     pub(super) seed: Option<u64>,
     /// The seed that was chosen without --seed
     #[arg(skip)]
     chosen_seed: OnceLock<u64>,
+    /// The seed, once a script has depended on it
+    #[arg(skip)]
+    used_seed: Arc<OnceLock<u64>>,
     /// Start servers as child processes, which stop when the run ends; takes the same value as --embedded
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
@@ -231,10 +234,31 @@ impl ConnectionArgs {
         }
     }
 
-    /// The seed of the simulation that --simulated selects.
-    pub(super) fn simulation_seed(&self) -> Option<u64> {
-        self.simulated?;
-        Some(self.seed.unwrap_or_else(|| *self.chosen_seed.get_or_init(random_seed)))
+    /// The seed of scripts, and of the simulation that --simulated selects.
+    pub(super) fn script_seed(&self) -> u64 {
+        // Runs on real servers rely on random names being unique, which a seed that is easy to type would not ensure.
+        let choose: fn() -> u64 = if self.simulated.is_some() {
+            random_seed
+        } else {
+            long_random_seed
+        };
+        self.seed.unwrap_or_else(|| *self.chosen_seed.get_or_init(choose))
+    }
+
+    /// Records whether the scripts of a host have depended on [`Self::script_seed`].
+    pub(super) fn record_seed_use(&self, host: &crate::host::Host) {
+        let seed = self.script_seed();
+        if host.has_used_seed(seed) {
+            self.used_seed.get_or_init(|| seed);
+        }
+    }
+
+    /// The seed that a failure has to name. A simulation has it from the start, and other runs once they have used it.
+    pub(super) fn used_seed(&self) -> Arc<OnceLock<u64>> {
+        if self.simulated.is_some() {
+            self.used_seed.get_or_init(|| self.script_seed());
+        }
+        Arc::clone(&self.used_seed)
     }
 
     /// The backend selected by --processes, --embedded or --simulated.
@@ -373,7 +397,7 @@ impl ConnectionArgs {
             .check()
             .map_err(|error| UsageError::option("--simulated", error))?;
 
-        options.seed = self.simulation_seed();
+        options.seed = Some(self.script_seed());
         Ok(Target::Launched(Box::new(options)))
     }
 

@@ -131,7 +131,7 @@ enum Command {
     #[command(after_help = examples(&[
         "test --report junit=out/junit.xml         # all tests below this directory",
         "test failover_test.rhai::test_leader      # one test, named as in the report",
-        "test --filter leader --seeds 100          # tests with this word, under 100 schedules",
+        "test --filter leader --seeds 100          # tests with this word, with 100 seeds each",
     ]))]
     Test(Box<test::TestArgs>),
     /// Find mistakes in scripts without running them
@@ -283,22 +283,35 @@ fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error:
 
     let selected = matches.subcommand().map(|_| Command::from_arg_matches(&matches));
     let name = matches.subcommand_name().unwrap_or_default();
-    // `test` reports the seed of each file itself.
-    let seed = cli.options.connection.simulation_seed().filter(|_| name != "test");
+    let used_seed = cli.options.connection.used_seed();
+    let has_seed = cli.options.connection.seed.is_some();
 
     let code = if rewritten.steps.is_empty() {
         dispatch(cli, name, selected.transpose()?)
     } else {
         run_steps(&cli.options, &rewritten)
     };
-    if let Some(seed) = seed
+    // `test` reports the seed of each file itself.
+    if let Some(&seed) = used_seed.get()
+        && name != "test"
         && ![ExitCode::OK, ExitCode::USAGE].contains(&code)
     {
-        output::eprintln(&format!(
-            "note: the same command with `--seed {seed}` repeats this simulation"
-        ));
+        output::note(&seed_note(name, seed, has_seed));
     }
     Ok(code)
+}
+
+/// Says how to repeat a failed command. `has_seed` is true if an option or the environment has set the seed.
+fn seed_note(command: &str, seed: u64, has_seed: bool) -> String {
+    // The arguments of other commands, such as `eval`, may be whole scripts.
+    if command != "run" || has_seed {
+        return format!("note: the same command with `--seed {seed}` repeats this run");
+    }
+
+    // The option comes first, because the words after the file belong to the script.
+    let arguments = secrets::masked_arguments();
+    let arguments = shlex::try_join(arguments.iter().map(String::as_str)).unwrap_or_default();
+    format!("note: to repeat with the same seed: agencysh --seed {seed} {arguments}")
 }
 
 /// Prints an error of the command line, the help or the version, and returns the exit code.

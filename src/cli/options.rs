@@ -170,7 +170,7 @@ impl GlobalOptions {
 
     /// The builder of [`Self::script_host`]. On a terminal, it logs a note when the host starts a cluster of its own.
     pub(super) fn script_builder(&self) -> CommandResult<HostBuilder> {
-        let builder = self.target_builder()?;
+        let builder = self.target_builder()?.seed(self.connection.script_seed());
         self.connection.announce_target();
         if self.connection.selected_target()?.is_none() && std::io::stderr().is_terminal() {
             return Ok(builder.on_start(|| {

@@ -125,6 +125,18 @@ pub struct Host {
 }
 
 impl Host {
+    /// Returns whether this seed has decided the host's simulation, or numbers that its scripts have drawn.
+    #[cfg(feature = "cli")]
+    pub(crate) fn has_used_seed(&self, seed: u64) -> bool {
+        let simulated = self
+            .context
+            .control
+            .environment()
+            .simulation()
+            .map(|simulation| simulation.seed());
+        simulated.or_else(|| agencysh_runtime::random::used_seed(&self.context)) == Some(seed)
+    }
+
     /// Starts the configuration of a host; see [`HostBuilder`] for the defaults.
     pub fn builder() -> HostBuilder {
         HostBuilder::default()

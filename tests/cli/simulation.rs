@@ -107,6 +107,61 @@ fn the_same_seed_gives_the_same_output_and_agency_log() {
     assert!(run("8") != first, "two seeds give the same run");
 }
 
+/// Checks that the command in the note of a failed `run` fails with the same error.
+#[track_caller]
+fn assert_run_is_repeated(first: &ProgramOutput) {
+    let (error, command) = first
+        .stderr
+        .split_once("note: to repeat with the same seed: agencysh ")
+        .unwrap();
+    let words = shlex::split(command).unwrap();
+    let again = agencysh(&words.iter().map(String::as_str).collect::<Vec<_>>());
+    let note = format!("note: the same command with `--seed {}` repeats this run\n", words[1]);
+    assert_eq!(again.stderr, format!("{error}{note}"));
+}
+
+#[test]
+fn a_failed_run_that_has_drawn_numbers_names_its_seed_without_a_simulation() {
+    let folder = Folder::new();
+    let script = folder.file("a.rhai", "throw random::digits(20);");
+    assert_run_is_repeated(&agencysh(&["run", "--embedded=1", &script, "word"]));
+    assert_run_is_repeated(&agencysh(&[&script]));
+}
+
+#[test]
+fn a_seed_gives_a_test_the_same_numbers_on_every_backend_and_alone() {
+    let folder = Folder::new();
+    let script = "fn test_a() { random::seed(1); random::float(); }\nfn test_b() { throw random::digits(20); }";
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
+    let first = test(&folder, &["--no-dump", "--backend=embedded"]);
+    let command = command_to_repeat(&first);
+    let words: Vec<&str> = command.iter().map(String::as_str).collect();
+    assert_eq!(words[3..6], ["--backend=embedded", "a_test.rhai::test_b", "--seed"]);
+    assert_eq!(errors(&test(&folder, &words[2..])), errors(&first));
+
+    let simulated = test(&folder, &["--no-dump", "--jobs=1", "--seeds=2", "--seed", words[6]]);
+    assert_eq!(errors(&simulated)[0], errors(&first)[0]);
+    assert_ne!(errors(&simulated)[1], errors(&first)[0]);
+}
+
+#[test]
+fn every_report_names_the_seed() {
+    let folder = Folder::new();
+    folder.file("a_test.rhai", format!("{AGENT}fn test_a() {{ throw 1; }}"));
+    for (format, part) in [
+        ("junit", r#"<property name="seed" value="71"/>"#),
+        ("tap", "# seed: 71\n"),
+        ("github", "%0Aseed: 71\n"),
+        ("jsonl", r#""failed_seeds":[71]"#),
+    ] {
+        assert_contains(
+            &test(&folder, &["--no-dump", "--seed=71", "--report", format]).stdout,
+            part,
+        );
+    }
+}
+
 #[test]
 fn a_failed_run_names_the_seed_that_repeats_it() {
     let folder = Folder::new();
@@ -114,10 +169,7 @@ fn a_failed_run_names_the_seed_that_repeats_it() {
     let first = agencysh(&["run", "--simulated", &script]);
     assert_eq!(first.code, Some(1), "{first:?}");
 
-    let (_, note) = first.stderr.split_once("note: the same command with `--seed ").unwrap();
-    let seed = note.strip_suffix("` repeats this simulation\n").unwrap();
-    let again = agencysh(&["run", "--simulated", "--seed", seed, &script]);
-    assert_eq!((again.code, again.stderr), (first.code, first.stderr));
+    assert_run_is_repeated(&first);
 
     assert!(!agencysh(&["run", "--embedded=1", &script]).stderr.contains("--seed"));
 }
@@ -138,11 +190,6 @@ fn tests_are_simulated_unless_file_or_option_choose_another_backend() {
     ] {
         let result = test(&folder, &[args, &["--no-dump"]].concat());
         assert_eq!(errors(&result), [format!("    error[script.thrown]: on {backend}")]);
-        assert_eq!(
-            result.stdout.contains("the same seed"),
-            backend == "simulated",
-            "{result:?}"
-        );
     }
 }
 
@@ -169,38 +216,41 @@ fn the_command_after_a_failed_test_fails_in_the_same_way() {
 }
 
 #[test]
-fn of_several_seeds_only_the_first_that_fails_is_reported() {
+fn fail_fast_stops_at_the_first_seed_that_fails() {
     let folder = Folder::new();
     folder.file("a_test.rhai", UNSTEADY);
     let seed = first_failing_seed(&folder);
     assert!(seed > 1, "the search must begin with a seed that passes");
 
-    let result = test(&folder, &["--no-dump", "--seed", "1", "--seeds", "50"]);
+    let result = test(
+        &folder,
+        &["--no-dump", "--fail-fast", "--jobs=1", "--seed=1", "--seeds=50"],
+    );
     assert_eq!(result.code, Some(1), "{result:?}");
-    let note = format!("passed with {} of {seed} seeds from 1 on", seed - 1);
-    for part in [&note, "1 test: 0 passed, 1 failed"] {
-        assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
-    }
-    assert!(!result.stdout.contains("ok   "), "{}", result.stdout);
+    let totals = format!("1 of 50 seeds failed, {} passed, {} skipped", seed - 1, 50 - seed);
+    assert_contains(&result.stdout, &totals);
+    assert_contains(&result.stdout, "stopped at the first failure");
 
     let seed = seed.to_string();
-    let args = ["--no-dump", "a_test.rhai", "--seed", &seed];
+    let args = ["--no-dump", "--fail-fast", "--jobs=1", "a_test.rhai", "--seed", &seed];
     assert_eq!(command_to_repeat(&result)[2..], args);
     assert_eq!(errors(&result), errors(&test(&folder, &args)));
 }
 
 #[test]
-fn a_file_that_passes_with_all_seeds_is_reported_once() {
+fn all_seeds_run_after_one_has_failed() {
     let folder = Folder::new();
-    let script = r#"fn test_a() { fs::write(`seed${cluster::current().seed}`, ""); }"#;
+    let script =
+        r#"fn test_a() { fs::write(`seed${cluster::current().seed}`, ""); assert(cluster::current().seed != 5); }"#;
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
 
     let result = test(&folder, &["--seed", "5", "--seeds", "3"]);
-    assert_eq!(result.code, Some(0), "{result:?}");
-    for part in ["passed with 3 of 3 seeds from 5 on", "1 test: 1 passed"] {
-        assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
-    }
-    assert!(!result.stdout.contains("to repeat"), "{}", result.stdout);
+    assert_eq!(result.code, Some(1), "{result:?}");
+    assert_contains(&result.stdout, "FAILED  a_test.rhai::test_a (seed 5)");
+    assert_contains(
+        &result.stdout,
+        "1 of 3 seeds failed, 2 passed\n3 tests: 2 passed, 1 failed",
+    );
 
     let has_run = |seed: &u32| folder.path().join(format!("seed{seed}")).exists();
     assert_eq!(Vec::from_iter((0..10).filter(has_run)), [5, 6, 7]);
@@ -265,7 +315,7 @@ fn a_retry_does_not_hide_the_seed_that_fails() {
 
     let result = test(&folder, &["--no-dump", "--seed", "1", "--seeds", "5", "--retries", "1"]);
     assert!(
-        result.stdout.contains("passed with 1 of 2 seeds from 1 on"),
+        result.stdout.contains("0 of 5 seeds failed, 4 passed, 1 flaky"),
         "{result:?}"
     );
 }

@@ -123,15 +123,16 @@ fn the_report_ends_with_the_command_for_the_failed_test_without_secrets() {
             "--backend",
             "embedded",
             "--server.password=hunter2",
+            "--seed=7",
             "a_test.rhai",
         ],
     );
 
     let command = "agencysh test --no-dump --backend embedded --server.password SECRET a_test.rhai::test_one_more";
     assert!(
-        result
-            .stdout
-            .contains(&format!("\nto repeat:\n    {command}\n\n3 tests:")),
+        result.stdout.contains(&format!(
+            "\nto repeat with the same seed:\n    {command} --seed 7\n\n3 tests:"
+        )),
         "{result:?}"
     );
 }

@@ -125,7 +125,7 @@ fn reports_say_success_only_with_exit_code_0() {
 }
 
 #[test]
-fn the_seed_of_a_round_also_decides_its_cluster() {
+fn each_seed_also_decides_its_cluster() {
     let folder = Folder::new();
     folder.file(
         "a_test.rhai",
@@ -137,7 +137,7 @@ fn the_seed_of_a_round_also_decides_its_cluster() {
         }",
     );
 
-    let result = test(&folder, &["--no-dump", "--repeat=2"]);
+    let result = test(&folder, &["--no-dump", "--seeds=2"]);
     assert_eq!(result.code, Some(0), "{result:?}");
 }
 
@@ -227,16 +227,15 @@ fn every_seed_counts_in_the_report() {
         fn test_b() {}"#,
     );
 
-    let result = test(&folder, &["--allow-unsupported", "--seed=1", "--seeds=4"]);
+    let result = test(&folder, &["--allow-unsupported", "--seed=1", "--seeds=4", "--jobs=1"]);
     assert_eq!(result.code, Some(0), "{result:?}");
     assert_in_order(
         &result.stdout,
         &[
             "\"1\"",
+            "(seed 2)",
             "\"2\"",
-            "with the seed 2",
-            "passed with 1 of 4 seeds",
-            "1 passed, 1 unsupported",
+            "0 of 4 seeds failed, 1 passed, 2 unsupported, 1 skipped",
         ],
     );
 }

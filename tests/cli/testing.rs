@@ -287,7 +287,7 @@ fn files_can_be_repeated_and_sharded() {
         folder.file(&format!("{name}_test.rhai"), format!("{AGENT}fn test_{name}() {{}}"));
     }
 
-    let result = test(&folder, &["--repeat", "2", "--shard", "2/3"]);
+    let result = test(&folder, &["--seeds", "2", "--shard", "2/3"]);
     assert_eq!(result.code, Some(0), "{}", result.stdout);
     assert_contains(&result.stdout, "2 tests: 2 passed");
     assert_eq!(

@@ -44,6 +44,7 @@ fn each_function_is_a_test_with_a_result() {
         "test a_test.rhai::test_two ... FAILED\n",
         "test a_test.rhai::test_three ... ignored, not today\n",
         "a_test.rhai:4:9\n",
+        "to repeat a_test.rhai with the same seed, set AGENCYSH_SEED=",
         "test result: FAILED. 1 passed; 1 failed; 1 ignored; 0 measured; 0 filtered out",
     ] {
         assert!(output.contains(line), "{line}: {output}");

@@ -25,9 +25,14 @@ pub trait Simulation: Any + Send + Sync {
     fn sleep(&self, duration: Duration, control: &RunControl);
 }
 
-/// A seed for a new simulation. The seed is short enough to type.
+/// A seed for a new simulation or test run. The seed is short enough to type.
 pub fn random_seed() -> u64 {
     rand::random_range(0..1_000_000)
+}
+
+/// A seed that no other run is likely to get. It fits the integers of scripts.
+pub fn long_random_seed() -> u64 {
+    rand::random::<u64>() >> 1
 }
 
 /// The clock, randomness and network of a run. By default, the operating system provides them. Every [`RunControl`] has

@@ -11,7 +11,7 @@ mod run_lock;
 mod seconds;
 
 pub use backoff::Backoff;
-pub use environment::{Environment, Simulation, random_seed};
+pub use environment::{Environment, Simulation, long_random_seed, random_seed};
 pub use run_control::{INTERRUPT_REASON, RunControl, Stop, TIMEOUT_REASON, WAIT_HOOK_INTERVAL};
 pub use run_lock::{RunGuard, RunLock};
 pub use seconds::positive_seconds;

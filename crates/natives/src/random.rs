@@ -1,4 +1,4 @@
-//! `random`: random numbers, strings and choices; cryptographically secure unless seeded.
+//! `random`: random numbers, strings and choices. Only `bytes`, `salt`, `uuid_v4` and `nonce` suit secrets.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -96,6 +96,8 @@ pub(super) mod natives {
     ///
     /// `random::digits(length: integer) -> string`
     ///
+    /// The result follows from the seed, which a failed run prints. Use `salt` or `bytes` for secrets.
+    ///
     /// `length` is 1 to 65536.
     /// Errors: `argument.invalid` for another length.
     /// arangosh equivalent: `SYS_GEN_RANDOM_NUMBERS`, `crypto.genRandomNumbers(length)`.
@@ -111,6 +113,8 @@ pub(super) mod natives {
     /// Returns a string of random letters (`a-z`, `A-Z`) and digits.
     ///
     /// `random::alphanumeric(length: integer) -> string`
+    ///
+    /// The result follows from the seed, which a failed run prints. Use `salt` or `bytes` for secrets.
     ///
     /// `length` is 1 to 65536.
     /// Errors: `argument.invalid` for another length.

@@ -1,6 +1,6 @@
 //! The random generator of a run; cryptographically secure unless seeded.
 
-use std::sync::Mutex;
+use std::sync::{Mutex, OnceLock};
 
 use rand::rngs::{StdRng, SysRng};
 use rand::{Rng, SeedableRng};
@@ -10,17 +10,38 @@ use crate::prelude::*;
 /// Random generator of a run.
 #[derive(Default)]
 pub(super) struct RandomSource {
-    /// Created on first use from the system's random source, or by `seed`.
-    generator: Mutex<Option<StdRng>>,
-    /// The latest seed that was given, or the one that [`current_seed`] has chosen.
-    seed: Mutex<Option<u64>>,
+    stream: Mutex<RandomStream>,
+    /// The first seed that a script has read or drawn numbers from.
+    used_seed: OnceLock<u64>,
+    /// The result of [`current_seed`] while there is no seed.
+    substitute_seed: OnceLock<u64>,
+}
+
+/// A sequence of random numbers.
+#[derive(Default)]
+struct RandomStream {
+    /// Without a seed, the system's random source is used.
+    seed: Option<u64>,
+    /// Distinguishes the streams of one seed; see [`with_named_stream`].
+    name_hash: u64,
+    /// Created on first use.
+    generator: Option<StdRng>,
 }
 
 impl RandomSource {
     /// Makes all later numbers reproducible.
     pub(super) fn seed(&self, seed: u64) {
-        *lock(&self.generator) = Some(StdRng::seed_from_u64(seed));
-        *lock(&self.seed) = Some(seed);
+        *lock(&self.stream) = RandomStream {
+            seed: Some(seed),
+            ..RandomStream::default()
+        };
+    }
+
+    /// Returns the seed of a stream, and records that the run depends on it.
+    fn use_seed(&self, stream: &RandomStream) -> Option<u64> {
+        let seed = stream.seed?;
+        self.used_seed.get_or_init(|| seed);
+        Some(seed)
     }
 }
 
@@ -31,15 +52,40 @@ pub fn seed_generator(run: &Run, seed: u64) {
 
 /// Returns the seed of a run. A run without one gets a random number, which does not seed its generator.
 pub fn current_seed(run: &Run) -> u64 {
-    *lock(&run.random.seed).get_or_insert_with(agencysh_control::random_seed)
+    let seed = run.random.use_seed(&lock(&run.random.stream));
+    seed.unwrap_or_else(|| *run.random.substitute_seed.get_or_init(agencysh_control::random_seed))
+}
+
+/// The first seed that the run has read or drawn numbers from, if there is one.
+pub fn used_seed(run: &Run) -> Option<u64> {
+    run.random.used_seed.get().copied()
+}
+
+/// Calls `work` with random numbers that depend only on the current seed and on `name`. Afterwards, the run's numbers
+/// continue as if `work` had drawn none.
+pub fn with_named_stream<T>(run: &Run, name: &str, work: impl FnOnce() -> T) -> T {
+    // The hashers of `std` may change between versions of Rust, so the generator itself mixes the name in.
+    let mix = |hash: u64, byte: u8| StdRng::seed_from_u64(hash).next_u64() ^ u64::from(byte);
+    let outer = std::mem::take(&mut *lock(&run.random.stream));
+    *lock(&run.random.stream) = RandomStream {
+        seed: outer.seed,
+        name_hash: name.bytes().fold(outer.name_hash, mix),
+        ..RandomStream::default()
+    };
+
+    let result = work();
+    *lock(&run.random.stream) = outer;
+    result
 }
 
 /// Calls `draw` with the generator of the run.
 pub fn with_generator<T>(run: &Run, draw: impl FnOnce(&mut StdRng) -> T) -> Result<T> {
-    let mut generator = lock(&run.random.generator);
-    match &mut *generator {
-        Some(generator) => Ok(draw(generator)),
-        unset => Ok(draw(unset.insert(system_generator()?))),
+    let mut stream = lock(&run.random.stream);
+    let seed = run.random.use_seed(&stream).map(|seed| seed ^ stream.name_hash);
+    match (&mut stream.generator, seed) {
+        (Some(generator), _) => Ok(draw(generator)),
+        (unset, Some(seed)) => Ok(draw(unset.insert(StdRng::seed_from_u64(seed)))),
+        (unset, None) => Ok(draw(unset.insert(system_generator()?))),
     }
 }
 

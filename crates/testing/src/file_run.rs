@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::ControlFlow;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor};
@@ -10,6 +11,7 @@ use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::activity::Activity;
 use agencysh_natives::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestSuite, sequence};
 use agencysh_natives::{FailureNotes, kill_children};
+use agencysh_runtime::random::{seed_generator, with_named_stream};
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::sources::Sources;
 use serde_json::Value;
@@ -43,8 +45,6 @@ pub(crate) struct FileRun<'a> {
     runner: &'a Runner<'a>,
     file: &'a TestFile,
     name: String,
-    /// The seed for a simulated cluster.
-    seed: u64,
     observer: &'a dyn Observer,
     result: FileResult,
     /// Set once the servers have to stay as they are.
@@ -88,25 +88,16 @@ pub(crate) struct FileHost<'a> {
 }
 
 impl<'a> FileRun<'a> {
-    pub(crate) fn new(
-        runner: &'a Runner<'a>,
-        file: &'a TestFile,
-        round: u32,
-        seed: u64,
-        observer: &'a dyn Observer,
-    ) -> Self {
+    pub(crate) fn new(runner: &'a Runner<'a>, file: &'a TestFile, seed: u64, observer: &'a dyn Observer) -> Self {
         let name = file.path.to_string_lossy().into_owned();
         let result = FileResult {
-            file: file.path.clone(),
-            round,
             allows_unsupported: runner.settings.allow_unsupported || runner.hosts.allows_unsupported(&file.path),
-            ..FileResult::default()
+            ..runner.empty_result(file, seed)
         };
         Self {
             runner,
             file,
             name,
-            seed,
             observer,
             result,
             is_kept: false,
@@ -123,6 +114,14 @@ impl<'a> FileRun<'a> {
             Ok(script) => {
                 let requirements = &script.requirements;
                 self.result.has_members = requirements.dbservers() + requirements.coordinators() > 0;
+                if self.result.has_other_seeds
+                    && let Some(seed) = own_seed(requirements)
+                {
+                    self.result.notes.push(format!(
+                        "the seed {seed} in the options of its cluster takes precedence"
+                    ));
+                }
+
                 let mut remaining = self.file.tests.clone();
                 while !remaining.is_empty() || self.known_suites.is_some() {
                     if let Some(reason) = self.skip_reason() {
@@ -316,12 +315,15 @@ impl<'a> FileRun<'a> {
 
             self.note_unsupported(&host.host, None);
             let outside_suite = self.unsupported.clone();
+            // The random numbers of a suite must not depend on which other suites are selected.
+            let stream = format!("suite {}", host.suite.map_or(0, |index| index + 1));
+            let run = Arc::clone(host.host.context());
             let mut suite = SuiteRun {
                 file: &mut *self,
                 host: &mut *host,
                 tests,
             };
-            let count = sequence::run_suite(&mut suite, tests.len());
+            let count = with_named_stream(&run, &stream, || sequence::run_suite(&mut suite, tests.len()));
             self.unsupported = outside_suite;
             remaining = &remaining[count..];
         }
@@ -400,11 +402,12 @@ impl<'a> FileRun<'a> {
     fn new_host(&mut self, requirements: &ClusterRequirements) -> Result<TestHost, Box<Failure>> {
         let request = ServerRequest {
             requirements,
-            seed: self.seed,
+            seed: self.result.seed,
             needs_network: self.runner.settings.keep,
         };
         match self.runner.hosts.create(&self.file.path, Some(request)) {
             Ok(host) => {
+                seed_generator(host.context(), own_seed(requirements).unwrap_or(self.result.seed));
                 Activity::enable(host.context());
                 Ok(TestHost(host.into()))
             }
@@ -503,7 +506,7 @@ impl<'a> FileRun<'a> {
 
         let settings = self.runner.settings;
         let limit = settings.time_limit_from_now();
-        self.result.seed = host.cluster().and_then(|cluster| cluster.seed());
+        self.result.is_simulated = host.cluster().is_some_and(|cluster| cluster.seed().is_some());
         host.connect(limit.for_host(&host.context().control))
             .map_err(|error| cluster_failure(*error))?;
         if self.runner.hosts.shares_servers()
@@ -703,6 +706,7 @@ impl<'a> FileRun<'a> {
         }
         self.observer.on_event(Event::TestEnded {
             file: &self.name,
+            seed: self.result.seed,
             result: &result,
         });
         self.result.tests.push(result);
@@ -854,6 +858,11 @@ impl FileHost<'_> {
     }
 }
 
+/// The seed in the options of a file's cluster.
+fn own_seed(requirements: &ClusterRequirements) -> Option<u64> {
+    requirements.options().ok()?.seed
+}
+
 /// The failure of a file that does not get its servers.
 fn cluster_failure(error: ScriptError) -> Box<Failure> {
     Box::new(Failure::new(Phase::Cluster, error))
@@ -868,32 +877,28 @@ fn no_tests() -> Failure {
 }
 
 /// Result of a file that does not run.
-pub(crate) fn skipped_file(file: &TestFile, round: u32, reason: &str) -> FileResult {
+pub(crate) fn skipped_file(file: &TestFile, empty: FileResult, reason: &str) -> FileResult {
     FileResult {
-        file: file.path.clone(),
-        round,
         skip_reason: Some(reason.to_owned()),
         tests: file
             .tests
             .iter()
             .map(|name| TestResult::skipped(name, reason))
             .collect(),
-        ..FileResult::default()
+        ..empty
     }
 }
 
 /// Result of a file after a panic in the test runner.
-pub(crate) fn panicked_file(file: &TestFile, round: u32, error: ScriptError) -> FileResult {
+pub(crate) fn panicked_file(file: &TestFile, empty: FileResult, error: ScriptError) -> FileResult {
     let failure = Failure::new(Phase::Load, error);
     FileResult {
-        file: file.path.clone(),
-        round,
         tests: file
             .tests
             .iter()
             .map(|name| TestResult::failed(name, &failure))
             .collect(),
         failures: vec![failure],
-        ..FileResult::default()
+        ..empty
     }
 }

@@ -38,7 +38,6 @@ mod results;
 mod results_json;
 mod runner;
 mod script;
-mod seed_search;
 mod selection;
 mod settings;
 mod test_execution;

@@ -228,15 +228,17 @@ impl TestResult {
     }
 }
 
-/// Result of a file in one round.
+/// Result of a file with one seed.
 #[derive(Debug, Clone, Default)]
 pub struct FileResult {
     /// Path as it was named or found.
     pub file: PathBuf,
-    /// Number of the round, from 1.
-    pub round: u32,
-    /// Seed of its cluster, if that was simulated.
-    pub seed: Option<u64>,
+    /// The seed of its random numbers, and of its cluster if that was simulated.
+    pub seed: u64,
+    /// True if the run has several seeds.
+    pub(crate) has_other_seeds: bool,
+    /// True if its cluster was simulated.
+    pub is_simulated: bool,
     /// True if it requires DB-servers or coordinators.
     pub has_members: bool,
     /// Results of its tests in order.
@@ -273,12 +275,28 @@ impl FileResult {
         self.file.to_string_lossy().into_owned()
     }
 
-    /// The path, with the number of the round if there are several.
+    /// The path, with the seed if the run has several.
     pub fn display_name(&self) -> String {
-        match self.round {
-            0 | 1 => self.name(),
-            round => format!("{} (round {round})", self.name()),
+        self.with_seed(self.name())
+    }
+
+    /// `FILE::TEST`, with the seed if the run has several.
+    pub fn display_name_of(&self, test: &TestResult) -> String {
+        self.with_seed(format!("{}::{}", self.name(), test.name))
+    }
+
+    fn with_seed(&self, name: String) -> String {
+        if self.has_other_seeds {
+            format!("{name} (seed {})", self.seed)
+        } else {
+            name
         }
+    }
+
+    /// Returns whether the file, or one of its tests, was skipped because the run ended for this reason.
+    pub(crate) fn has_skips_for(&self, stopped: StopReason) -> bool {
+        let reason = Some(stopped.reason());
+        self.skip_reason.as_deref() == reason || self.tests.iter().any(|test| test.skip_reason.as_deref() == reason)
     }
 
     /// Returns whether a test or anything else in the file has failed, even if a retry has passed.
@@ -353,7 +371,7 @@ impl StopReason {
 /// Result of a test run.
 #[derive(Debug, Clone)]
 pub struct TestRun {
-    /// Results of the files in order, round by round.
+    /// Results of the files in order, seed by seed.
     pub files: Vec<FileResult>,
     /// Total duration.
     pub duration: Duration,
@@ -366,6 +384,44 @@ impl TestRun {
     /// Number of tests with this verdict.
     pub fn count(&self, verdict: Verdict) -> usize {
         self.files.iter().map(|file| file.count(verdict)).sum()
+    }
+
+    /// The seeds whose worst result is this verdict, in order. A seed that was cut short counts as skipped instead of
+    /// passed, and one that never started is not listed.
+    pub fn seeds(&self, verdict: Verdict) -> Vec<u64> {
+        let by_seed = self.files.chunk_by(|left, right| left.seed == right.seed);
+        // The first seed has a result for every file.
+        let file_count = self
+            .files
+            .iter()
+            .take_while(|file| file.seed == self.files[0].seed)
+            .count();
+        by_seed
+            .filter(|files| self.verdict_of_seed(files, file_count) == verdict)
+            .map(|files| files[0].seed)
+            .collect()
+    }
+
+    fn verdict_of_seed(&self, files: &[FileResult], file_count: usize) -> Verdict {
+        let has = |verdict: Verdict| {
+            files
+                .iter()
+                .flat_map(FileResult::results)
+                .any(|test| test.verdict == verdict)
+        };
+        let has_skips = |stopped: StopReason| files.iter().any(|file| file.has_skips_for(stopped));
+
+        if files.iter().any(FileResult::has_failed) {
+            Verdict::Failed
+        } else if has(Verdict::Unsupported) {
+            Verdict::Unsupported
+        } else if has(Verdict::Flaky) {
+            Verdict::Flaky
+        } else if has(Verdict::Passed) && files.len() == file_count && !self.stopped.is_some_and(has_skips) {
+            Verdict::Passed
+        } else {
+            Verdict::Skipped
+        }
     }
 
     /// Number of failed tests and of failures outside of tests.
@@ -407,9 +463,9 @@ impl TestRun {
 pub enum Event<'a> {
     /// All files have been read.
     RunBegan {
-        /// Number of files per round.
+        /// Number of files per seed.
         files: usize,
-        /// Number of tests per round.
+        /// Number of tests per seed.
         tests: usize,
     },
     /// A file starts.
@@ -428,6 +484,8 @@ pub enum Event<'a> {
     TestEnded {
         /// Its file.
         file: &'a str,
+        /// The seed of this run of the file.
+        seed: u64,
         /// The result.
         result: &'a TestResult,
     },

@@ -8,7 +8,7 @@ use crate::TimelineEntry;
 impl TestRun {
     /// An object with the numbers `passed`, `flaky`, `failed`, `unsupported`, `skipped` and `failures`; `success`;
     /// `duration` in seconds; `stopped`, which is `interrupted`, `deadline` or `fail_fast` if the run ended early;
-    /// `files`, an array of [`FileResult::to_json`].
+    /// `failed_seeds`, an array of numbers; `files`, an array of [`FileResult::to_json`].
     pub fn to_json(&self) -> Value {
         json!({
             "passed": self.count(Verdict::Passed),
@@ -17,6 +17,7 @@ impl TestRun {
             "unsupported": self.unsupported(),
             "skipped": self.count(Verdict::Skipped),
             "failures": self.failures(),
+            "failed_seeds": self.seeds(Verdict::Failed),
             "success": self.succeeded(),
             "duration": self.duration.as_secs_f64(),
             "stopped": self.stopped.map(|stopped| match stopped {
@@ -30,13 +31,12 @@ impl TestRun {
 }
 
 impl FileResult {
-    /// An object with `file`, `round`, `seed` (null unless simulated), `success`, `duration` in seconds, `failures`
+    /// An object with `file`, `seed`, `success`, `duration` in seconds, `failures`
     /// outside of tests, `skip_reason`, `output`, `notes`; `tests` and `unsupported_phases`, which are arrays of
     /// [`TestResult::to_json`].
     pub fn to_json(&self) -> Value {
         json!({
             "file": self.name(),
-            "round": self.round,
             "seed": self.seed,
             "tests": self.tests.iter().map(TestResult::to_json).collect::<Vec<_>>(),
             "unsupported_phases": self.unsupported_phases.iter().map(TestResult::to_json).collect::<Vec<_>>(),
@@ -98,7 +98,10 @@ impl Event<'_> {
             Self::TestBegan { file, test } => {
                 return json!({"event": "test_began", "file": file, "test": test});
             }
-            Self::TestEnded { file, result } => (json!({"event": "test_ended", "file": file}), result.to_json()),
+            Self::TestEnded { file, seed, result } => (
+                json!({"event": "test_ended", "file": file, "seed": seed}),
+                result.to_json(),
+            ),
             Self::FileEnded { result } => {
                 let mut json = result.to_json();
                 json["tests"] = result.tests.len().into();

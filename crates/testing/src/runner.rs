@@ -1,5 +1,6 @@
 //! Runs test files, several at a time.
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -14,7 +15,6 @@ use crate::file_run::{FileRun, panicked_file, skipped_file};
 use crate::host::{HostFactory, HostResult, ServerRequest};
 use crate::isolation::LEFT_BEHIND_KIND;
 use crate::script::TestScript;
-use crate::seed_search::{self, ends_search};
 use crate::test_host::{TestHost, panic_error};
 use crate::{
     ClusterRequirements, Event, Failure, FileResult, Observer, Selection, StopReason, TestRun, TestSettings, file_tags,
@@ -33,18 +33,6 @@ pub struct Runner<'a> {
     features: OnceLock<Option<Features>>,
 }
 
-/// Asks an observer which tests to run, but sends it no events.
-struct Unreported<'a>(&'a dyn Observer);
-
-impl Observer for Unreported<'_> {
-    fn on_event(&self, _: Event<'_>) {}
-
-    fn should_run(&self, file: &str, test: &str) -> bool {
-        self.0.should_run(file, test)
-    }
-}
-
-#[derive(Clone)]
 pub(crate) struct TestFile {
     pub(crate) path: PathBuf,
     pub(crate) script: Result<TestScript, Box<ScriptError>>,
@@ -69,7 +57,7 @@ impl TestFile {
 }
 
 impl<'a> Runner<'a> {
-    /// Simulated clusters have `seed` in the first round, and the next seeds in later ones.
+    /// Creates a runner. `seed` is the first of the [seeds](TestSettings::seeds).
     pub fn new(hosts: &'a dyn HostFactory, settings: &'a TestSettings, seed: u64) -> Self {
         Self {
             hosts,
@@ -99,8 +87,8 @@ impl<'a> Runner<'a> {
 
     fn list_file(&self, file: &TestFile) -> FileResult {
         match self.skip_reason().or_else(|| file.skip_reason.clone()) {
-            Some(reason) => skipped_file(file, 1, &reason),
-            None => FileRun::new(self, file, 1, self.seed, &()).list(),
+            Some(reason) => skipped_file(file, self.empty_result(file, self.seed), &reason),
+            None => FileRun::new(self, file, self.seed, &()).list(),
         }
     }
 
@@ -114,10 +102,12 @@ impl<'a> Runner<'a> {
             tests,
         });
 
-        let files = self.run_rounds(&files, observer);
+        let planned = files.len().saturating_mul(self.settings.seeds.max(1) as usize);
+        let files = self.run_files(&files, planned, observer);
 
         // if only the last test failed, the run did not end early
-        let has_left_out = files.iter().any(has_fail_fast_skips);
+        let has_left_out = (self.settings.fail_fast && files.len() < planned)
+            || files.iter().any(|file| file.has_skips_for(StopReason::FailFast));
         let stopped = self.interruption().or(has_left_out.then_some(StopReason::FailFast));
         TestRun {
             files,
@@ -126,20 +116,21 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Runs all rounds of the files on several threads. The results are in order, round by round.
-    fn run_rounds(&self, files: &[TestFile], observer: &dyn Observer) -> Vec<FileResult> {
-        let rounds = 1..=self.settings.rounds;
-        let jobs: Vec<(u32, &TestFile)> = rounds
-            .flat_map(|round| files.iter().map(move |file| (round, file)))
-            .collect();
-
-        let results: Vec<OnceLock<FileResult>> = jobs.iter().map(|_| OnceLock::new()).collect();
+    /// Makes the `planned` runs of the files on several threads. The results are in order, seed by seed.
+    fn run_files(&self, files: &[TestFile], planned: usize, observer: &dyn Observer) -> Vec<FileResult> {
+        let results = Mutex::new(BTreeMap::new());
         let next = AtomicUsize::new(0);
         let work = || {
             loop {
                 let index = next.fetch_add(1, Ordering::Relaxed);
-                let Some((round, file)) = jobs.get(index) else { return };
-                results[index].get_or_init(|| self.run_file(file, *round, observer));
+                // After an early end, the files are reported as skipped for the first seed only.
+                if index >= planned || (index >= files.len() && !self.may_try_more_seeds()) {
+                    return;
+                }
+
+                let seed = self.seed.wrapping_add((index / files.len()) as u64);
+                let result = self.run_file(&files[index % files.len()], seed, observer);
+                lock(&results).insert(index, result);
             }
         };
 
@@ -151,12 +142,28 @@ impl<'a> Runner<'a> {
         };
         std::thread::scope(|scope| {
             // the calling thread is one of the workers
-            for _ in 1..threads.min(jobs.len()) {
+            for _ in 1..threads.min(planned) {
                 scope.spawn(work);
             }
             work();
         });
-        results.into_iter().filter_map(OnceLock::into_inner).collect()
+        std::mem::take(&mut *lock(&results)).into_values().collect()
+    }
+
+    fn may_try_more_seeds(&self) -> bool {
+        // Each further failure would keep one more cluster running.
+        let keeps_cluster = self.settings.keep && self.has_failed.load(Ordering::Relaxed);
+        !keeps_cluster && self.skip_reason().is_none()
+    }
+
+    /// The result of a file before anything has run.
+    pub(crate) fn empty_result(&self, file: &TestFile, seed: u64) -> FileResult {
+        FileResult {
+            file: file.path.clone(),
+            seed,
+            has_other_seeds: self.settings.seeds > 1,
+            ..FileResult::default()
+        }
     }
 
     /// The reason why running tests were stopped, if they were.
@@ -197,16 +204,17 @@ impl<'a> Runner<'a> {
         }
     }
 
-    fn run_file(&self, file: &TestFile, round: u32, observer: &dyn Observer) -> FileResult {
+    fn run_file(&self, file: &TestFile, seed: u64, observer: &dyn Observer) -> FileResult {
         let name = file.path.to_string_lossy();
         observer.on_event(Event::FileBegan { file: &name });
 
         let result = match self.skip_reason().or_else(|| file.skip_reason.clone()) {
-            Some(reason) => skipped_file(file, round, &reason),
+            Some(reason) => skipped_file(file, self.empty_result(file, seed), &reason),
             None => {
                 // a panic in the runner must not affect other files
-                let run = AssertUnwindSafe(|| self.run_with_seeds(file, round, observer));
-                catch_unwind(run).unwrap_or_else(|panic| panicked_file(file, round, panic_error(&*panic)))
+                let run = AssertUnwindSafe(|| self.run_with_seed(file, seed, observer));
+                catch_unwind(run)
+                    .unwrap_or_else(|panic| panicked_file(file, self.empty_result(file, seed), panic_error(&*panic)))
             }
         };
         if result.has_failed() {
@@ -217,60 +225,16 @@ impl<'a> Runner<'a> {
         result
     }
 
-    /// Runs a file with one seed after the other, until it fails. Each test is reported once.
-    fn run_with_seeds(&self, file: &TestFile, round: u32, observer: &dyn Observer) -> FileResult {
-        let count = u64::from(self.settings.seeds.max(1));
-        let first = self.seed.wrapping_add(u64::from(round - 1) * count);
-        if count == 1 {
-            return self.run_with_seed(file, round, first, observer);
-        }
-
-        let (mut tried, mut passed) = (0, 0);
-        let mut earlier = None;
-        let mut result = loop {
-            let seed = first.wrapping_add(tried);
-            let mut result = self.run_with_seed(file, round, seed, &Unreported(observer));
-            tried += 1;
-            passed += u64::from(seed_search::has_passed(&result) && self.interruption().is_none());
-
-            seed_search::note_seed(&mut result);
-            if let Some(earlier) = earlier.take() {
-                seed_search::merge(&mut result, earlier);
-            }
-
-            // a file with another backend, or with its own seed, runs the same way with every seed
-            if tried == count || result.seed != Some(seed) || ends_search(&result) || self.skip_reason().is_some() {
-                break result;
-            }
-            earlier = Some(result);
-        };
-
-        if tried > 1 || result.seed == Some(first) {
-            result
-                .notes
-                .push(format!("passed with {passed} of {tried} seeds from {first} on"));
-        }
-
-        // the observer has not been notified of these runs
-        for test in &result.tests {
-            let file = &*file.path.to_string_lossy();
-            observer.on_event(Event::TestBegan { file, test: &test.name });
-            observer.on_event(Event::TestEnded { file, result: test });
-        }
-        result
-    }
-
     /// Runs a file exactly as a run that starts with this seed would, so that `--seed` reproduces it.
-    fn run_with_seed(&self, file: &TestFile, round: u32, seed: u64, observer: &dyn Observer) -> FileResult {
-        if seed == self.seed || !file.script.as_ref().is_ok_and(TestScript::depends_on_seed) {
-            return FileRun::new(self, file, round, seed, observer).run();
+    fn run_with_seed(&self, file: &TestFile, seed: u64, observer: &dyn Observer) -> FileResult {
+        if seed == self.seed || file.script.as_ref().is_ok_and(|script| !script.depends_on_seed()) {
+            return FileRun::new(self, file, seed, observer).run();
         }
 
-        let file = TestFile {
-            script: TestScript::read(&file.path, self.hosts, self.settings, seed),
-            ..file.clone()
-        };
-        FileRun::new(self, &file, round, seed, observer).run()
+        match self.read_file(&file.path, &file.selection, seed) {
+            Some(file) => FileRun::new(self, &file, seed, observer).run(),
+            None => self.empty_result(file, seed),
+        }
     }
 
     /// Files with selected tests, and files that cannot be read.
@@ -285,7 +249,7 @@ impl<'a> Runner<'a> {
                 Some(shard) => sorted.binary_search(path).is_ok_and(|index| shard.contains(index)),
                 None => true,
             })
-            .filter_map(|path| self.read_file(path, selection))
+            .filter_map(|path| self.read_file(path, selection, self.seed))
             .collect()
     }
 
@@ -320,13 +284,13 @@ impl<'a> Runner<'a> {
     }
 
     /// Reads a file; `None` if it cannot have a selected test.
-    fn read_file(&self, path: &Path, selection: &Selection) -> Option<TestFile> {
+    fn read_file(&self, path: &Path, selection: &Selection, seed: u64) -> Option<TestFile> {
         let name = path.to_string_lossy();
         if !selection.may_select_from(&name) {
             return None;
         }
 
-        let script = TestScript::read(path, self.hosts, self.settings, self.seed);
+        let script = TestScript::read(path, self.hosts, self.settings, seed);
         let mut tests = script.as_ref().map(|script| script.tests.clone()).unwrap_or_default();
         tests.retain(|test| selection.selects(&name, test));
         if tests.is_empty() && script.as_ref().is_ok_and(|script| !script.adds_suites) {
@@ -341,10 +305,4 @@ impl<'a> Runner<'a> {
             skip_reason: selection.skip_reason(path).or_else(|| self.unmet_tag(path)),
         })
     }
-}
-
-/// Returns whether a file, or one of its tests, was skipped because of an earlier failure.
-fn has_fail_fast_skips(file: &FileResult) -> bool {
-    let reason = Some(StopReason::FailFast.reason());
-    file.skip_reason.as_deref() == reason || file.tests.iter().any(|test| test.skip_reason.as_deref() == reason)
 }

@@ -16,10 +16,7 @@ pub struct TestSettings {
     pub ends_at: Option<Instant>,
     /// Number of retries of a failed test.
     pub retries: u32,
-    /// Number of runs of each file.
-    pub rounds: u32,
-    /// How many seeds to try for each file on a simulated cluster; at least one. The first failure ends the search, and
-    /// each test is reported once, with its worst result.
+    /// Number of runs of each file, with consecutive seeds; at least one. Each run has its own result.
     pub seeds: u32,
     /// True if the start and the end of each test are written to the agency.
     pub marks: bool,
@@ -48,7 +45,6 @@ impl Default for TestSettings {
             timeout: Duration::from_secs(900),
             ends_at: None,
             retries: 0,
-            rounds: 1,
             seeds: 1,
             marks: false,
             strict: false,

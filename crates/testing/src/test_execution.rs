@@ -7,6 +7,7 @@ use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::sequence::{self, Step};
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::{FailureNotes, with_causes};
+use agencysh_runtime::random::with_named_stream;
 use rhai::{Dynamic, FnPtr};
 
 use crate::file_run::FileHost;
@@ -25,7 +26,8 @@ impl FileHost<'_> {
             // a failure point of an earlier test counts even if this one clears it
             unsupported.extend(Clusters::take_unsupported(self.host.context()));
             let began_supported = unsupported.is_empty();
-            let passed = self.attempt(name, &begin, &mut result);
+            // A test draws the same numbers in every attempt, and also when it runs alone.
+            let passed = with_named_stream(self.host.context(), name, || self.attempt(name, &begin, &mut result));
             unsupported.extend(Clusters::take_unsupported(self.host.context()));
 
             if !passed && began_supported && result.failures.iter().any(|failure| failure.came_first) {

@@ -87,10 +87,10 @@ impl JsonLines {
 impl Observer for JsonLines {
     fn on_event(&self, event: Event<'_>) {
         let line = match event {
-            Event::TestEnded { file, result } => {
+            Event::TestEnded { file, seed, result } => {
                 let result = &mut result.clone();
                 add_option_hints(&mut result.failures);
-                jsonl::line(Event::TestEnded { file, result })
+                jsonl::line(Event::TestEnded { file, seed, result })
             }
             Event::FileEnded { result } => {
                 let result = &mut result.clone();

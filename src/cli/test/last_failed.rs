@@ -60,7 +60,7 @@ pub(super) fn update(folder: &Path, run: &TestRun, restrictions: &NativeContext)
         }
     }
 
-    // A test counts as failed if it failed in any round.
+    // A test counts as failed if it failed with any seed.
     failed.retain(|name| !passed_now.contains(name));
     failed.append(&mut failed_now);
 

@@ -193,7 +193,7 @@ fn begin_reports(
 
     // a report on stdout must not be mixed with readable text
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
-    let repeat = RepeatCommand::new(argv, args, args.failed || paths.names_tests(), options.connection.seed);
+    let repeat = RepeatCommand::new(argv, args, args.failed || paths.names_tests());
     let text = TextReport::new(options, args, repeat, to_stderr, limit);
     Ok(LiveReports { text, jsonl })
 }

@@ -67,7 +67,7 @@ pub(in crate::cli) struct TestArgs {
     fail_fast: bool,
     /// Leave the cluster of a failed file running until Ctrl-C, and say how to connect; uses
     /// embedded servers instead of simulated ones
-    #[arg(long, conflicts_with_all = ["watch", "seeds"])]
+    #[arg(long, conflicts_with = "watch")]
     keep: bool,
     /// Number of files to run in parallel [default: number of cores]
     #[arg(long, value_name = "N")]
@@ -79,14 +79,10 @@ pub(in crate::cli) struct TestArgs {
     /// Retry failed tests N times; a pass counts as flaky
     #[arg(long, value_name = "N", default_value_t = 0)]
     retries: u32,
-    /// Run each file N times
+    /// Run each file N times, with consecutive seeds from --seed on
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
-    repeat: u32,
-    /// Simulate each file with N seeds, until one fails
-    #[arg(long, value_name = "N", default_value_t = 1)]
-    #[arg(value_parser = clap::value_parser!(u32).range(1..))]
-    seeds: u32,
+    pub(super) seeds: u32,
     /// Record each test's start and end in the agency, below Testing
     #[arg(long)]
     marks: bool,
@@ -266,7 +262,6 @@ impl TestArgs {
             // a time that cannot be represented is never reached
             ends_at: options.deadline.and_then(|limit| Instant::now().checked_add(limit)),
             retries: self.retries,
-            rounds: self.repeat,
             seeds: self.seeds,
             marks: self.marks,
             strict: self.strict,

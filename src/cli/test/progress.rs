@@ -34,7 +34,7 @@ impl Progress {
                 since: now,
             }),
             Event::TestBegan { file, test } => self.replace_test(file, None, Some(test), now),
-            Event::TestEnded { file, result } => {
+            Event::TestEnded { file, result, .. } => {
                 self.finished += 1;
                 self.failed += usize::from(result.verdict == Verdict::Failed);
                 self.replace_test(file, Some(&result.name), None, now);
@@ -48,7 +48,7 @@ impl Progress {
         }
     }
 
-    /// Finds a running file. With `--repeat`, the same file may be running several times.
+    /// Finds a running file. With `--seeds`, the same file may be running several times.
     fn position(&self, file: &str, test: Option<&str>) -> Option<usize> {
         self.running
             .iter()
@@ -127,6 +127,7 @@ mod tests {
         progress.record(
             Event::TestEnded {
                 file: "a",
+                seed: 1,
                 result: &result,
             },
             at(5),

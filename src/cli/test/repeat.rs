@@ -4,7 +4,7 @@ use super::TestArgs;
 use crate::host::testing::{FileResult, TestRun, Verdict};
 
 /// Options with a value that select files or seeds. They are dropped, as each repeat command sets its own.
-const SELECTING_OPTIONS: [&str; 6] = ["--seed", "--seeds", "--repeat", "--shard", "--buckets", "--testBuckets"];
+const SELECTING_OPTIONS: [&str; 5] = ["--seed", "--seeds", "--shard", "--buckets", "--testBuckets"];
 
 /// Options whose value may be identical to one of the test paths.
 const PATH_LIKE_OPTIONS: [&str; 7] = [
@@ -25,13 +25,11 @@ pub(super) struct RepeatCommand {
     words: Vec<String>,
     /// Whether the tests were selected by `--failed` or `FILE::TEST`, so that naming only the file would run more.
     names_tests: bool,
-    /// The value of `--seed`.
-    seed: Option<u64>,
 }
 
 impl RepeatCommand {
     /// `argv` has the arguments of the program, with their secrets masked.
-    pub(super) fn new(argv: Vec<String>, args: &TestArgs, names_tests: bool, seed: Option<u64>) -> Self {
+    pub(super) fn new(argv: Vec<String>, args: &TestArgs, names_tests: bool) -> Self {
         let mut words = vec!["agencysh".to_owned()];
         let mut arguments = argv.into_iter();
 
@@ -56,27 +54,18 @@ impl RepeatCommand {
             }
         }
 
-        Self {
-            words,
-            names_tests,
-            seed,
-        }
+        Self { words, names_tests }
     }
 
     /// The part of the summary with the commands; empty if nothing has failed.
     pub(super) fn section(&self, run: &TestRun) -> String {
         let failed = run.files.iter().filter(|file| file.has_failed_once());
-        let (simulated, others): (Vec<&FileResult>, Vec<&FileResult>) = failed.partition(|file| file.seed.is_some());
-
-        let others = others.into_iter().flat_map(|file| self.commands_for_tests(file));
-        let simulated = simulated
-            .into_iter()
-            .map(|file| self.command(self.all_tests(file), file.seed));
-        [
-            list("to repeat", others),
-            list("to repeat with the same seed", simulated),
-        ]
-        .concat()
+        let commands = failed.flat_map(|file| self.commands_for_tests(file));
+        let lines: String = commands.map(|command| format!("    {command}\n")).collect();
+        if lines.is_empty() {
+            return lines;
+        }
+        format!("\nto repeat with the same seed:\n{lines}")
     }
 
     /// A command for each failed test. A simulation is repeated with all tests of its file instead, because the earlier
@@ -88,12 +77,12 @@ impl RepeatCommand {
             .filter(|test| matches!(test.verdict, Verdict::Failed | Verdict::Flaky));
         let names: Vec<String> = failed.map(|test| format!("{}::{}", file.name(), test.name)).collect();
 
-        if !file.failures.is_empty() || names.len() > MAX_COMMANDS_PER_FILE {
-            return vec![self.command(self.all_tests(file), self.seed)];
+        if file.is_simulated || !file.failures.is_empty() || names.len() > MAX_COMMANDS_PER_FILE {
+            return vec![self.command(self.all_tests(file), file.seed)];
         }
         names
             .into_iter()
-            .map(|name| self.command(vec![name], self.seed))
+            .map(|name| self.command(vec![name], file.seed))
             .collect()
     }
 
@@ -108,26 +97,8 @@ impl RepeatCommand {
             .collect()
     }
 
-    fn command(&self, mut own: Vec<String>, seed: Option<u64>) -> String {
-        if let Some(seed) = seed {
-            own.extend(["--seed".to_owned(), seed.to_string()]);
-        }
+    fn command(&self, mut own: Vec<String>, seed: u64) -> String {
+        own.extend(["--seed".to_owned(), seed.to_string()]);
         shlex::try_join(self.words.iter().chain(&own).map(String::as_str)).unwrap_or_default()
-    }
-}
-
-/// A heading and its commands, each once; empty if there are none.
-fn list(heading: &str, commands: impl Iterator<Item = String>) -> String {
-    let mut lines = Vec::new();
-    for line in commands.map(|command| format!("    {command}\n")) {
-        if !lines.contains(&line) {
-            lines.push(line);
-        }
-    }
-
-    if lines.is_empty() {
-        String::new()
-    } else {
-        format!("\n{heading}:\n{}", lines.concat())
     }
 }

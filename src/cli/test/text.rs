@@ -33,6 +33,8 @@ pub(super) struct TextReport {
     reporter: Reporter,
     is_colored: bool,
     show_output: bool,
+    /// The value of `--seeds`.
+    seeds: usize,
     repeat: RepeatCommand,
     /// Set when another report uses stdout.
     to_stderr: bool,
@@ -58,6 +60,7 @@ impl TextReport {
             reporter: Reporter::new(is_colored),
             is_colored,
             show_output: args.show_output,
+            seeds: args.seeds as usize,
             repeat,
             to_stderr,
             limit,
@@ -120,8 +123,11 @@ impl TextReport {
         }
     }
 
-    fn test(&self, file: &str, result: &TestResult) -> String {
+    fn test(&self, file: &str, seed: u64, result: &TestResult) -> String {
         let mut text = format!("{} {file}::{}", self.label(result.verdict), result.name);
+        if self.seeds > 1 {
+            text += &format!(" (seed {seed})");
+        }
         match &result.skip_reason {
             Some(reason) => text += &format!(": {reason}\n"),
             None => text += &format!(" ({:.2} s)\n", result.total_duration().as_secs_f64()),
@@ -209,7 +215,11 @@ impl TextReport {
         text += &self.repeat.section(run);
 
         let color = if run.succeeded() { ansi::GREEN } else { ansi::RED };
-        text += &format!("\n{}\n", self.painted(&totals(run), color));
+        text += "\n";
+        if self.seeds > 1 && !run.files.is_empty() {
+            text += &format!("{}\n", self.painted(&seed_totals(run, self.seeds), color));
+        }
+        text += &format!("{}\n", self.painted(&totals(run), color));
         self.write(&text);
     }
 }
@@ -224,11 +234,30 @@ impl Observer for TextReport {
                 plural(tests, "test"),
                 plural(files, "file")
             )),
-            Event::TestEnded { file, result } => self.write(&self.test(file, result)),
+            Event::TestEnded { file, seed, result } => self.write(&self.test(file, seed, result)),
             Event::FileEnded { result } => self.write(&self.file(result)),
             _ => {}
         }
     }
+}
+
+/// A line such as `2 of 10 seeds failed, 8 passed`.
+fn seed_totals(run: &TestRun, planned: usize) -> String {
+    let failed = run.seeds(Verdict::Failed).len();
+    let mut text = format!("{failed} of {planned} seeds failed");
+
+    let mut skipped = planned - failed;
+    for verdict in [Verdict::Passed, Verdict::Flaky, Verdict::Unsupported] {
+        let count = run.seeds(verdict).len();
+        skipped -= count;
+        if count > 0 {
+            text += &format!(", {count} {}", verdict.name());
+        }
+    }
+    if skipped > 0 {
+        text += &format!(", {skipped} skipped");
+    }
+    text
 }
 
 fn totals(run: &TestRun) -> String {
@@ -285,7 +314,7 @@ fn failed(run: &TestRun) -> Vec<String> {
     for file in &run.files {
         let name = file.display_name();
         let tests = file.tests.iter().filter(|test| test.verdict == Verdict::Failed);
-        names.extend(tests.map(|test| format!("{name}::{}", test.name)));
+        names.extend(tests.map(|test| file.display_name_of(test)));
         names.extend(
             file.failures_outside_tests()
                 .map(|failure| format!("{name} ({})", failure.phase)),
@@ -336,7 +365,7 @@ fn slow_tests(run: &TestRun) -> String {
         .flat_map(|file| {
             file.tests
                 .iter()
-                .map(|test| (test.total_duration(), format!("{}::{}", file.display_name(), test.name)))
+                .map(|test| (test.total_duration(), file.display_name_of(test)))
         })
         .filter(|(took, _)| *took >= MIN_SLOW_DURATION)
         .collect();

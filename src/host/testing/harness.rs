@@ -19,6 +19,9 @@ use crate::host::{Host, HostBuilder, HostError, Permissions};
 /// Exit code of Rust's test programs after failures.
 const EXIT_FAILED: u8 = 101;
 
+/// The environment variable with the first seed.
+const SEED_VARIABLE: &str = "AGENCYSH_SEED";
+
 /// A test program that runs a directory of test scripts: `cargo test` and `cargo nextest` list, select and report each
 /// function `test_…` as a test.
 ///
@@ -43,6 +46,8 @@ const EXIT_FAILED: u8 = 101;
 /// each with its own servers unless [`Self::host`] sets a target with running ones. The options are those of Rust's
 /// test programs: parts of names, `--exact`, `--skip`, `--list`, `--nocapture`, `--show-output`, `--test-threads`,
 /// `--quiet`, `--format`, `--color`, `--ignored`, `--include-ignored`.
+///
+/// A failure prints its seed. The environment variable `AGENCYSH_SEED` sets the seed, and overrides that of the host.
 ///
 /// Cargo has no outcome for an [unsupported](Verdict::Unsupported) test. The totals count it as failed, or as ignored
 /// with [`TestSettings::allow_unsupported`]. A run in which nothing has passed fails, unless a filter left out tests.
@@ -140,7 +145,7 @@ impl Harness {
             harness: self,
             show_output: options.show_output,
         };
-        let host = self.builder.clone().build()?;
+        let host = self.seeded_builder()?.build()?;
         let run = host.tests(&files, settings, &selection, &reporter)?;
 
         // Cargo passes a filter to all test programs, and nextest runs each test on its own.
@@ -149,6 +154,10 @@ impl Harness {
         let mut output = lock(&reporter.output);
         if !succeeded && run.is_clean() {
             writeln!(output, "\nerror: no test has passed")?;
+        }
+        if self.settings.seeds > 1 {
+            let failed = run.seeds(Verdict::Failed).len();
+            writeln!(output, "\n{failed} of {} seeds failed", self.settings.seeds)?;
         }
         let verdict = if succeeded { "ok" } else { "FAILED" };
         let passed = run.count(Verdict::Passed) + run.count(Verdict::Flaky);
@@ -164,6 +173,17 @@ impl Harness {
             run.duration.as_secs_f64(),
         )?;
         Ok(succeeded)
+    }
+
+    fn seeded_builder(&self) -> Result<HostBuilder, String> {
+        let Some(value) = std::env::var_os(SEED_VARIABLE).filter(|value| !value.is_empty()) else {
+            return Ok(self.builder.clone());
+        };
+        let text = value.to_string_lossy();
+        match text.parse() {
+            Ok(seed) => Ok(self.builder.clone().seed(seed)),
+            Err(_) => Err(format!("{SEED_VARIABLE}: expected a whole number, not '{text}'")),
+        }
     }
 
     /// All tests with their files. A file that cannot be read is listed with an empty test name.
@@ -244,6 +264,12 @@ impl HarnessReporter<'_> {
         if !failures.is_empty() {
             text += &format!("test {name} ... FAILED\n{failures}{}", indented(&result.output));
         }
+        if result.has_failed_once() {
+            text += &format!(
+                "    note: to repeat {name} with the same seed, set {SEED_VARIABLE}={}\n",
+                result.seed
+            );
+        }
         text
     }
 }
@@ -251,7 +277,7 @@ impl HarnessReporter<'_> {
 impl Observer for HarnessReporter<'_> {
     fn on_event(&self, event: Event<'_>) {
         let text = match event {
-            Event::TestEnded { file, result } => self.test(&self.harness.name(file.as_ref(), &result.name), result),
+            Event::TestEnded { file, result, .. } => self.test(&self.harness.name(file.as_ref(), &result.name), result),
             Event::FileEnded { result } => self.file(result),
             _ => return,
         };

@@ -35,8 +35,8 @@ pub(crate) struct FileSettings {
 }
 
 impl TestRunner {
-    /// Creates a runner. Its hosts have the settings of `builder`, except for target and output. In the first round,
-    /// simulated clusters use the builder's [seed](HostBuilder::seed) or a random one. Later rounds use the next seeds.
+    /// Creates a runner. Its hosts have the settings of `builder`, except for target and output. The first seed is
+    /// the builder's [seed](HostBuilder::seed), or a random one.
     pub(crate) fn new(builder: HostBuilder, target: TestTarget, settings: TestSettings) -> Self {
         let seed = builder.context.seed.unwrap_or_else(random_seed);
         Self {

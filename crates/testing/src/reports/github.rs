@@ -1,7 +1,7 @@
 //! GitHub workflow commands, which annotate the lines that failed.
 
 use super::{RenderError, unsupported_line};
-use crate::{Failure, TestRun, Verdict};
+use crate::{Failure, FileResult, TestRun, Verdict};
 
 /// Reports an error for each failure, and a warning for each failed attempt of a flaky test. An unsupported test is an
 /// error, or a warning if its file allows unsupported tests. Failures within such a test are always warnings.
@@ -11,7 +11,7 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
     let mut text = String::new();
     for file in &run.files {
         for test in file.results() {
-            let title = format!("{}::{}", file.display_name(), test.name);
+            let title = file.display_name_of(test);
             if test.verdict == Verdict::Unsupported {
                 let command = if file.allows_unsupported { "warning" } else { "error" };
                 text += &annotation(command, &file.name(), 1, &title, &unsupported_line(test));
@@ -23,12 +23,12 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
                 "warning"
             };
             for failure in &test.failures {
-                text += &line(command, &title, &file.name(), failure, render);
+                text += &line(command, &title, file, failure, render);
             }
         }
 
         for failure in file.failures_outside_tests() {
-            text += &line("error", &file.display_name(), &file.name(), failure, render);
+            text += &line("error", &file.display_name(), file, failure, render);
         }
     }
 
@@ -38,12 +38,13 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
     text
 }
 
-fn line(command: &str, title: &str, file: &str, failure: &Failure, render: RenderError) -> String {
+fn line(command: &str, title: &str, result: &FileResult, failure: &Failure, render: RenderError) -> String {
     let location = failure.error.location.as_ref();
-    let file = location.map_or(file, |location| location.source.as_str());
+    let file = location.map_or_else(|| result.name(), |location| location.source.clone());
     let line = location.map_or(1, |location| location.line);
     let title = format!("{title} ({})", failure.phase);
-    annotation(command, file, line, &title, &render(&failure.error))
+    let message = format!("{}\nseed: {}", render(&failure.error), result.seed);
+    annotation(command, &file, line, &title, &message)
 }
 
 fn annotation(command: &str, file: &str, line: usize, title: &str, message: &str) -> String {

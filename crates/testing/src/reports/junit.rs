@@ -21,6 +21,7 @@ pub fn report(run: &TestRun, render: RenderError) -> Result<String, SerializeErr
 fn suite(file: &FileResult, render: RenderError) -> TestSuite {
     let name = file.display_name();
     let mut suite = TestSuite::new(name.as_str());
+    suite.add_property(("seed", file.seed.to_string().as_str()));
     suite.set_time(file.duration);
     suite.add_test_cases(file.results().map(|test| case(file, test, render)));
     if let Some(reason) = file.skip_reason_without_tests() {

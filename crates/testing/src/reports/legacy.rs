@@ -190,6 +190,7 @@ fn failures(run: &TestRun, render: RenderError) -> String {
         for failure in file.failures_outside_tests() {
             text += &format!("  - {} failed: {}\n", failure.phase, failure_text(failure, render));
         }
+        text += &format!("  seed: {}\n", file.seed);
     }
 
     text

@@ -17,6 +17,7 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
 
     for file in &run.files {
         let name = file.display_name();
+        let _ = writeln!(document.text, "# seed: {}", file.seed);
         if let Some(reason) = file.skip_reason_without_tests() {
             document.add_point(true, &name, &format!(" # SKIP {reason}"));
         }
@@ -32,7 +33,7 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
                 _ => String::new(),
             };
             let passed = file.accepts(test.verdict);
-            document.add_point(passed, &format!("{name}::{}", test.name), &directive);
+            document.add_point(passed, &file.display_name_of(test), &directive);
             document.add_details(test);
         }
 
