@@ -152,6 +152,7 @@ impl Operation {
             write_id: self.write_id(),
             documents: Vec::new(),
             last_key: replica.last_key,
+            revision: replica.revision.saturating_add(1),
         };
         let outcomes = match self {
             Self::Barrier => Vec::new(),

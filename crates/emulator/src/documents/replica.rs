@@ -24,6 +24,9 @@ pub(crate) struct Change {
     /// The new [`Replica::last_key`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_key: Option<u64>,
+    /// The new [`Replica::revision`].
+    #[serde(default)]
+    pub(crate) revision: u64,
 }
 
 impl Change {
@@ -36,6 +39,7 @@ impl Change {
             write_id: None,
             documents: documents.collect(),
             last_key: after.last_key,
+            revision: after.revision,
         }
     }
 
@@ -53,6 +57,7 @@ impl Change {
             write_id: self.write_id,
             documents: undo,
             last_key: std::mem::replace(&mut replica.last_key, self.last_key),
+            revision: std::mem::replace(&mut replica.revision, self.revision),
         }
     }
 }
@@ -64,6 +69,8 @@ pub(crate) struct Replica {
     pub(crate) documents: Object,
     /// The highest number among the keys so far, if the collection has a [`super::KeySequence`].
     pub(super) last_key: Option<u64>,
+    /// The number that the leader has given to the last write. It grows with each write.
+    pub(crate) revision: u64,
     /// A cache, which clones share.
     pub(super) unique_entries: Arc<Mutex<UniqueEntries>>,
     /// The changes that undo the latest writes. A coordinator that got no response sends a write again, perhaps to

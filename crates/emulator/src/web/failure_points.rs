@@ -12,13 +12,14 @@ use super::{ApiError, ApiRequest, ApiResult, Routes, response};
 use crate::{environment, lock};
 
 /// The failure points that have an effect, all of them on DB-servers.
-const DB_SERVER_POINTS: [&str; 8] = [
+const DB_SERVER_POINTS: [&str; 9] = [
     "LogicalCollection::insert",
     "LogicalCollection::update",
     "LogicalCollection::replace",
     "LogicalCollection::remove",
     "LogicalCollection::truncate",
     "LogicalCollection::read",
+    "replicateOperations::skip",
     "SynchronizeShard::disable",
     "Maintenance::doNotRemoveUnPlannedFollowers",
 ];

@@ -153,7 +153,8 @@ pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResu
     let with_data = request.flag("withData", false);
     let mut checksum = crc32fast::Hasher::new();
 
-    for (_, document) in own_copy(server, request).await?.documents.iter() {
+    let copy = own_copy(server, request).await?;
+    for (_, document) in copy.documents.iter() {
         let attributes = document.as_object().into_iter().flat_map(|document| document.iter());
         let included = attributes.filter(|(name, _)| match &***name {
             "_key" => true,
@@ -170,7 +171,8 @@ pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResu
 
     let name = request.path_parameter("shard");
     let checksum = checksum.finalize().to_string();
+    let revision = copy.revision.to_string();
     Ok(response::ok(
-        &json!({ "error": false, "code": 200, "name": name, "checksum": checksum }),
+        &json!({ "error": false, "code": 200, "name": name, "checksum": checksum, "revision": revision }),
     ))
 }

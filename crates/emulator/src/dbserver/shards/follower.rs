@@ -97,6 +97,7 @@ impl Shard {
                 let (_, mut copy) = following.staged.take_if(|(session, _)| *session == message.session)?;
                 copy.documents.extend(rest.documents);
                 copy.last_key = rest.last_key;
+                copy.revision = rest.revision;
                 following.session = Some(message.session);
                 following.last_write = 0;
 

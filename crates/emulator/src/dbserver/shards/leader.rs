@@ -231,6 +231,10 @@ impl Shard {
         operation: &Operation,
         change: &Arc<Change>,
     ) -> Result<(), Refusal> {
+        if self.context.member.failure_points.is_set("replicateOperations::skip") {
+            return Ok(());
+        }
+
         leadership.writes += 1;
         let mut confirmations = JoinSet::new();
         for (id, &follower) in &leadership.followers {
