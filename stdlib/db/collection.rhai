@@ -121,6 +121,15 @@ fn properties(changes, options) {
 fn shards() { this.shards(#{}) }
 fn shards(options) { cluster::shards(cluster::current(), this.name, this.database, options) }
 
+/// Lists the shards with a follower that counts as in sync, but whose documents differ from the leader's.
+///
+/// `collection.diverged_shards(options?: map) -> array`
+///
+/// Each is a `Shard`. Writes in flight do not count; `agencysh doc cluster::diverged_shards` has the details.
+/// Errors: `cluster.not_compared` if a shard does not hold still or a server does not answer.
+fn diverged_shards() { this.diverged_shards(#{}) }
+fn diverged_shards(options) { cluster::diverged_shards(cluster::current(), this.name, this.database, options) }
+
 /// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and wait methods.
 ///
 /// `collection.shard(document: map | string, options?: map) -> Shard`

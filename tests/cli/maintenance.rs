@@ -375,3 +375,39 @@ fn the_examples_of_the_model_run() {
     );
     assert_eq!(critical.code, Some(2));
 }
+
+#[test]
+fn a_follower_that_has_missed_a_write_is_found_and_replaced() {
+    let cluster = Cluster::start(2);
+    cluster.create_collection("orders", 1, 2);
+    cluster.wait_until_healthy();
+    let compare = "shards --collection orders --checksums";
+    let rows: Value = serde_json::from_str(&cluster.done(&format!("{compare} --json"))).unwrap();
+    assert_eq!(rows[0]["checksums"]["verdict"], "equal");
+    let follower = rows[0]["checksums"]["replicas"][1]["server"].as_str().unwrap();
+    let resync = format!("shard resync {} {follower}", rows[0]["name"].as_str().unwrap());
+    assert_eq!(cluster.run(&format!("{resync} --yes")).code, Some(1));
+
+    let code = r#"let orders = db::collection("orders");
+        orders.shards()[0].leader().fail_at("replicateOperations::skip");
+        orders.insert(#{})"#;
+    let written = output_of(program().args(["--endpoint", &cluster.url("coordinator1"), "eval", code]));
+    assert_eq!(written.code, Some(0), "{written:?}");
+
+    let found = cluster.run(compare);
+    assert!(found.code == Some(5) && found.stdout.contains(&resync), "{found:?}");
+    let preview = cluster.done(&format!("{resync} --yes"));
+    for part in ["1 document on the leader", "0 documents on", "the better copy"] {
+        assert!(preview.contains(part), "{preview}");
+    }
+    assert!(cluster.run(compare).stdout.contains("equal"));
+}
+
+#[test]
+fn the_replicas_of_a_dump_cannot_be_compared() {
+    let result = output_of(program().args(["shards", "dump.zip", "--checksums"]));
+    assert!(
+        result.code == Some(2) && result.stderr.contains("needs a running cluster"),
+        "{result:?}"
+    );
+}

@@ -160,6 +160,7 @@ fn server_operations() {
         ["cluster::leader", |it, options| it.cluster.leader(options)],
         ["cluster::shard", |it, options| it.cluster.shard(it.shard.name, options)],
         ["cluster::shards", |it, options| it.cluster.shards("orders", "shop", options)],
+        ["cluster::diverged_shards", |it, options| it.cluster.diverged_shards("orders", "shop", options)],
         ["cluster::wait_until_healthy", |it, options| it.cluster.wait_until_healthy(options), all_agents],
         ["cluster::configure_agents", |it, options| it.cluster.configure_agents(settings, options), local],
         ["cluster::set_log_level", |it, options| it.cluster.set_log_level((), "agency", "info", options), local],

@@ -62,7 +62,7 @@ pub(crate) fn plain(value: Option<&Value>) -> String {
 }
 
 /// A name from the tree as one word of a command, so that a suggested command can be pasted into a shell.
-pub(crate) fn word(name: &str) -> String {
+pub fn word(name: &str) -> String {
     // Quoting does not stop a command from treating the name as an option.
     if name.starts_with('-') {
         return "NAME".to_owned();

@@ -17,6 +17,7 @@
 
 mod availability;
 pub mod collection;
+mod comparison;
 mod history;
 pub mod job;
 mod liveness;
@@ -39,6 +40,7 @@ use std::sync::Arc;
 
 pub use availability::Outage;
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
+pub use comparison::{Comparison, ReplicaChecksum};
 pub use history::{Gap, Revision};
 pub use job::{Job, JobKind, JobState};
 pub use liveness::LivenessReport;

@@ -349,6 +349,12 @@ impl<'a> Shard<'a> {
         self.reported().into_iter().map(server_id).collect()
     }
 
+    /// Returns whether a server is in sync, with either replication version.
+    pub fn is_in_sync(&self, id: &str) -> bool {
+        self.log()
+            .map_or_else(|| self.in_sync().contains(&id), |log| log.is_in_sync(id))
+    }
+
     /// The ids of the failover candidates; they need not be planned any more.
     pub fn failover_candidates(&self) -> Vec<&'a str> {
         let candidates = server_list(&self.current().at("failoverCandidates"));

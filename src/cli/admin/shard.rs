@@ -3,13 +3,14 @@
 use std::collections::VecDeque;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_doctor::Change;
 use agencysh_doctor::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_doctor::repair::shard;
 use agencysh_doctor::words::{count, names, server_with_state};
-use agencysh_model::{Shard, Snapshot, paths};
+use agencysh_model::{Comparison, Shard, Snapshot, paths};
 use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -20,6 +21,10 @@ use super::{ExitCode, Session, usage_error};
 
 /// Maximum number of attempts to plan moves. The cluster often changes under a rebalancing, which forces a new plan.
 const MAX_ATTEMPTS: usize = 20;
+
+/// Time to wait for the replacement of a diverged follower, and the pause between two checks.
+const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Subcommand)]
 pub(in crate::cli) enum ShardCommand {
@@ -55,6 +60,9 @@ pub(in crate::cli) enum ShardCommand {
     ///
     /// Removes the follower from the shard and from the shards that are distributed like it. The supervision then adds
     /// a follower, on the same or another server, which copies the shards from scratch.
+    ///
+    /// A follower that counts as in sync is accepted if its documents differ from the leader's, which
+    /// `shards --checksums` shows. THE FOLLOWER MAY HOLD THE BETTER COPY; the preview has both numbers of documents.
     #[command(after_help = after_help(&["shard resync", "shard resync s1234 DBServer0002"]))]
     Resync {
         /// A shard, such as s1234
@@ -125,7 +133,7 @@ pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult
             shard: Some(shard),
             server: Some(server),
             change,
-        } => session.change(change, |snapshot| shard::resync(snapshot, shard, server), |_| Ok(true)),
+        } => run_resync(session, shard, server, change),
         ShardCommand::Resync { .. } => list(session, "no follower lacks writes", describe_stale_followers),
         ShardCommand::Failover {
             shard: Some(shard),
@@ -138,6 +146,69 @@ pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult
         ),
         ShardCommand::Failover { .. } => list(session, "no shard has lost its leader", describe_lost_leader),
     }
+}
+
+fn run_resync(session: &Session<'_>, name: &str, server: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
+    let client = session.client()?;
+    let tree = client.snapshot_of_tree()?.tree;
+    let id = tree.find_server(server).map_or(server, |server| server.id);
+    let in_sync = tree.find_shard(name).map(|shard| shard.in_sync()).unwrap_or_default();
+    let comparison = if in_sync.iter().skip(1).any(|follower| *follower == id) {
+        compare(&client, name)?
+    } else {
+        Comparison::default()
+    };
+
+    session.change(
+        options,
+        |snapshot| shard::resync(snapshot, name, server, &comparison),
+        |client| match comparison.difference(id) {
+            Some(_) => check_replacement(session, client, name, id, in_sync.len()),
+            None => Ok(true),
+        },
+    )
+}
+
+fn compare(client: &AgencyClient, shard: &str) -> NativeResult<Comparison> {
+    Ok(client.compare_replicas(&[shard])?.remove(shard).unwrap_or_default())
+}
+
+/// Waits until a shard has its former number of `replicas` in sync, and compares them. Returns false if the `removed`
+/// follower is back and still differs.
+fn check_replacement(
+    session: &Session<'_>,
+    client: &AgencyClient,
+    name: &str,
+    removed: &str,
+    replicas: usize,
+) -> NativeResult<bool> {
+    let clock = client.control().environment();
+    let began = clock.now();
+    session.note("waiting for a new follower; Ctrl-C ends only the wait");
+    loop {
+        let Snapshot { tree, now, .. } = client.snapshot_of_tree()?;
+        if tree
+            .find_shard(name)
+            .is_none_or(|shard| shard.complete_copies().len() >= replicas)
+        {
+            break;
+        }
+        if tree.maintenance(now).is_active() || clock.since(began) >= REPLACEMENT_TIMEOUT {
+            session.note("no new follower is in sync yet; check later with `agencysh shards --checksums`");
+            return Ok(true);
+        }
+        client.control().sleep(POLL_INTERVAL)?;
+    }
+
+    let comparison = compare(client, name)?;
+    session.note(&match &comparison.obstacle {
+        _ if !comparison.diverged.is_empty() => {
+            format!("a follower of {name} still differs; see `agencysh shards --checksums`")
+        }
+        Some(obstacle) => format!("the replicas of {name} were not compared again: {obstacle}"),
+        None => format!("the replicas of {name} are equal now"),
+    });
+    Ok(comparison.diverged.iter().all(|id| id != removed))
 }
 
 fn describe_stale_followers(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {

@@ -1,10 +1,10 @@
 //! `shards`: collections and shards with their replicas, the worst first.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use agencysh_doctor::words::count;
+use agencysh_doctor::words::{count, listed, word};
 use agencysh_doctor::{CollectionHealth, Impact, Overview, Replica, ReplicaState, ShardHealth, overview};
-use agencysh_model::{Role, Snapshot};
+use agencysh_model::{Comparison, Role, Snapshot};
 use agencysh_natives::{NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
@@ -15,13 +15,14 @@ use super::{ExitCode, Session, SourceArgs, usage_error};
 const AFTER_HELP: &str = "Examples:
   agencysh shards --endpoint http://127.0.0.1:8531
   agencysh shards --collection shop/orders
+  agencysh shards --collection shop/ --checksums
   agencysh shards dump.zip --by server
 
 Exit codes:
     0  no selected collection has a problem
     2  the dump cannot be read, or a name is unknown
-    3  no server can be reached, or the leader's tree cannot be read
-    5  a selected collection has a problem, or the dump has only a part of the tree";
+    3  no server can be reached, the leader's tree cannot be read, or replicas cannot be compared
+    5  a selected collection has a problem, replicas differ, or the dump has only a part of the tree";
 
 /// Number of rows in the text, unless `--limit` is given.
 const DEFAULT_LIMIT: usize = 40;
@@ -40,6 +41,9 @@ pub(in crate::cli) struct ShardsArgs {
     /// What a row stands for [default: shard with --collection or --server, else collection]
     #[arg(long, value_enum, value_name = "ROW")]
     by: Option<Grouping>,
+    /// Compare the replicas that are in sync; the DB-servers read all documents of the selected shards for this
+    #[arg(long, conflicts_with = "by")]
+    checksums: bool,
     /// Also list the system collections that are healthy
     #[arg(long)]
     system: bool,
@@ -53,6 +57,29 @@ enum Grouping {
     Collection,
     Shard,
     Server,
+}
+
+/// What `--checksums` says about a shard, the worst first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+enum Verdict {
+    Diverged,
+    Unknown,
+    /// No follower is in sync, so there is nothing to compare.
+    Single,
+    Equal,
+}
+
+fn verdict(comparison: &Comparison) -> Verdict {
+    if !comparison.diverged.is_empty() {
+        Verdict::Diverged
+    } else if comparison.obstacle.is_some() {
+        Verdict::Unknown
+    } else if comparison.replicas.len() == 1 {
+        Verdict::Single
+    } else {
+        Verdict::Equal
+    }
 }
 
 /// The selected replicas on a DB-server.
@@ -81,29 +108,49 @@ impl<'a> ServerLoad<'a> {
 struct Listing<'a> {
     session: &'a Session<'a>,
     overview: &'a Overview,
+    /// The results of `--checksums`, by the name of the shard.
+    comparisons: &'a BTreeMap<String, Comparison>,
     /// The state to show for a collection or shard that has no finding.
     unharmed: &'static str,
     limit: usize,
 }
 
 pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<ExitCode> {
+    if args.checksums && args.source.dump().is_some() {
+        let message = "--checksums needs a running cluster, because a dump has no documents; use --endpoint";
+        return Err(usage_error("dump", message));
+    }
+
     let snapshot = session.source(&args.source)?.checked_snapshot().map_err(source_error)?;
     let mut overview = overview(&snapshot, &[]);
     select(session, &snapshot, &mut overview, args)?;
 
+    let mut comparisons = BTreeMap::new();
+    if args.checksums {
+        let shards = overview.collections.iter().flat_map(|collection| &collection.shards);
+        let names: Vec<&str> = shards.map(|shard| shard.name.as_str()).collect();
+        comparisons = session.client()?.compare_replicas(&names)?;
+    }
+
     let is_filtered = args.collection.is_some() || args.server.is_some();
     let grouping = match args.by {
         Some(grouping) => grouping,
-        None if is_filtered => Grouping::Shard,
+        None if is_filtered || args.checksums => Grouping::Shard,
         None => Grouping::Collection,
     };
 
     let is_named = args.collection.as_ref().is_some_and(|name| !name.ends_with('/'));
     let selected = overview.collections.len();
     if session.is_text() && !args.system && !is_named && grouping != Grouping::Server {
-        overview
-            .collections
-            .retain(|collection| !collection.is_system || collection.harm.is_some());
+        overview.collections.retain(|collection| {
+            let mut compared = collection
+                .shards
+                .iter()
+                .filter_map(|shard| comparisons.get(&shard.name));
+            !collection.is_system
+                || collection.harm.is_some()
+                || compared.any(|comparison| verdict(comparison) <= Verdict::Unknown)
+        });
     }
 
     let is_whole = snapshot.tree.is_whole();
@@ -114,6 +161,7 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
     let listing = Listing {
         session,
         overview: &overview,
+        comparisons: &comparisons,
         unharmed,
         limit,
     };
@@ -129,13 +177,19 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
         session.say(&format!("not listed: {folded} without problems; --system shows them"));
     }
 
+    listing.explain_comparisons();
     session.note_stale_health(&snapshot);
     if !is_whole {
         session.note("only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which");
     }
 
     let is_healthy = is_whole && overview.collections.iter().all(|collection| collection.harm.is_none());
-    let code = if is_healthy { ExitCode::OK } else { ExitCode::FINDINGS };
+    let code = match comparisons.values().map(verdict).min() {
+        _ if !is_healthy => ExitCode::FINDINGS,
+        Some(Verdict::Diverged) => ExitCode::FINDINGS,
+        Some(Verdict::Unknown) => ExitCode::UNREACHABLE,
+        _ => ExitCode::OK,
+    };
     Ok(session.report_gaps(&snapshot.gaps, code))
 }
 
@@ -226,7 +280,14 @@ impl Listing<'_> {
         let collections = self.overview.collections.iter();
         let shards = collections.flat_map(|collection| collection.shards.iter().map(move |shard| (collection, shard)));
         let mut all: Vec<_> = shards.collect();
-        all.sort_by_key(|(_, shard)| (shard.harm.is_none(), shard.harm));
+        all.sort_by_key(|(_, shard)| {
+            (
+                self.verdict(shard) != Some(Verdict::Diverged),
+                shard.harm.is_none(),
+                shard.harm,
+                self.verdict(shard),
+            )
+        });
 
         let shown = all.iter().take(self.limit);
         if !self.session.is_text() {
@@ -238,14 +299,59 @@ impl Listing<'_> {
             .map(|(collection, shard)| self.shard_row(collection, shard))
             .collect();
 
-        let columns = ["collection", "shard", "state", "leader", "followers", "job"];
+        let columns = [
+            "collection",
+            "shard",
+            "state",
+            "checksums",
+            "leader",
+            "followers",
+            "job",
+        ];
         self.say_rows(&columns, rows, all.iter().map(|(_, shard)| shard.problem))
     }
 
     fn shard_record(&self, collection: &CollectionHealth, shard: &ShardHealth) -> Json {
         let mut record = self.with_cause(json!(shard), shard.problem);
         record["collection"] = json!(collection.name);
+        if let Some(comparison) = self.comparisons.get(&shard.name) {
+            record["checksums"] = json!({
+                "verdict": verdict(comparison), "replicas": comparison.replicas, "diverged": comparison.diverged,
+                "reason": comparison.obstacle,
+            });
+        }
         record
+    }
+
+    fn verdict(&self, shard: &ShardHealth) -> Option<Verdict> {
+        self.comparisons.get(&shard.name).map(verdict)
+    }
+
+    /// Prints the followers that differ, and why shards were not compared.
+    fn explain_comparisons(&self) {
+        let mut obstacles: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for (shard, comparison) in self.comparisons {
+            for (leader, follower) in comparison.diverged.iter().filter_map(|id| comparison.difference(id)) {
+                self.session.say(&format!(
+                    "{shard} has diverged: {} ({}) differs from the leader {} ({})",
+                    follower.server,
+                    count(follower.count, "document"),
+                    leader.server,
+                    count(leader.count, "document"),
+                ));
+                let command = format!("agencysh shard resync {} {}", word(shard), word(&follower.server));
+                self.session
+                    .say(&format!("  if the leader has the better copy: {command}"));
+            }
+            if let Some(obstacle) = &comparison.obstacle {
+                obstacles.entry(obstacle).or_default().push(shard);
+            }
+        }
+
+        for (obstacle, shards) in obstacles {
+            self.session
+                .note(&format!("cannot compare {}: {obstacle}", listed(shards)));
+        }
     }
 
     fn shard_row(&self, collection: &CollectionHealth, shard: &ShardHealth) -> Json {
@@ -254,7 +360,7 @@ impl Listing<'_> {
         let followers: Vec<String> = replicas.collect();
         json!({
             "collection": collection.name, "shard": shard.name, "state": self.state(shard.harm, shard.problem),
-            "leader": leader, "followers": followers.join(", "), "job": shard.job,
+            "leader": leader, "followers": followers.join(", "), "job": shard.job, "checksums": self.verdict(shard),
         })
     }
 

@@ -17,6 +17,7 @@
 //! * `preview`: the effect of transactions, without writing them
 //! * `snapshot`: reads the leader's tree into the model
 //! * `liveness`: finds dead servers before the supervision does
+//! * `replicas`: compares the checksums of the replicas of shards
 //! * `route`: what can be read through a forwarded port or a coordinator
 //! * `status`: configuration, state and health of the agents
 //!
@@ -33,6 +34,7 @@ mod once;
 mod operations;
 mod options;
 mod preview;
+mod replicas;
 mod request;
 mod response;
 mod retry;

@@ -216,7 +216,7 @@ impl Connection {
     }
 }
 
-pub(super) fn with_database(database: &str, path: &str) -> String {
+pub(crate) fn with_database(database: &str, path: &str) -> String {
     format!("{DATABASE_PREFIX}{}{path}", utf8_percent_encode(database, PATH_SEGMENT))
 }
 

@@ -22,6 +22,7 @@ mod writer;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use connection::with_database;
 pub use connection::{Connection, ConnectionError, ConnectionOptions};
 pub use connections::Connections;
 pub use history::Anomaly;

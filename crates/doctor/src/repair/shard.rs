@@ -1,6 +1,6 @@
 //! Moves, forced failovers, and the replacement of followers.
 
-use agencysh_model::{Job, JobKind, Role, Server, Shard, ShardGroup, Snapshot, server_id};
+use agencysh_model::{Comparison, Job, JobKind, ReplicaChecksum, Role, Server, Shard, ShardGroup, Snapshot, server_id};
 use serde_json::json;
 
 use super::{Decision, find_server, job, refuse};
@@ -222,11 +222,13 @@ pub fn stale_followers<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     }
 }
 
-/// Removes a follower that stays out of sync. The supervision then adds a follower, which copies the shard afresh.
+/// Removes a follower that stays out of sync, or that differs from its leader according to `comparison`. The
+/// supervision then adds a follower, which copies the shard afresh.
 ///
 /// # Errors
-/// A name is unknown, the shard is busy or has no working leader, or the follower holds every write of a shard.
-pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
+/// A name is unknown, the shard is busy or has no working leader, or the follower holds every write of a shard and is
+/// not known to differ.
+pub fn resync(snapshot: &Snapshot, shard: &str, server: &str, comparison: &Comparison) -> Decision {
     let shard = find_shard(snapshot, shard)?;
     let server = find_server(snapshot, server, Some(Role::DbServer))?;
     let group = changeable_group(&shard)?;
@@ -235,6 +237,24 @@ pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
     }
 
     require_working_leader(snapshot, &group)?;
+    let step = match (comparison.difference(server.id), &comparison.obstacle) {
+        (Some((leader, follower)), _) => diverged_removal(&shard, &group, leader, follower)?,
+        (None, Some(obstacle)) if shard.is_in_sync(server.id) => refuse!(
+            "{} counts as in sync, and the replicas of {} cannot be compared: {obstacle}",
+            server.name(),
+            shard.name
+        ),
+        (None, _) => stale_removal(&shard, &group, &server)?,
+    };
+    let step = replan(step, &group, None, |id| id != server.id);
+    if snapshot.tree.maintenance(snapshot.now).is_active() {
+        return Ok(step.warn("the supervision is in maintenance, and adds a new follower only after that has ended"));
+    }
+    Ok(step)
+}
+
+/// Describes the removal of a follower, provided that it has no complete copy of any shard in the group.
+fn stale_removal(shard: &Shard<'_>, group: &ShardGroup<'_>, server: &Server<'_>) -> Decision {
     if shard.complete_copies().contains(&server.id) {
         refuse!(
             "{} is in sync or a failover candidate, and so holds every write of {}",
@@ -257,13 +277,46 @@ pub fn resync(snapshot: &Snapshot, shard: &str, server: &str) -> Decision {
         );
     }
 
-    let step = Step::new(
+    Ok(Step::new(
         "remove",
-        format!("the stale follower {} from {}", server.name(), describe(&group)),
-    );
-    let step = replan(step, &group, None, |id| id != server.id);
-    if snapshot.tree.maintenance(snapshot.now).is_active() {
-        return Ok(step.warn("the supervision is in maintenance, and adds a new follower only after that has ended"));
+        format!("the stale follower {} from {}", server.name(), describe(group)),
+    ))
+}
+
+/// Describes the removal of a follower whose documents differ from the leader's, with what may be lost.
+fn diverged_removal(
+    shard: &Shard<'_>,
+    group: &ShardGroup<'_>,
+    leader: &ReplicaChecksum,
+    follower: &ReplicaChecksum,
+) -> Decision {
+    if shard.leader() != Some(leader.id.as_str()) {
+        refuse!("the leader of {} has just changed; run the command again", shard.name);
+    }
+
+    let name = &follower.server;
+    let mut step = Step::new(
+        "remove",
+        format!("the diverged follower {name} from {}", describe(group)),
+    )
+    .warn(format!(
+        "{} has {} on the leader {}, and {} on {name}; the checksums differ",
+        shard.name,
+        count(leader.count, "document"),
+        leader.server,
+        count(follower.count, "document"),
+    ))
+    .warn("the follower may hold the better copy; whatever only it has will be lost")
+    .irreversible("the follower deletes its copy");
+
+    for member in group.visible_shards() {
+        let remaining = member.in_sync().into_iter().filter(|id| *id != follower.id).count();
+        if (remaining as u64) < member.collection.write_concern() {
+            step = step.warn(format!(
+                "{} refuses writes until a new follower is in sync",
+                member.name
+            ));
+        }
     }
     Ok(step)
 }

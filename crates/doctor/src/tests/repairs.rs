@@ -120,7 +120,7 @@ fn a_fix_promotes_only_a_good_follower_with_all_writes() {
 
 #[test]
 fn a_resync_takes_only_a_follower_that_has_no_complete_copy() {
-    let resync = |snapshot: &Snapshot| shard::resync(snapshot, "s11", "PRMR-C");
+    let resync = |snapshot: &Snapshot| shard::resync(snapshot, "s11", "PRMR-C", &agencysh_model::Comparison::default());
     let mut cluster = group();
     assert_refused(cluster.report(10, "AB", "ABC"), resync, "holds every write of s11");
     assert_refused(

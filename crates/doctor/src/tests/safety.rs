@@ -184,7 +184,9 @@ impl Generator {
             "failover" => Change::of(snapshot, |snapshot| {
                 shard::failover(snapshot, &name, self.chance(0.8).then_some(&first))
             }),
-            "resync" => Change::of(snapshot, |snapshot| shard::resync(snapshot, &name, &first)),
+            "resync" => Change::of(snapshot, |snapshot| {
+                shard::resync(snapshot, &name, &first, &agencysh_model::Comparison::default())
+            }),
             "remove" => Change::of(snapshot, |snapshot| server::remove(snapshot, &first)),
             "set" => Change::of(snapshot, |snapshot| collection::set(snapshot, "d", &settings)),
             "clean out" => Change::of(snapshot, |snapshot| server::clean_out(snapshot, &first)),

@@ -12,7 +12,7 @@ use agencysh_runtime::json_path::value_at;
 use agencysh_runtime::prelude::*;
 use serde_json::{Map as JsonMap, Value, json};
 
-use super::shard::{read_tree, shard_handle, unknown_shard};
+use super::shard::{keep_diverged, read_tree, shard_handle, shards_of, unknown_shard};
 use super::wait::wait_for;
 use super::{
     Action, Cluster, Fault, Role, ServerHandle, Shard, State, crashes_json, exit_json, identifier, paths_json, snapshot,
@@ -361,18 +361,37 @@ pub mod natives {
     #[options("timeout")]
     fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>, options: CallOptions) -> Result<Array> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
-            let tree = read_tree(agency)?;
-            let database = database.unwrap_or("_system");
-            let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
-            let Some(planned) = collections.find(|planned| planned.name() == Some(collection)) else {
-                let message = format!("there is no collection '{collection}' in database '{database}'");
-                return Err(unknown_shard(message));
-            };
+            let shards = shards_of(cluster, agency, collection, database)?;
+            Ok(shards.into_iter().map(Dynamic::from).collect())
+        })
+    }
 
-            let shards = planned.shard_names().into_iter().filter_map(|name| planned.shard(name));
-            Ok(shards
-                .map(|shard| Dynamic::from(shard_handle(cluster, &shard)))
-                .collect())
+    /// Lists the shards of a collection with a follower that counts as in sync, but whose documents differ.
+    ///
+    /// `cluster.diverged_shards(collection: string, database?: string, options?: map) -> array`
+    ///
+    /// Each is a `Shard`. The DB-servers are asked for checksums of all keys, revisions and contents. Followers that
+    /// are not in sync are left out. A difference counts once it has held still for 3 s with no write in flight.
+    /// Option: `timeout`; without it, a shard that has no verdict is tried again for 15 s.
+    /// Errors: `cluster.not_compared` (4) if a shard does not hold still or has no leader, or if a server does not
+    /// answer; those of `cluster.shards`.
+    ///
+    /// ```rhai
+    /// db::create("orders", #{ replicationFactor: 2 }).insert(#{ coins: 3 });
+    /// assert::equal(cluster::current().diverged_shards("orders"), []);
+    /// ```
+    #[options("timeout")]
+    fn diverged_shards(
+        ctx: &Call,
+        cluster: &mut Cluster,
+        collection: &str,
+        database: Option<&str>,
+        options: CallOptions,
+    ) -> Result<Array> {
+        let agency = apply_run_permissions(ctx, cluster.agency().map_err(cluster_error)?)?;
+        within_timeout(&agency, &options, |agency| {
+            let shards = shards_of(cluster, agency, collection, database)?;
+            Ok(keep_diverged(agency, shards)?.into_iter().map(Dynamic::from).collect())
         })
     }
 

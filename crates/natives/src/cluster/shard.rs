@@ -31,6 +31,47 @@ pub(super) fn shard_handle(cluster: &Cluster, shard: &PlannedShard<'_>) -> Shard
     }
 }
 
+/// The shards of a collection, in the order of their numbers.
+pub(super) fn shards_of(
+    cluster: &Cluster,
+    agency: &AgencyClient,
+    collection: &str,
+    database: Option<&str>,
+) -> Result<Vec<Shard>> {
+    let tree = read_tree(agency)?;
+    let database = database.unwrap_or("_system");
+    let mut collections = tree.collections_of(database).filter(|planned| !planned.is_building());
+    let Some(planned) = collections.find(|planned| planned.name() == Some(collection)) else {
+        let message = format!("there is no collection '{collection}' in database '{database}'");
+        return Err(unknown_shard(message));
+    };
+
+    let shards = planned.shard_names().into_iter().filter_map(|name| planned.shard(name));
+    Ok(shards.map(|shard| shard_handle(cluster, &shard)).collect())
+}
+
+/// Returns the shards whose replicas differ. Fails if that is unknown for any shard, as the list may be incomplete.
+pub(super) fn keep_diverged(agency: &AgencyClient, shards: Vec<Shard>) -> Result<Vec<Shard>> {
+    let names: Vec<&str> = shards.iter().map(|shard| shard.name.as_str()).collect();
+    let comparisons = agency.compare_replicas(&names)?;
+    let (others, diverged): (Vec<_>, Vec<_>) = shards
+        .into_iter()
+        .partition(|shard| comparisons[&shard.name].diverged.is_empty());
+
+    for shard in others {
+        if let Some(obstacle) = &comparisons[&shard.name].obstacle {
+            let mut parts = vec![format!("cannot compare the replicas of {shard}: {obstacle}")];
+            parts.extend(diverged.iter().map(|shard| format!("{shard} has diverged")));
+            return Err(NativeError::arango(
+                "cluster.not_compared",
+                ErrorCode::Internal,
+                parts.join("; "),
+            ));
+        }
+    }
+    Ok(diverged)
+}
+
 fn find_planned<'a>(shard: &'a Shard, tree: &'a Tree) -> Result<PlannedShard<'a>> {
     let collection = tree.collection(&shard.database, &shard.collection_id);
     let planned = collection.and_then(|collection| collection.shard(&shard.name));

@@ -97,12 +97,6 @@ pub(super) fn replicas_of<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
     shard.log().map_or_else(|| shard.planned(), |log| log.participants())
 }
 
-fn is_in_sync(shard: &Shard<'_>, id: &str) -> bool {
-    shard
-        .log()
-        .map_or_else(|| shard.in_sync().contains(&id), |log| log.is_in_sync(id))
-}
-
 impl Observation<'_> {
     fn server(&self, id: &str) -> Option<&Server> {
         self.servers.iter().find(|server| server.id.as_deref() == Some(id))
@@ -139,7 +133,7 @@ impl Observation<'_> {
     }
 
     fn describe_replica(&self, shard: &Shard<'_>, id: &str) -> String {
-        let lag = if is_in_sync(shard, id) { "" } else { " not in sync" };
+        let lag = if shard.is_in_sync(id) { "" } else { " not in sync" };
         format!("{}{lag}", self.describe(id))
     }
 
@@ -198,7 +192,7 @@ impl Observation<'_> {
         let replicas = replicas_of(shard);
         for id in &replicas {
             self.check_server(id)?;
-            if !is_in_sync(shard, id) {
+            if !shard.is_in_sync(id) {
                 return Err(format!("{} is not in sync", self.name(id)));
             }
         }

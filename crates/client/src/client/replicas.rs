@@ -1,0 +1,246 @@
+//! Compares the replicas of shards by their checksums, without locks or writes.
+//!
+//! Equal checksums settle the matter at once. Different ones may be due to a write in flight, so they count only if
+//! neither they nor the shard's servers change for a while. A write can be held up for much longer than that. However,
+//! a leader commits a write after its followers, so such a write shows as a follower with a later revision.
+
+use std::collections::{BTreeMap, HashMap};
+use std::time::{Duration, Instant};
+
+use agencysh_model::{Comparison, ReplicaChecksum, Server, Shard};
+use serde_json::Value as Json;
+
+use super::{AgencyClient, AgencyRequest, ClientError, Result};
+use crate::connection::with_database;
+use crate::http::Endpoint;
+
+/// Time for which a difference has to stay the same.
+const SETTLE_TIME: Duration = Duration::from_secs(3);
+
+/// Time for further attempts after the first, unless the operation has a timeout.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Pause between attempts. It is no round number, so that the attempts do not keep step with a periodic writer.
+const RETRY_DELAY: Duration = Duration::from_millis(470);
+
+/// The digits of a revision, in ascending order.
+const REVISION_DIGITS: &str = "-_ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+
+/// The state of a replica, or the reason why it is unknown.
+type Reading = std::result::Result<ReplicaState, String>;
+
+#[derive(Clone, PartialEq)]
+struct ReplicaState {
+    content: ReplicaChecksum,
+    /// The revision of the last write.
+    revision: String,
+    /// The commit index of the shard's replicated log, if it has one.
+    commit_index: Option<u64>,
+}
+
+impl AgencyClient {
+    /// Compares the in-sync followers of these shards with their leaders. The result has an entry for each name.
+    ///
+    /// # Errors
+    /// The agency cannot be read, or the run was stopped. Trouble with a DB-server is a [`Comparison::obstacle`].
+    #[doc(hidden)]
+    pub fn compare_replicas(&self, shards: &[&str]) -> Result<BTreeMap<String, Comparison>> {
+        let (control, clock) = (self.control(), self.control().environment());
+        let dropped = blocked("it is no longer in the Plan");
+        let mut results: BTreeMap<_, _> = shards.iter().map(|&name| (name.to_owned(), dropped.clone())).collect();
+        let mut earlier: HashMap<String, (Vec<Reading>, Instant)> = HashMap::new();
+        let mut silent = HashMap::new();
+        let mut retries_began = None;
+
+        loop {
+            let began = clock.now();
+            let tree = self.snapshot_of_tree()?.tree;
+            let mut is_complete = true;
+            for shard in tree.shards() {
+                let Some(result) = results.get_mut(shard.name).filter(|result| result.obstacle.is_some()) else {
+                    continue;
+                };
+
+                // The readings name their servers in order, so a change of the leader also restarts the settle time.
+                let readings = self.read_replicas(&shard, &mut silent)?;
+                let unchanged = earlier.remove(shard.name).filter(|(before, _)| *before == readings);
+                let since = unchanged.map_or_else(|| clock.now(), |(_, since)| since);
+                *result = judge(&readings, began.saturating_duration_since(since) >= SETTLE_TIME);
+                is_complete &= result.obstacle.is_none();
+                earlier.insert(shard.name.to_owned(), (readings, since));
+            }
+
+            let retries_began = *retries_began.get_or_insert_with(|| clock.now());
+            let is_over = match control.operation_remaining() {
+                Some(remaining) => remaining <= RETRY_DELAY * 2 + clock.since(began),
+                None => began.saturating_duration_since(retries_began) >= RETRY_TIMEOUT,
+            };
+            if is_complete || is_over {
+                return Ok(results);
+            }
+            control.sleep(RETRY_DELAY)?;
+        }
+    }
+
+    /// Reads the in-sync replicas, the leader first. `silent` collects the servers that have timed out, with the
+    /// message for each. They are not asked again, as each of their shards would take as long.
+    fn read_replicas(&self, shard: &Shard<'_>, silent: &mut HashMap<String, String>) -> Result<Vec<Reading>> {
+        let clock = self.control().environment();
+        let ids = in_sync_replicas(shard);
+        let (tree, database, name) = (shard.tree(), shard.collection.database, shard.name);
+        let log = shard.log().map(|log| log.id);
+        let responses = clock.map_concurrently(&ids, |id| {
+            let began = clock.now();
+            let response = (!silent.contains_key(*id))
+                .then(|| self.read_replica(&tree.server(id), database, name, log.as_deref()));
+            (response, clock.since(began))
+        });
+
+        let mut readings = Vec::new();
+        for (id, (response, duration)) in ids.into_iter().zip(responses) {
+            readings.push(match response {
+                None => Err(silent[id].clone()),
+                Some(Ok(state)) => Ok(state),
+                Some(Err(stopped @ ClientError::Stopped(_))) => return Err(stopped),
+                Some(Err(error)) => {
+                    let name = tree.server(id).name();
+                    let message = format!("{name} does not answer with a checksum: {}", cause(&error));
+                    if duration >= SETTLE_TIME {
+                        silent.insert(id.to_owned(), message.clone());
+                    }
+                    Err(message)
+                }
+            });
+        }
+        Ok(readings)
+    }
+
+    fn read_replica(
+        &self,
+        server: &Server<'_>,
+        database: &str,
+        shard: &str,
+        log: Option<&str>,
+    ) -> Result<ReplicaState> {
+        let get = |path: String| self.get_from_dbserver(server, &with_database(database, &path));
+        let missing = |attribute: &str| unusable(format!("its response has no '{attribute}'"));
+
+        let collection = format!("/_api/collection/{shard}");
+        let summary = get(format!("{collection}/checksum?withRevisions=true&withData=true"))?;
+        let checksum = summary["checksum"].as_str().ok_or_else(|| missing("checksum"))?;
+        let count = get(format!("{collection}/count"))?["count"].as_u64();
+
+        let mut commit_index = None;
+        if let Some(log) = log {
+            let status = get(format!("/_api/log/{log}/local-status"))?;
+            let index = status["result"]["local"]["commitIndex"].as_u64();
+            commit_index = Some(index.ok_or_else(|| missing("commitIndex"))?);
+        }
+
+        Ok(ReplicaState {
+            content: ReplicaChecksum {
+                id: server.id.to_owned(),
+                server: server.name().to_owned(),
+                count: count.ok_or_else(|| missing("count"))?,
+                checksum: checksum.to_owned(),
+            },
+            revision: summary["revision"].as_str().unwrap_or_default().to_owned(),
+            commit_index,
+        })
+    }
+
+    fn get_from_dbserver(&self, server: &Server<'_>, target: &str) -> Result<Json> {
+        let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = server.endpoint().map(Endpoint::parse) else {
+            return Err(unusable("it has no registered TCP endpoint"));
+        };
+        // The endpoint comes from the tree, which must not be able to send the credentials over plain HTTP.
+        if !endpoint.is_tls() && self.inner.options.endpoints.iter().any(Endpoint::is_tls) {
+            return Err(unusable("its endpoint has no TLS, unlike the one that was given"));
+        }
+
+        let request = AgencyRequest {
+            method: "GET",
+            target,
+            body: None,
+            headers: &[],
+        };
+        let response = self.send_to_agent(&endpoint.url(), &request)?;
+        match response.status {
+            200 => Ok(super::response::parse(&response.body).unwrap_or_default()),
+            401 | 403 => Err(unusable("it needs the cluster's JWT secret or a superuser's token")),
+            status => Err(unusable(format!("it responds with status {status}"))),
+        }
+    }
+}
+
+fn unusable(reason: impl Into<String>) -> ClientError {
+    ClientError::BadArgument { reason: reason.into() }
+}
+
+/// The cause of an error. Its own message would speak of the agency, although a DB-server was asked.
+fn cause(error: &ClientError) -> String {
+    std::error::Error::source(error).map_or_else(|| error.to_string(), ToString::to_string)
+}
+
+/// The leader, and then the followers that are in sync; nothing while the leader changes.
+fn in_sync_replicas<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
+    let (leader, mut followers) = match shard.log() {
+        Some(log) => (log.leader().filter(|_| log.is_established()), log.participants()),
+        None => (shard.leader().filter(|_| shard.is_led_as_planned()), shard.planned()),
+    };
+    let Some(leader) = leader else { return Vec::new() };
+
+    followers.retain(|id| *id != leader && shard.is_in_sync(id));
+    [vec![leader], followers].concat()
+}
+
+fn blocked(obstacle: &str) -> Comparison {
+    Comparison {
+        obstacle: Some(obstacle.to_owned()),
+        ..Comparison::default()
+    }
+}
+
+/// Compares the followers with the leader. `is_settled` says that the readings have lasted for [`SETTLE_TIME`].
+fn judge(readings: &[Reading], is_settled: bool) -> Comparison {
+    let (leader, followers) = match readings {
+        [] => return blocked("it has no established leader; try again when it has one"),
+        [Err(problem), ..] => return blocked(problem),
+        [Ok(leader), followers @ ..] => (leader, followers),
+    };
+
+    let mut comparison = Comparison {
+        replicas: readings.iter().flatten().map(|state| state.content.clone()).collect(),
+        obstacle: followers.iter().find_map(|reading| reading.as_ref().err()).cloned(),
+        ..Comparison::default()
+    };
+    for follower in followers.iter().flatten() {
+        let ReplicaChecksum {
+            id, server, checksum, ..
+        } = &follower.content;
+        if *checksum == leader.content.checksum {
+            continue;
+        }
+
+        let obstacle = if !is_settled {
+            let seconds = SETTLE_TIME.as_secs();
+            format!("it did not hold still for {seconds} s; pause the writes and try again")
+        } else if follower.commit_index != leader.commit_index {
+            format!("writes are in flight: {server} is at another index of the log than the leader; try again later")
+        } else if revision_order(&follower.revision) > revision_order(&leader.revision) {
+            comparison.ahead.push(id.clone());
+            format!("{server} has a later write than the leader, which is in flight unless the leader has lost it")
+        } else {
+            comparison.diverged.push(id.clone());
+            continue;
+        };
+        comparison.obstacle.get_or_insert(obstacle);
+    }
+    comparison
+}
+
+/// A key that sorts revisions by their time.
+fn revision_order(revision: &str) -> (usize, Vec<Option<usize>>) {
+    let digits = revision.chars().map(|digit| REVISION_DIGITS.find(digit));
+    (revision.len(), digits.collect())
+}
