@@ -106,7 +106,7 @@ fn schedule(given) {
 ///
 /// `nemesis::run(steps: array, options?: map) -> ()`
 ///
-/// The whole schedule is checked first. Each step is shown as it begins, and waits for a healthy cluster unless the
+/// The whole schedule is checked first. Each step is logged as it begins, and waits for a healthy cluster unless the
 /// one before it overlaps. A fault is healed however the call ends; the end of a network fault also ends those that
 /// the script has injected itself. If the test or the script fails, even after this call, the schedule is printed.
 /// Options: `timeout`, without which each wait may take 120 s; `cluster` (the current one).
@@ -193,7 +193,7 @@ private fn default_faults(cluster, roles) {
             if !is_not_lent && error.kind != "cluster.not_enough_servers" {
                 throw;
             }
-            term::note(`nemesis: '${fault}' is left out: ${error.message}`);
+            log::warn(`nemesis: '${fault}' is left out: ${error.message}`);
         }
     }
     faults
@@ -287,7 +287,7 @@ private fn source_of(step) {
 
 private fn run_group(cluster, group, total, limit) {
     let inject_all = || for (step, index) in group {
-        term::note(`nemesis: step ${step.number} of ${total}: ${source_of(step)}`);
+        log::info(`nemesis: step ${step.number} of ${total}: ${source_of(step)}`);
         inject(cluster, step, group.extract(0, index + 1), limit);
         time::sleep(step.seconds ?? 0);
     };
@@ -351,7 +351,7 @@ private fn move_shard(cluster, step, limit) {
     // A shard that is distributed like another moves only with that one.
     let planned = shards.find(|shard| shard.name == chosen?.prototype);
     if planned == () {
-        return term::note("nemesis: nothing is moved: there is no shard");
+        return log::info("nemesis: nothing is moved: there is no shard");
     }
 
     let eligible = wait::retry(|| store::eligible_servers(cluster), limit);
@@ -362,10 +362,10 @@ private fn move_shard(cluster, step, limit) {
     let from = if free.is_empty() { planned.leader } else { at(planned.planned, step.from) };
     let to = at(if from == planned.leader { servers.filter(|server| server.id != from) } else { free }, step.to);
     if to == () {
-        return term::note(`nemesis: nothing is moved: no other DB-server accepts shard ${planned.name}`);
+        return log::info(`nemesis: nothing is moved: no other DB-server accepts shard ${planned.name}`);
     }
 
-    term::note(`nemesis: moving shard ${planned.name} of ${planned.collection} from ${cluster.find(from)} to ${to}`);
+    log::info(`nemesis: moving shard ${planned.name} of ${planned.collection} from ${cluster.find(from)} to ${to}`);
     let job = jobs::move_shard(cluster.shard(planned.name), limit + #{ from: from, to: to });
     if step.overlap != true {
         job.wait_until_finished(limit);

@@ -385,7 +385,7 @@ fn a_failure_prints_a_schedule_of_faults_that_can_be_pasted() {
 
     let steps = |text: &str| {
         text.lines()
-            .filter(|line| line.starts_with("nemesis: step"))
+            .filter_map(|line| Some(line.split_once("nemesis: step")?.1))
             .collect::<String>()
     };
     assert_eq!(repeated.code, Some(0), "{repeated:?}");
