@@ -42,11 +42,14 @@ fn unsupported_line(test: &TestResult) -> String {
     format!("unsupported: {}", test.unsupported_message().unwrap_or_default())
 }
 
-/// The failures of a test, and its whole timeline.
+/// The failures of a test, its whole timeline, and its notes.
 fn test_text(test: &TestResult, render: RenderError) -> String {
     let mut text = failures_text(&test.failures, render);
     if !test.timeline.entries.is_empty() {
         text = format!("{}\ntimeline:\n{}", text.trim_end(), test.timeline);
+    }
+    for note in &test.notes {
+        text = format!("{}\nnote: {note}\n", text.trim_end());
     }
     text
 }
