@@ -42,6 +42,12 @@ fn testing() {
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
+fn chaos() {
+    run(include_str!("../../docs/chaos.md"), &[], &[]);
+}
+
+#[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn documents() {
     run(include_str!("../../docs/documents.md"), &[], &[]);
 }
