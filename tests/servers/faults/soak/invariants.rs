@@ -8,7 +8,6 @@ use agencysh_agency::{Store, Value as Node};
 use agencysh_client::PollResult;
 use serde_json::{Value, json};
 
-use super::documents::{self, DATABASES};
 use super::workload::{APPLIED, Acknowledged, DATABASE, LOGS, Workload, log_path, record_read};
 use crate::faults::history::{Event, Outcome};
 use crate::faults::{audit, linearizability};
@@ -132,7 +131,6 @@ pub fn violations(cluster: &Cluster, states: &[Value], workload: &Workload, has_
         violations.push("the agency has acknowledged no write".to_owned());
     }
 
-    violations.extend(documents::violations(cluster, &workload.documents.lock().unwrap()));
     violations.append(&mut workload.observer.lock().unwrap().violations);
 
     let acknowledged = workload.acknowledged.lock().unwrap();
@@ -196,7 +194,7 @@ fn remaining_problem(tree: &Value) -> Option<String> {
         return Some(format!("the job {job} has not ended"));
     }
 
-    for database in DATABASES {
+    for database in ["_system", DATABASE] {
         for (id, collection) in members(&at("/arango/Plan/Collections")[database]) {
             for (shard, planned) in members(&collection["shards"]) {
                 let current = at(&format!("/arango/Current/Collections/{database}/{id}/{shard}/servers"));

@@ -7,34 +7,35 @@
 //! AGENCYSH_FAULTS_SEED=1 AGENCYSH_FAULTS_ROUNDS=10000 cargo test --release --test servers soak
 //! ```
 //!
-//! * `nemesis`: the faults
-//! * `workload`: the clients, which run beside them
-//! * `documents`: the collections, and what they must contain
+//! * `faults.rhai`: the faults and the writers of documents, both from the standard library
+//! * `workload`: the clients of the agency and of the logs, which run beside them
 //! * `invariants`: what must hold after each entry of the agency's log, and at the end
 
-mod documents;
 mod invariants;
-mod nemesis;
 mod workload;
 
 use std::collections::BTreeSet;
-use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::{Cluster, LaunchOptions};
+use agencysh::{Cluster, Host, HostError, LaunchOptions, Permissions, Target};
 use agencysh_cluster::EmulatorSettings;
 use agencysh_emulator::agent::CompactionRule;
 use agencysh_test_support::parallel::check_all;
-use nemesis::Nemesis;
 use rand::RngExt;
 use serde_json::Value;
 use workload::Workload;
 
 use super::seeds;
 
-/// Faults and repairs in one run, with pauses of half a second on average.
-const STEPS: Range<usize> = 5..25;
+const FAULTS_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/servers/faults/soak/faults.rhai");
+
+const COMPARE_REPLICAS: &str = r#"
+    for database in ["_system", "d"] {
+        db::use_database(database);
+        assert::equal(db::collection("c").diverged_shards(), []);
+    }
+"#;
 
 /// Seeds that `cargo test` tries.
 const DEFAULT_ROUNDS: u64 = 5;
@@ -56,36 +57,37 @@ fn run(seed: u64) -> Result<Value, String> {
     }
     let cluster = Cluster::launch_with(options, settings).map_err(|error| error.to_string())?;
 
-    let workload = Workload::start(&cluster, seed);
-    let steps = random.random_range(STEPS);
-    let mut nemesis = Nemesis::new(&cluster, random);
-    for _ in 0..steps {
-        nemesis.step();
-    }
+    let journal = Arc::new(Mutex::new(Vec::new()));
+    let logged = Arc::clone(&journal);
+    let host = Host::builder()
+        .permissions(Permissions::all())
+        .target(Target::Shared(cluster.clone()))
+        .log_sink(move |record| logged.lock().unwrap().push(record.line()))
+        .build()
+        .unwrap();
 
-    nemesis.repair_all();
-    cluster.control().sleep(Duration::from_secs(1)).unwrap();
-    workload.stop(&cluster);
+    check(&cluster, &host, seed).map_err(|violations| format!("{violations}\n\n{}", journal.lock().unwrap().join("\n")))
+}
 
-    let mut violations = Vec::from_iter(invariants::wait_recovered(&cluster));
+/// Runs the faults beside the clients. Returns the final state of the first agent, or the violations.
+fn check(cluster: &Cluster, host: &Host, seed: u64) -> Result<Value, String> {
+    let describe = |error: HostError| error.to_string();
+
+    let workload = Workload::start(cluster, seed);
+    let has_lost_data = host.run_file(FAULTS_SCRIPT).map_err(describe)?.deserialize().unwrap();
+    workload.stop(cluster);
+
+    let mut violations = Vec::from_iter(invariants::wait_recovered(cluster));
     // followers learn of the last commit
     cluster.control().sleep(Duration::from_secs(1)).unwrap();
-    let mut states = invariants::states(&cluster);
-    violations.extend(invariants::violations(
-        &cluster,
-        &states,
-        &workload,
-        nemesis.has_lost_data,
-    ));
+    let mut states = invariants::states(cluster);
+    violations.extend(invariants::violations(cluster, &states, &workload, has_lost_data));
+    violations.extend(host.eval(COMPARE_REPLICAS).err().map(describe));
     let crashes = cluster.crashes().unwrap();
     violations.extend(crashes.iter().map(|crash| format!("{crash}: {}", crash.log)));
 
     if !violations.is_empty() {
-        return Err(format!(
-            "{}\n\nfaults:\n{}",
-            violations.join("\n"),
-            nemesis.journal.join("\n")
-        ));
+        return Err(violations.join("\n"));
     }
     Ok(states.swap_remove(0))
 }

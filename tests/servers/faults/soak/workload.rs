@@ -10,10 +10,10 @@ use agencysh_client::{AsyncAgencyClient, AsyncTransport};
 use agencysh_emulator::environment::Simulation;
 use rand::RngExt;
 use rand::rngs::StdRng;
+use rand::seq::{IndexedRandom, SliceRandom};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::documents::{self, COLLECTION, DATABASES};
 use super::invariants::LogObserver;
 use crate::faults::clients::{condition, request, result_of};
 use crate::faults::history::{Content, Event, History, Key, KeyKind, Operation, Outcome};
@@ -78,17 +78,15 @@ pub struct Acknowledged {
 pub struct Workload {
     pub history: History,
     pub acknowledged: Mutex<Vec<Acknowledged>>,
-    pub documents: Mutex<documents::Expected>,
     pub observer: Mutex<LogObserver>,
     is_stopping: AtomicBool,
     running: AtomicUsize,
 }
 
 impl Workload {
-    /// Creates logs and collections, and starts all clients.
+    /// Creates the logs, and starts all clients.
     pub fn start(cluster: &Cluster, seed: u64) -> Arc<Self> {
         create_logs(cluster);
-        documents::create_collections(cluster, &mut seeds::rng(seed, 1000));
 
         let workload = Arc::<Self>::default();
         let simulation = Simulation::of(cluster.control()).unwrap();
@@ -110,9 +108,14 @@ impl Workload {
         for log in LOGS {
             simulation.spawn(client().insert(simulation.transport(), coordinator.clone(), log));
         }
-        for database in DATABASES {
-            simulation.spawn(client().write_documents(simulation.transport(), coordinator.clone(), database));
-        }
+
+        let dbservers = cluster.servers_with(Role::DbServer).unwrap();
+        let (ids, urls) = dbservers
+            .into_iter()
+            .map(|server| (server.id.unwrap(), server.url))
+            .unzip();
+        simulation.spawn(client().edit_logs(connect(&agents, REQUEST_TIMEOUT, simulation.transport()), ids));
+        simulation.spawn(client().hold_followers_back(simulation.transport(), urls));
 
         let observer = connect(&agents, REQUEST_TIMEOUT, simulation.transport());
         simulation.spawn(observe(Arc::clone(&workload), observer));
@@ -278,33 +281,54 @@ impl Client {
         }
     }
 
-    /// Inserts documents, and removes some of them later.
-    async fn write_documents(mut self, network: Arc<dyn AsyncTransport>, coordinator: String, database: &'static str) {
-        let url = format!("{coordinator}/_db/{database}/_api/document/{COLLECTION}");
-        let mut count = 0;
+    /// Now and then changes the target of a log, or ends its term as ArangoDB's tests do.
+    async fn edit_logs(mut self, agency: AsyncAgencyClient, mut dbservers: Vec<String>) {
         while self.pause().await {
-            count += 1;
-            let is_insert = self.random.random_bool(0.8);
-            let number = if is_insert {
-                count
-            } else {
-                self.random.random_range(0..count)
-            };
-            let key = format!("k{number}");
-            let (request, status) = if is_insert {
-                (Request::new("POST", &url).body(json!({ "_key": key }).to_string()), 201)
-            } else {
-                (Request::new("DELETE", format!("{url}/{key}")), 200)
+            if !self.random.random_bool(0.04) {
+                continue;
+            }
+
+            let choice = self.random.random_range(0..4);
+            let part = if choice == 0 { "Plan" } else { "Target" };
+            let path = log_path(part, LOGS.choose(&mut self.random).unwrap().id);
+            let Ok(tree) = agency.read(&[path.as_str()]).await else {
+                continue;
             };
 
-            // the outcome is unknown until there is a response
-            self.workload.documents.lock().unwrap().remove(&(database, key.clone()));
-            if body_of(network.send(request.timeout(REQUEST_TIMEOUT)).await, status).is_some() {
-                self.workload
-                    .documents
-                    .lock()
-                    .unwrap()
-                    .insert((database, key), is_insert);
+            let old = tree.pointer(&path).unwrap();
+            let mut entry = old.clone();
+            dbservers.shuffle(&mut self.random);
+            edit_log_entry(&mut entry, choice, &dbservers);
+            if let Some(version) = entry["version"].as_u64() {
+                entry["version"] = json!(version + 1);
+            }
+
+            // During a fault, the change may fail.
+            let _ = agency
+                .write(&[Transaction::new().set(&path, entry).when_equal(&path, old)])
+                .await;
+        }
+    }
+
+    /// Now and then makes the followers on a DB-server fall behind for some seconds. Otherwise they would catch up too
+    /// soon to be behind when their leader fails.
+    async fn hold_followers_back(mut self, network: Arc<dyn AsyncTransport>, dbservers: Vec<String>) {
+        while self.pause().await {
+            if !self.random.random_bool(0.02) {
+                continue;
+            }
+
+            let url = format!("{}/_admin/debug/failat", dbservers.choose(&mut self.random).unwrap());
+            for point in ["SynchronizeShard::disable", "LogicalCollection::insert"] {
+                let _ = network
+                    .send(Request::new("PUT", format!("{url}/{point}")).timeout(REQUEST_TIMEOUT))
+                    .await;
+            }
+            sleep(Duration::from_secs(self.random.random_range(1..8))).await;
+
+            let clear = || Request::new("DELETE", &url).timeout(REQUEST_TIMEOUT);
+            while body_of(network.send(clear()).await, 200).is_none() {
+                sleep(Duration::from_millis(500)).await;
             }
         }
     }
@@ -328,6 +352,30 @@ impl Client {
                     .unwrap()
                     .push(Acknowledged { log, index, payload });
             }
+        }
+    }
+}
+
+/// Ends the term of a log in Plan (0), or changes leader (1), participants (2) or soft write concern of its target.
+fn edit_log_entry(entry: &mut Value, choice: u32, shuffled_servers: &[String]) {
+    match choice {
+        0 => {
+            let term = entry["currentTerm"]["term"].as_u64().unwrap();
+            entry["currentTerm"] = json!({ "term": term + 1 });
+        }
+        1 => {
+            let leader = shuffled_servers
+                .iter()
+                .find(|id| entry["participants"].get(id).is_some());
+            entry["leader"] = json!(leader);
+        }
+        2 => {
+            entry.as_object_mut().unwrap().remove("leader");
+            entry["participants"] = shuffled_servers[..3].iter().map(|id| (id.clone(), json!({}))).collect();
+        }
+        _ => {
+            let soft = &mut entry["config"]["softWriteConcern"];
+            *soft = json!(if *soft == 2 { 3 } else { 2 });
         }
     }
 }
