@@ -1,7 +1,6 @@
 //! Random faults for chaos tests. As in Jepsen, the nemesis injects faults while clients work.
 //!
 //! ```rhai
-//! import "agency/nemesis" as nemesis;
 //! nemesis::run(nemesis::schedule(#{ count: 1, faults: ["suspend"], max_seconds: 1 }));
 //! ```
 //!
@@ -57,7 +56,6 @@ const ROLES = ["agent", "dbserver", "coordinator"];
 /// in `faults` that is impossible on this cluster.
 ///
 /// ```rhai
-/// import "agency/nemesis" as nemesis;
 /// let schedule = nemesis::schedule(#{ count: 3, faults: ["kill", "suspend"], roles: ["dbserver"] });
 /// assert(schedule.all(|step| step.server.starts_with("dbserver")));
 /// ```
@@ -114,7 +112,6 @@ fn schedule(given) {
 /// `job.wait_until_finished` and `cluster.wait_until_healthy`.
 ///
 /// ```rhai
-/// import "agency/nemesis" as nemesis;
 /// nemesis::run([#{ fault: "kill", server: "dbserver1", seconds: 0.5 }]);
 /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
 /// ```

@@ -371,10 +371,7 @@ fn a_seed_repeats_the_outcomes_of_a_writer() {
 
 #[test]
 fn a_failure_prints_a_schedule_of_faults_that_can_be_pasted() {
-    let run = |code: &str| {
-        let code = &format!(r#"import "agency/nemesis" as nemesis; {code}"#);
-        agencysh(&["--simulated=3,2,1", "eval", code])
-    };
+    let run = |code: &str| agencysh(&["--simulated=3,2,1", "eval", code]);
     let failed = run("nemesis::run(nemesis::schedule(#{ count: 2, max_seconds: 1 })); assert(false);");
     let (progress, rest) = failed
         .stderr

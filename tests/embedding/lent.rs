@@ -183,7 +183,6 @@ fn attaching_names_the_server_that_is_down() {
 fn the_nemesis_draws_only_faults_that_it_can_heal() {
     let harness = Harness::new(&["kill", "suspend", "resume"]);
     let code = r#"
-        import "agency/nemesis" as nemesis;
         assert::throws(|| nemesis::run([#{ fault: "kill", server: "dbserver1" }]), "cluster.not_ours");
         nemesis::run([#{ fault: "suspend", server: "dbserver1" }]);
         nemesis::schedule(#{ count: 50 }).all(|step| step.fault == "suspend")

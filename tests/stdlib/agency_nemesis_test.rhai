@@ -1,7 +1,5 @@
 //! Tests of the schedules of `nemesis`, and of how their faults begin and end.
 
-import "agency/nemesis" as nemesis;
-
 fn cluster() { #{ agents: 3, dbservers: 3, coordinators: 1 } }
 
 fn servers_down() { cluster::current().servers().filter(|server| server.state() != "running") }

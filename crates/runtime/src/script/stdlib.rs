@@ -33,11 +33,12 @@ pub fn module_source(name: &str) -> Option<&'static str> {
 }
 
 /// The modules that need no import, each with the name under which scripts use it.
-pub const PRELUDE: [(&str, &str); 7] = [
+pub const PRELUDE: [(&str, &str); 8] = [
     ("agents", "agency/agents"),
     ("db", "db"),
     ("jobs", "agency/jobs"),
     ("logs", "agency/logs"),
+    ("nemesis", "agency/nemesis"),
     ("recovery", "agency/recovery"),
     ("servers", "agency/servers"),
     ("state", "agency/state"),

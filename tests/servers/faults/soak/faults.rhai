@@ -1,7 +1,5 @@
 //! Writes to a collection of each replication version, under random faults of all kinds that overlap.
 
-import "agency/nemesis" as nemesis;
-
 let writers = [];
 for database in ["_system", "d"] {
     let factor = random::range(if database == "d" { 2 } else { 1 }, 3);
