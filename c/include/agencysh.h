@@ -291,7 +291,7 @@ char *agencysh_call(const agencysh_host *host,
  *
  * The options are a JSON object: `paths` of files and folders, which is required, and optionally `filters`
  * (words, or patterns such as "test_a*"), `only` (tests as "file::test"), `shard` ("1/3"), `skip_markers`,
- * `only_markers`, `jobs`, `timeout` of each test and `deadline` of all (in seconds), `retries`, `rounds`, `marks`,
+ * `only_markers`, `jobs`, `timeout` of each test and `deadline` of all (in seconds), `retries`, `seeds`, `marks`,
  * `strict`, `skipped_checks`, `dumps` (a folder).
  *
  * The result is an object: `passed`, `flaky`, `failed`, `skipped`, `failures` (numbers), `success`, `duration`,

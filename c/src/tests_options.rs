@@ -26,7 +26,7 @@ pub(crate) struct TestsOptions {
     timeout: Option<f64>,
     deadline: Option<f64>,
     retries: u32,
-    rounds: Option<u32>,
+    seeds: Option<u32>,
     marks: bool,
     strict: bool,
     skipped_checks: Vec<String>,
@@ -81,7 +81,7 @@ impl TestsOptions {
             // a time that cannot be represented is never reached
             ends_at: deadline.and_then(|limit| Instant::now().checked_add(limit)),
             retries: self.retries,
-            rounds: at_least_one("rounds", self.rounds.unwrap_or(defaults.rounds))?,
+            seeds: at_least_one("seeds", self.seeds.unwrap_or(defaults.seeds))?,
             marks: self.marks,
             strict: self.strict,
             skipped_checks: self.skipped_checks.clone(),

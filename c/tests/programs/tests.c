@@ -24,7 +24,7 @@ int main(int count, char **arguments) {
 
   run = tests(host, arguments[1],
               ", \"filters\": [\"test_r*\"], \"jobs\": 2, \"timeout\": 30.5, "
-              "\"deadline\": 60, \"rounds\": 2",
+              "\"deadline\": 60, \"seeds\": 2",
               &error);
   CHECK(run != NULL && error == NULL);
   CHECK(strstr(run, "\"passed\":2,") && strstr(run, "\"success\":true"));
