@@ -22,6 +22,16 @@ const MAX_NOTES: usize = 100;
 pub struct FailureNotes(Mutex<VecDeque<String>>);
 
 impl FailureNotes {
+    /// Adds a note. If there are too many, the oldest is dropped.
+    pub(crate) fn add(run: &NativeContext, text: &str) {
+        let notes = run.extension::<Self>();
+        let mut notes = lock(&notes.0);
+        if notes.len() == MAX_NOTES {
+            notes.pop_front();
+        }
+        notes.push_back(crate::escape_within_lines(text));
+    }
+
     /// Returns the notes since the last call, the oldest first.
     pub fn take(run: &NativeContext) -> Vec<String> {
         let notes = run.extension::<Self>();
@@ -204,12 +214,7 @@ pub(super) mod natives {
     /// errors::add_note(`the collection had ${shards} shards`);
     /// ```
     fn add_note(run: &Run, text: &str) -> Result<()> {
-        let notes = run.extension::<FailureNotes>();
-        let mut notes = lock(&notes.0);
-        if notes.len() == MAX_NOTES {
-            notes.pop_front();
-        }
-        notes.push_back(crate::escape_within_lines(text));
+        FailureNotes::add(run, text);
         Ok(())
     }
 

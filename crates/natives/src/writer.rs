@@ -4,13 +4,17 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::connection::{ReadBackError, Writer, WriterOptions};
+use agencysh_client::connection::{Anomaly, ReadBackError, Writer, WriterOptions};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::random::current_seed;
 use serde_json::json;
 
+use crate::FailureNotes;
 use crate::arango::ArangoTarget;
 use crate::handle::{Declaration, Handle};
+
+/// The number of anomalies that the report of a failure shows.
+const REPORTED_ANOMALIES: usize = 5;
 
 const DEFAULT_WRITES_PER_SECOND: FLOAT = 10.0;
 const WRITES_PER_SECOND: RangeInclusive<FLOAT> = 0.001..=1000.0;
@@ -133,6 +137,7 @@ pub mod natives {
     /// `operation`, `outcome` and possibly `error`. If the response showed the document before the operation, `found`
     /// has the numbers of the updates in it, or is `"missing"`.
     ///
+    /// If the test or the script fails afterwards, its report shows the first five anomalies in full.
     /// Each call reads again, from the server that the writer wrote to. Options: `timeout`.
     /// Errors: `writer.read` (4) when a document cannot be read; `deadline.script`.
     ///
@@ -148,7 +153,10 @@ pub mod natives {
     #[options("timeout")]
     fn anomalies(run: &Run, writer: &mut SharedWriter, options: CallOptions) -> Result<Dynamic> {
         options.within_timeout(&run.control, || match writer.anomalies(&run.control) {
-            Ok(anomalies) => Ok(from_json(json!(anomalies))),
+            Ok(anomalies) => {
+                note_anomalies(run, writer, &anomalies);
+                Ok(from_json(json!(anomalies)))
+            }
             Err(ReadBackError::Stopped(stop)) => Err(stop.into()),
             Err(ReadBackError::Failed(reason)) => {
                 let remedy = "its coordinator and all shards of the collection must be available";
@@ -157,4 +165,16 @@ pub mod natives {
             }
         })
     }
+}
+
+/// Keeps the evidence for the report, since assertions shorten their values and `tear_down` may drop the collection.
+fn note_anomalies(run: &Run, writer: &SharedWriter, anomalies: &[Anomaly]) {
+    if anomalies.is_empty() {
+        return;
+    }
+
+    let shown = anomalies.len().min(REPORTED_ANOMALIES);
+    let mut lines = vec![format!("anomalies of the {writer} ({shown} of {}):", anomalies.len())];
+    lines.extend(anomalies[..shown].iter().map(|anomaly| json!(anomaly).to_string()));
+    FailureNotes::add(run, &lines.join("\n"));
 }

@@ -116,7 +116,7 @@ pub struct Anomaly {
     kind: AnomalyKind,
     key: String,
     operation: Operation,
-    number: u64,
+    pub(super) number: u64,
     history: Vec<Event>,
 }
 

@@ -253,6 +253,7 @@ impl Writer {
                 anomalies.extend(history::anomalies(key, events));
             }
         }
+        anomalies.sort_by_key(|anomaly| anomaly.number);
         Ok(anomalies)
     }
 

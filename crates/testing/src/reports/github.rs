@@ -25,6 +25,9 @@ pub fn report(run: &TestRun, render: RenderError) -> String {
             for failure in &test.failures {
                 text += &line(command, &title, file, failure, render);
             }
+            if !test.failures.is_empty() && !test.notes.is_empty() {
+                text += &annotation("notice", &file.name(), 1, &title, &test.notes.join("\n"));
+            }
         }
 
         for failure in file.failures_outside_tests() {
