@@ -6,6 +6,7 @@
 //! assert::equal(arangodb_crypto::jwtDecode("secret", token).iss, "arangodb");
 //! ```
 
+import "arangosh/support/secure_random" as secure_random;
 import "arangosh/support/values" as values;
 
 /// Returns the MD5 hash of a string.
@@ -129,12 +130,12 @@ fn rand() { random::int32() }
 /// Returns random letters and digits.
 ///
 /// `crypto::genRandomAlphaNumbers(length: integer) -> string`
-fn genRandomAlphaNumbers(length) { random::alphanumeric(length) }
+fn genRandomAlphaNumbers(length) { secure_random::alphanumeric(length) }
 
 /// Returns random digits.
 ///
 /// `crypto::genRandomNumbers(length: integer) -> string`
-fn genRandomNumbers(length) { random::digits(length) }
+fn genRandomNumbers(length) { secure_random::digits(length) }
 
 /// Returns random letters, digits and punctuation.
 ///

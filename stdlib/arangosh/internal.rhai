@@ -11,6 +11,7 @@ import "arangosh/support/downloads" as downloads;
 import "arangosh/support/environment" as environment;
 import "arangosh/support/fail_points" as fail_points;
 import "arangosh/support/requests" as requests;
+import "arangosh/support/secure_random" as secure_random;
 import "arangosh/support/servers" as servers;
 import "arangosh/support/values" as values;
 
@@ -421,12 +422,12 @@ fn genRandomSalt(length) { random::salt(length) }
 /// Returns random letters and digits.
 ///
 /// `internal::genRandomAlphaNumbers(length: integer) -> string`
-fn genRandomAlphaNumbers(length) { random::alphanumeric(length) }
+fn genRandomAlphaNumbers(length) { secure_random::alphanumeric(length) }
 
 /// Returns random digits.
 ///
 /// `internal::genRandomNumbers(length: integer) -> string`
-fn genRandomNumbers(length) { random::digits(length) }
+fn genRandomNumbers(length) { secure_random::digits(length) }
 
 /// Converts an object to command-line arguments, in the order of its members.
 ///

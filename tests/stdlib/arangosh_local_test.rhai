@@ -276,3 +276,12 @@ fn test_suites_are_derived() {
     same(suite, #{ setUp: 1, testOne_x: 2, limit_x: 4 });
     assert("setUp" in error_of(|| helper::deriveTestSuite(base, suite, "_y")).message);
 }
+
+fn test_random_strings_do_not_follow_from_the_seed() {
+    let draw = || {
+        random::seed(1);
+        hashes::genRandomAlphaNumbers(20) + internal::genRandomNumbers(20)
+    };
+    assert(regex::is_match(draw.call(), "^[0-9A-Za-z]{20}[0-9]{20}$"));
+    assert(draw.call() != draw.call());
+}
