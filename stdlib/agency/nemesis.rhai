@@ -50,7 +50,7 @@ const ROLES = ["agent", "dbserver", "coordinator"];
 /// So a second call needs another `seed` to give other faults.
 /// Options: `count` (10); `faults` (`["kill", "suspend", "restart", "election", "move_shard"]`, without those that the
 /// cluster is too small for or whose actions a harness has not lent); `roles` (all) of the servers that are affected;
-/// `max_seconds` (30) of one fault; `max_active` (1), the number of faults that may overlap; `seed`
+/// `max_seconds` (30, an integer) of one fault; `max_active` (1), the number of faults that may overlap; `seed`
 /// (`random::current_seed()`); `cluster` (the current one).
 /// Errors: `argument.invalid`; `cluster.not_ours`, `cluster.unsupported` and `cluster.not_enough_servers` for a fault
 /// in `faults` that is impossible on this cluster.
@@ -105,8 +105,9 @@ fn schedule(given) {
 /// `nemesis::run(steps: array, options?: map) -> ()`
 ///
 /// The whole schedule is checked first. Each step is logged as it begins, and waits for a healthy cluster unless the
-/// one before it overlaps. A fault is healed however the call ends; the end of a network fault also ends those that
-/// the script has injected itself. If the test or the script fails, even after this call, the schedule is printed.
+/// one before it overlaps. A fault is healed however the call ends; after a deadline or an interrupt, that has to
+/// succeed within the time for cleanups. The end of a network fault also ends those that the script has injected
+/// itself. If the test or the script fails, even after this call, the schedule is printed.
 /// Options: `timeout`, without which each wait may take 120 s; `cluster` (the current one).
 /// Errors: those of `schedule` and `cluster.unknown_server`, before anything is changed; those of `server.restart`,
 /// `job.wait_until_finished` and `cluster.wait_until_healthy`.
@@ -231,6 +232,7 @@ private fn checked_groups(cluster, schedule) {
             let step = checked_step(cluster, given);
             let is_down = groups[-1].some(|other| takes_down(other) && other.server == step.server);
             require(!is_down || !takes_down(step), `it overlaps another step that takes ${step.server} down`);
+            check_agents_run(cluster, step, groups[-1]);
             groups[-1].push(step + #{ number: index + 1 });
         } catch (caught) {
             let error = errors::normalize(caught);
@@ -245,6 +247,18 @@ private fn checked_groups(cluster, schedule) {
     groups.filter(|group| !group.is_empty())
 }
 
+/// Throws if a step needs the agency while one of the `active` steps keeps an agent down.
+private fn check_agents_run(cluster, step, active) {
+    if global::FAULTS[step.fault].needs_agency != true {
+        return;
+    }
+
+    for other in active.filter(|other| takes_down(other) && other.fault != "restart") {
+        let message = `'${step.fault}' needs ${other.server}; remove 'overlap' from step ${other.number}`;
+        require(cluster.find(other.server).role != "agent", message);
+    }
+}
+
 /// Returns the step with the names that its servers have in the cluster, which are the same in the next run.
 private fn checked_step(cluster, step) {
     require(type_of(step) == "map", `a step is a map such as #{ fault: "election" }, not ${term::compact(step)}`);
@@ -256,7 +270,7 @@ private fn checked_step(cluster, step) {
     for field in global::FAULTS[step.fault].fields {
         let value = step[field];
         if step.fault == "move_shard" {
-            require(value == () || (type_of(value) == "i64" && value >= 0), `'${field}' must be a position from 0 on`);
+            require(value == () || (type_of(value) == "i64" && value >= 0), `'${field}' must be an integer from 0 up`);
         } else if field == "latency" {
             require(is_amount(value), "'latency' must be a number of seconds");
         } else if field == "probability" {
@@ -296,7 +310,10 @@ private fn run_group(cluster, group, total, limit) {
         if group.some(|step| step.fault in global::NETWORK_FAULTS) {
             cluster.heal();
         }
-        revive(victims);
+
+        // A restart may use up the time for cleanups, so the suspended servers come first.
+        let is_suspended = |server| server.state() == "suspended";
+        revive(victims.filter(is_suspended) + victims.filter(|server| !is_suspended.call(server)));
     };
     errors::finally(inject_all, heal);
 }

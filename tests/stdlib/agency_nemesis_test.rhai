@@ -83,3 +83,8 @@ fn test_a_deadline_heals_the_fault() {
     assert::equal(servers_down(), []);
     cluster::current().wait_until_healthy();
 }
+
+fn test_an_election_cannot_overlap_the_loss_of_an_agent() {
+    let steps = [#{ fault: "kill", server: "agent1", overlap: true }, #{ fault: "election" }];
+    assert(assert::throws(|| nemesis::run(steps)).message.ends_with("remove 'overlap' from step 1"));
+}

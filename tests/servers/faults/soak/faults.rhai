@@ -11,7 +11,10 @@ for database in ["_system", "d"] {
     writers.push(db::create("c", properties).start_writer(#{ operations: ["insert", "update", "remove"] }));
 }
 
-let faults = ["kill", "suspend", "power_off", "move_shard", "partition", "cut", "delay", "lose_responses"];
+let faults = [
+    "kill", "stop", "restart", "suspend", "power_off", "election", "move_shard",
+    "partition", "cut", "delay", "lose_responses",
+];
 let schedule = nemesis::schedule(#{ count: random::range(3, 8), faults: faults, max_active: 5, max_seconds: 6 });
 nemesis::run(schedule);
 
