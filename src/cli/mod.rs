@@ -305,7 +305,7 @@ fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error:
 fn seed_note(command: &str, seed: u64, has_seed: bool) -> String {
     // The arguments of other commands, such as `eval`, may be whole scripts.
     if command != "run" || has_seed {
-        return format!("note: the same command with `--seed {seed}` repeats this run");
+        return format!("note: the same command with `--seed {seed}` draws the same random numbers");
     }
 
     // The option comes first, because the words after the file belong to the script.

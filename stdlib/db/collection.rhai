@@ -125,7 +125,8 @@ fn shards(options) { cluster::shards(cluster::current(), this.name, this.databas
 ///
 /// `collection.diverged_shards(options?: map) -> array`
 ///
-/// Each is a `Shard`. Writes in flight do not count; `agencysh doc cluster::diverged_shards` has the details.
+/// Each is a `Shard`. Writes in flight and followers that are not in sync do not count;
+/// `agencysh doc cluster::diverged_shards` has the details.
 /// Errors: `cluster.not_compared` if a shard does not hold still or a server does not answer.
 fn diverged_shards() { this.diverged_shards(#{}) }
 fn diverged_shards(options) { cluster::diverged_shards(cluster::current(), this.name, this.database, options) }

@@ -116,7 +116,10 @@ fn assert_run_is_repeated(first: &ProgramOutput) {
         .unwrap();
     let words = shlex::split(command).unwrap();
     let again = agencysh(&words.iter().map(String::as_str).collect::<Vec<_>>());
-    let note = format!("note: the same command with `--seed {}` repeats this run\n", words[1]);
+    let note = format!(
+        "note: the same command with `--seed {}` draws the same random numbers\n",
+        words[1]
+    );
     assert_eq!(again.stderr, format!("{error}{note}"));
 }
 
