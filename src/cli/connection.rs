@@ -50,7 +50,7 @@ pub(super) struct ConnectionArgs {
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     simulated: Option<ClusterSize>,
-    /// Seed of `random` on every backend, and of the simulation [default: a random one]
+    /// Seed of `random` and of the simulation [default: a random one]
     #[arg(long, value_name = "N", env = "AGENCYSH_SEED")]
     pub(super) seed: Option<u64>,
     /// The seed that was chosen without --seed

@@ -79,7 +79,7 @@ pub(in crate::cli) struct TestArgs {
     /// Retry failed tests N times; a pass counts as flaky
     #[arg(long, value_name = "N", default_value_t = 0)]
     retries: u32,
-    /// Run each file N times, with consecutive seeds from --seed on
+    /// Run each file with N seeds, from --seed on
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]
     pub(super) seeds: u32,
