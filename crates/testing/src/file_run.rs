@@ -860,7 +860,7 @@ impl FileHost<'_> {
 
 /// The seed in the options of a file's cluster.
 fn own_seed(requirements: &ClusterRequirements) -> Option<u64> {
-    requirements.options().ok()?.seed
+    requirements.seed()
 }
 
 /// The failure of a file that does not get its servers.

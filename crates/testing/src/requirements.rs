@@ -22,6 +22,11 @@ pub struct ClusterRequirements {
 }
 
 impl ClusterRequirements {
+    /// The seed that the file has chosen, if any.
+    pub(crate) fn seed(&self) -> Option<u64> {
+        self.options.get("seed")?.as_u64()
+    }
+
     /// The requirements of a file without `fn cluster()`. `configured` are its default options, if it has any.
     pub fn by_default(configured: Option<JsonMap<String, Value>>, is_ported: bool) -> Self {
         let options = match configured {
