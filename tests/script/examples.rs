@@ -118,7 +118,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
         "shard" | "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
         "arangosh/cluster_info" | "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
         name if HANDLE_MODULES.contains(&name) => (1, 3, 1),
-        "arango" | "agency/servers" => (1, 1, 1),
+        "arango" | "agency/nemesis" | "agency/servers" => (1, 1, 1),
         "agency/agents" => (3, 0, 0),
         "db" | "db/collection" | "db/cursor" | "writer" => (1, 2, 1),
         _ => (1, 0, 0),

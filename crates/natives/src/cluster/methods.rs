@@ -377,7 +377,7 @@ pub mod natives {
     /// answer; those of `cluster.shards`.
     ///
     /// ```rhai
-    /// db::create("orders", #{ replicationFactor: 2 }).insert(#{ coins: 3 });
+    /// db::create("orders").insert(#{ coins: 3 });
     /// assert::equal(cluster::current().diverged_shards("orders"), []);
     /// ```
     #[options("timeout")]
