@@ -22,7 +22,7 @@ use crate::{Action, Backend, Capabilities, Cluster, ClusterError, Crash, Result,
 
 pub use harness::ServerControl;
 
-/// Whoever has started the servers, and acts on them for us. The methods are those of [`Backend`].
+/// The owner of the servers, which performs actions on them. The methods are those of [`Backend`].
 trait Owner: Send + Sync {
     /// Completes what is `known` from the roles of the servers.
     fn capabilities(&self, known: Capabilities) -> Capabilities;

@@ -18,7 +18,7 @@ const AGENT_CONFIG: &str = "/_api/agency/config";
 /// A value, or else why the server is not ready, such as "is not registered".
 type Readiness<T> = Result<T, String>;
 
-/// What the agents tell about their cluster.
+/// Properties of a cluster, as its agents report them.
 #[derive(Default)]
 pub(super) struct Features {
     pub(super) is_real: bool,
