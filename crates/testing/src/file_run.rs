@@ -115,7 +115,7 @@ impl<'a> FileRun<'a> {
                 let requirements = &script.requirements;
                 self.result.has_members = requirements.dbservers() + requirements.coordinators() > 0;
                 if self.result.has_other_seeds
-                    && let Some(seed) = own_seed(requirements)
+                    && let Some(seed) = requirements.seed()
                 {
                     self.result.notes.push(format!(
                         "the seed {seed} in the options of its cluster takes precedence"
@@ -407,7 +407,7 @@ impl<'a> FileRun<'a> {
         };
         match self.runner.hosts.create(&self.file.path, Some(request)) {
             Ok(host) => {
-                seed_generator(host.context(), own_seed(requirements).unwrap_or(self.result.seed));
+                seed_generator(host.context(), requirements.seed().unwrap_or(self.result.seed));
                 Activity::enable(host.context());
                 Ok(TestHost(host.into()))
             }
@@ -856,11 +856,6 @@ impl FileHost<'_> {
         }
         self.last = now;
     }
-}
-
-/// The seed in the options of a file's cluster.
-fn own_seed(requirements: &ClusterRequirements) -> Option<u64> {
-    requirements.seed()
 }
 
 /// The failure of a file that does not get its servers.
