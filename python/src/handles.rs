@@ -40,6 +40,11 @@ impl Handles {
         Ok(())
     }
 
+    fn shell<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, Shell>> {
+        let shell = self.shell.get().and_then(|shell| shell.bind(py).upgrade());
+        Ok(shell.ok_or_else(|| errors::closed(py, "shell"))?.cast_into()?)
+    }
+
     /// Creates the Python object for a handle. `deadline` applies to its methods.
     pub(crate) fn wrap<'py>(
         &self,
@@ -48,11 +53,7 @@ impl Handles {
         handle: Dynamic,
         deadline: Option<Instant>,
     ) -> PyResult<Bound<'py, PyAny>> {
-        let shell = self.shell.get().and_then(|shell| shell.bind(py).upgrade());
-        let shell = shell
-            .ok_or_else(|| errors::closed(py, "shell"))?
-            .cast_into::<Shell>()?
-            .unbind();
+        let shell = self.shell(py)?.unbind();
 
         let client = handle.clone().try_cast::<AgencyClient>();
         let slot = track(&self.slots, Mutex::new(Some(handle)));
@@ -82,8 +83,7 @@ impl Handles {
         }
 
         let py = object.py();
-        let shell = self.shell.get().and_then(|shell| shell.bind(py).upgrade());
-        let shell = shell.ok_or_else(|| errors::closed(py, "shell"))?;
+        let shell = self.shell(py)?;
         ScriptValue::handle_of(
             &py.import("agencysh._handles")?
                 .call_method1("rebind", (object, shell))?,
