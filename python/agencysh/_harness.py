@@ -13,7 +13,7 @@ class ServerControl(Protocol):
     """The actions that a harness performs on its own servers. See `Cluster.attach`.
 
     Inherit from this class and override the actions that you lend, or pass any object that has some of these methods.
-    Each gets the name of a server, and runs on the thread that has requested it. Deadlines take effect when it returns.
+    Each gets the name of a server, and runs on the thread that has requested it. No deadline interrupts it.
     Its exception becomes the ``__cause__`` of an `AgencyshError` of the kind ``cluster.harness_failed``.
     """
 

@@ -18,13 +18,13 @@ const FIRST_PID: i64 = 2 * FIRST_PSEUDO_PID;
 
 /// How a harness kills, stops, restarts, suspends and resumes its own servers. See [`Cluster::attach`].
 ///
-/// It is never asked to power a server off, to send another signal than SIGKILL, or to restart with arguments.
+/// It is never asked to power a server off, to send a signal other than SIGKILL, or to restart with arguments.
 pub trait ServerControl: Send + Sync {
     /// Returns whether the harness lends this action. It is asked once for each, when the cluster is attached.
     fn supports(&self, action: &Action) -> bool;
 
-    /// Performs a supported action on the server with this name, on the thread that has requested it. Deadlines and
-    /// interrupts take effect when it returns.
+    /// Performs a supported action on the server with this name, on the thread that has requested it. No deadline or
+    /// interrupt ends it.
     ///
     /// `Kill` and `Stop` return once the server has ended. `Restart` starts it with the same endpoint and data, and
     /// need not wait for it. If the harness supports `Stop`, a running server gets that first; otherwise `Restart` has
