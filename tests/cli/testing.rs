@@ -455,13 +455,7 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
         "leftovers on an own cluster are not failures: {}",
         result.stdout
     );
-    assert!(
-        result
-            .stdout
-            .contains("left behind: the database shop, the replicated log shop/7"),
-        "{}",
-        result.stdout
-    );
+    assert!(!result.stdout.contains("left behind"), "{}", result.stdout);
 
     let result = test(&folder, &["--strict", "--no-dump"]);
     assert_eq!(result.code, Some(1));

@@ -128,16 +128,15 @@ pub(crate) fn agency_tree(host: &TestHost) -> Option<Value> {
     Some(tree)
 }
 
-/// Objects that did not exist `before`. With `wait`, gives them time to disappear. Empty if the agency does not
+/// Objects that did not exist `before`, and do not disappear in a short while. Empty if the agency does not
 /// respond, which other checks report.
 pub(crate) fn remaining_objects(
     host: &TestHost,
     before: &StateSnapshot,
     skipped_checks: &[&[String]],
-    wait: bool,
 ) -> StateSnapshot {
     // Without an agency, nothing that the runner sees disappears by itself.
-    let may_settle = wait && host.probe_agency(PROBE_TIMEOUT).is_some();
+    let may_settle = host.probe_agency(PROBE_TIMEOUT).is_some();
     let timeout = if may_settle { SETTLE_TIMEOUT } else { Duration::ZERO };
     let control = host.context().control.independent_after(timeout);
 
@@ -201,13 +200,12 @@ mod tests {
 
             // it is reported even though it has not changed since before the file ran
             let remaining = snapshot.added_since(&snapshot);
-            let (failures, notes) = remaining.incomplete_checks(true);
+            let (failures, notes) = remaining.incomplete_checks();
             assert_eq!(
                 (failures.len(), notes.len()),
                 (expected_failures, 1 - expected_failures),
                 "{body}"
             );
-            assert_eq!(remaining.incomplete_checks(false).1.len(), 1);
 
             let skipped = remaining.without_checks(&[&["failurepoints".to_owned()]]);
             assert_eq!(skipped, StateSnapshot::default());

@@ -593,46 +593,39 @@ impl<'a> FileRun<'a> {
         is_healed && !result.timed_out()
     }
 
-    /// Failures for objects that the file has left behind. If it had its own cluster, they are only noted.
+    /// Failures for what the file has left behind. A cluster that is thrown away is checked only in a strict run.
     fn left_behind(&mut self, host: &FileHost<'_>) -> Vec<Failure> {
         let skipped_checks = [
             host.settings.skipped_checks.as_slice(),
             host.script.skipped_checks.as_slice(),
         ];
-        let is_failure = host.settings.strict || self.runner.hosts.shares_servers();
+        let checks_cluster = host.settings.strict || self.runner.hosts.shares_servers();
 
-        if is_failure && host.before.is_none() {
+        if checks_cluster && host.before.is_none() {
             let note = "leftovers on the servers are not checked, because their state could not be read";
             self.result.notes.push(note.to_owned());
         }
 
-        let before = host.before.clone().unwrap_or_default();
         // crashed servers leave objects behind, but have been reported already
-        let can_compare =
-            host.before.is_some() && !host.has_crashed && !self.is_kept && self.runner.interruption().is_none();
-        let mut remaining = if can_compare {
-            cluster_checks::remaining_objects(&host.host, &before, &skipped_checks, is_failure)
-        } else {
-            StateSnapshot::default()
+        let can_compare = !host.has_crashed && !self.is_kept && self.runner.interruption().is_none();
+        let mut remaining = match &host.before {
+            Some(before) if checks_cluster && can_compare => {
+                cluster_checks::remaining_objects(&host.host, before, &skipped_checks)
+            }
+            _ => StateSnapshot::default(),
         };
 
+        // child processes are not stopped with the cluster
         for child in kill_children(host.host.context()) {
             remaining.add("processes", format!("the child {child}"));
         }
 
-        let mut remaining = remaining.without_checks(&skipped_checks);
-        let (failures, notes) = remaining.incomplete_checks(is_failure);
+        let remaining = remaining.without_checks(&skipped_checks);
+        let (failures, notes) = remaining.incomplete_checks();
         self.result.failures.extend(failures);
         self.result.notes.extend(notes);
 
-        if is_failure {
-            return remaining.failures(&host.first_seen);
-        }
-
-        // child processes are not stopped with the cluster
-        let children = remaining.take_check("processes");
-        self.result.notes.extend(remaining.note());
-        children.failures(&host.first_seen)
+        remaining.failures(&host.first_seen)
     }
 
     /// Skips all tests if the script has requested it, and fails them otherwise. If the emulator may have caused the

@@ -25,9 +25,6 @@ pub const ISOLATION_CHECKS: [&str; 7] = [
     "servers",
 ];
 
-/// Maximum number of objects in a note.
-const MAX_LISTED_OBJECTS: usize = 5;
-
 /// Error kind of the failures.
 pub(crate) const LEFT_BEHIND_KIND: &str = "test.left_behind";
 
@@ -192,11 +189,11 @@ impl StateSnapshot {
         Self { objects, faults }
     }
 
-    /// Failures and notes about what could not be checked. With `is_strict`, an invalid response is a failure.
-    pub(crate) fn incomplete_checks(&self, is_strict: bool) -> (Vec<Failure>, Vec<String>) {
+    /// Failures and notes about what could not be checked. An invalid response is a failure.
+    pub(crate) fn incomplete_checks(&self) -> (Vec<Failure>, Vec<String>) {
         let (mut failures, mut notes) = (Vec::new(), Vec::new());
         for error in self.faults.unknown_points.values() {
-            if is_strict && matches!(error, FailurePointsError::Malformed { .. }) {
+            if matches!(error, FailurePointsError::Malformed { .. }) {
                 let error = ScriptError::new("test.check_failed", error.to_string()).with_hint(
                     "check what responds at this endpoint, or let fn unchecked() return [\"failurepoints\"]",
                 );
@@ -214,33 +211,6 @@ impl StateSnapshot {
 
     pub(crate) fn objects(&self) -> impl Iterator<Item = &String> {
         self.objects.keys()
-    }
-
-    /// Removes and returns the objects of a check.
-    pub(crate) fn take_check(&mut self, name: &str) -> Self {
-        let all = std::mem::take(&mut self.objects);
-        let (taken, rest) = all.into_iter().partition(|(_, check)| *check == name);
-        self.objects = rest;
-        Self {
-            objects: taken,
-            ..Self::default()
-        }
-    }
-
-    /// A note that lists the objects, if there are any.
-    pub(crate) fn note(&self) -> Option<String> {
-        if self.is_empty() {
-            return None;
-        }
-
-        let named: Vec<&str> = self.objects().take(MAX_LISTED_OBJECTS).map(String::as_str).collect();
-        let more = self.objects.len() - named.len();
-        let more = if more > 0 {
-            format!(" and {more} more")
-        } else {
-            String::new()
-        };
-        Some(format!("left behind: {}{more}", named.join(", ")))
     }
 
     /// One failure per check. `first_seen` contains the test after which each object appeared.
