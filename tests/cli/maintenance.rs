@@ -158,7 +158,7 @@ fn nothing_is_written_or_reported_as_done_without_consent() {
             result
                 .stdout
                 .lines()
-                .all(|line| line.starts_with("would ") || line.starts_with(' ')),
+                .all(|line| ["would ", "will ", " "].iter().any(|start| line.starts_with(start))),
             "{result:?}"
         );
         assert!(
@@ -172,7 +172,8 @@ fn nothing_is_written_or_reported_as_done_without_consent() {
 fn a_change_is_undone_only_in_its_own_cluster() {
     let cluster = Cluster::with_failed_leader();
     let output = cluster.done("server remove PRMR-C --yes --undo undo.json");
-    assert!(output.starts_with("would remove PRMR-C from the cluster\n"), "{output}");
+    assert!(!output.contains("would"), "{output}");
+    assert!(output.starts_with("will remove PRMR-C from the cluster\n"), "{output}");
     assert!(output.ends_with("\nremoved PRMR-C from the cluster\n"), "{output}");
     cluster.done("set Target/Note 1 --undo note.json");
 

@@ -691,7 +691,7 @@ fn suggested_fixes_of_doctor_can_be_applied() {
         "--undo",
         undo.to_str().unwrap(),
     ];
-    let resolved = format!("{changes}removed the lock of job no-such-job on s417\n");
+    let resolved = changes.replace("would", "will") + "removed the lock of job no-such-job on s417\n";
     assert_output(&servers.run(&fix), 0, &resolved, "to undo: agencysh txn");
     assert_output(
         &servers.run(&["doctor", "--fix", "lock-stale"]),

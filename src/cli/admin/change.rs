@@ -47,6 +47,14 @@ pub(in crate::cli) struct ChangeOptions {
     pub(in crate::cli) undo: Option<PathBuf>,
 }
 
+impl ChangeOptions {
+    /// A line of the preview, such as `would remove …`. With `--yes`, the decision has been made: `will remove …`.
+    pub(super) fn announce(&self, action: &str) -> String {
+        let verb = if self.yes { "will" } else { "would" };
+        format!("{verb} {action}")
+    }
+}
+
 /// How far a change got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::cli) enum ChangeOutcome {
@@ -134,7 +142,7 @@ impl Session<'_> {
         let undo = change.undo();
         let undo_file = undo.is_ok().then(|| self.new_undo_path(options)).transpose()?;
 
-        self.preview(change, undo.as_ref().err().copied());
+        self.preview(change, options, undo.as_ref().err().copied());
         let outcome = match self.ask(options)? {
             Some(outcome) => outcome,
             None => self.send(client, &transaction, undo.as_ref().ok().zip(undo_file.as_deref()))?,
@@ -170,12 +178,15 @@ impl Session<'_> {
     }
 
     /// Prints steps, changed paths and warnings. `irreversible` is the reason why there is no undo file.
-    fn preview(&self, change: &Change, irreversible: Option<&str>) {
+    fn preview(&self, change: &Change, options: &ChangeOptions, irreversible: Option<&str>) {
         self.say_some(
-            change.steps().iter().map(|step| format!("would {}", step.action())),
+            change.steps().iter().map(|step| options.announce(&step.action())),
             "steps",
         );
-        self.say_some(change.edits().iter().map(describe), "paths");
+        self.say_some(
+            change.edits().iter().map(|edit| options.announce(&describe(edit))),
+            "paths",
+        );
 
         // Warnings come last, next to the question.
         let warnings = change
@@ -293,13 +304,13 @@ pub(in crate::cli) fn send(client: &AgencyClient, transaction: &Transaction) -> 
     }
 }
 
-/// The preview line that describes a changed path.
+/// The change of a path as an action, such as `add PATH: VALUE`.
 fn describe(edit: &Edit) -> String {
     let path = paths::short(&edit.path);
     let [before, after] = [&edit.before, &edit.after].map(|value| shown(value.as_ref()));
     match (&edit.before, &edit.after) {
-        (None, _) => format!("would add {path}: {after}"),
-        (_, None) => format!("would remove {path}: {before}"),
-        _ => format!("would change {path}: {before} -> {after}"),
+        (None, _) => format!("add {path}: {after}"),
+        (_, None) => format!("remove {path}: {before}"),
+        _ => format!("change {path}: {before} -> {after}"),
     }
 }

@@ -287,7 +287,7 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
         ));
     }
     for planned in &moves {
-        session.say(&format!("would {}", planned.action));
+        session.say(&args.change.announce(&planned.action));
     }
     session.emit(json!({ "replicas": replicas, "running": running, "moves": moves }))?;
 
@@ -319,7 +319,7 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
 
     // A new replica can take over a leadership only once its move has ended.
     if code == ExitCode::OK && !rebalance::plan(&client.snapshot_of_tree()?, 1).moves.is_empty() {
-        session.note("further moves would improve the balance now: run the command again");
+        session.note("further moves can improve the balance now: run the command again");
     }
     Ok(code)
 }

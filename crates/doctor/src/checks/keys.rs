@@ -175,7 +175,7 @@ fn id_above_latest(_: &Snapshot, tree: &Tree) -> Option<Problem> {
         .filter(|raised| i64::try_from(*raised).is_ok());
     let fix = raised.map(|raised| {
         let step = Step::new("raise", format!("Sync/LatestID to {raised}")).set(&counter, raised);
-        step.irreversible("a lower Sync/LatestID would give out ids a second time")
+        step.irreversible("a lower Sync/LatestID gives out ids a second time")
     });
 
     // Clients may choose some ids, such as those of jobs and logs. Only shard ids always come from the counter.

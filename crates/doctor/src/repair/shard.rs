@@ -8,7 +8,7 @@ use crate::words::{count, listed, names, server_with_state, word};
 use crate::{Refusal, Step};
 
 /// The reason why a change of the leader cannot be undone.
-pub(crate) const LEADER_CHANGE: &str = "the new leader accepts writes at once, which the former one would overwrite";
+pub(crate) const LEADER_CHANGE: &str = "the new leader accepts writes at once, and the former one does not have them";
 
 fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Refusal> {
     let shard = snapshot.tree.find_shard(name);
