@@ -128,6 +128,24 @@ fn missing_and_binary_scripts_are_reported() {
 }
 
 #[test]
+fn a_missing_module_gets_one_suggestion_instead_of_a_list() {
+    for (path, reason) in [
+        ("asert", "there is no file 'asert.rhai'; did you mean 'assert'?"),
+        ("agency/lgos", "did you mean 'agency/logs'?"),
+        ("jsunity", "did you mean 'arangosh/jsunity'?"),
+        (
+            "nope",
+            "it is not in the standard library, and there is no file 'nope.rhai'",
+        ),
+        ("./asert", "not found: there is no file './asert.rhai'"),
+    ] {
+        let result = agencysh(&["eval", &format!("import {path:?} as a;")]);
+        assert_contains(&result.stderr, &format!("{reason}\n"));
+        assert!(!result.stderr.contains("agency/nemesis"), "{result:?}");
+    }
+}
+
+#[test]
 fn missing_modules_show_the_searched_paths() {
     let folder = Folder::new();
     let result = agencysh(&[&folder.file("a.rhai", "\nimport \"asert\" as a;")]);

@@ -403,11 +403,14 @@ fn not_found<'a>(path: &str, tried: impl Iterator<Item = &'a PathBuf>) -> Native
     let mut tried: Vec<String> = tried.map(|file| format!("'{}'", file.display())).collect();
     tried.dedup();
 
-    let message = format!(
-        "module '{path}' not found: it is not in the standard library ({}), and there is no file {}",
-        stdlib::public_module_names().join(", "),
-        tried.join(" or "),
-    );
+    let files = tried.join(" or ");
+    let message = if !is_library_name(path) {
+        format!("module '{path}' not found: there is no file {files}")
+    } else if let Some(similar) = stdlib::similar_module(path) {
+        format!("module '{path}' not found: there is no file {files}; did you mean '{similar}'?")
+    } else {
+        format!("module '{path}' not found: it is not in the standard library, and there is no file {files}")
+    };
     NativeError::without_number("import.not_found", ErrorName::Error, message).with_context("module", path.to_owned())
 }
 

@@ -2,6 +2,8 @@
 
 use include_dir::{Dir, include_dir};
 
+use crate::suggestion::nearest;
+
 // a symbolic link to the directory at the top of the repository, so that `cargo package` copies it into this crate
 static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/stdlib");
 
@@ -91,6 +93,20 @@ pub fn is_internal(module: &str) -> bool {
 /// Returns the names of the modules that are meant for scripts, sorted.
 pub fn public_module_names() -> Vec<String> {
     module_names().into_iter().filter(|name| !is_internal(name)).collect()
+}
+
+/// Returns the module that an import of `path` may have meant: the path has a typo, or lacks the directory.
+pub(super) fn similar_module(path: &str) -> Option<String> {
+    let name = path.strip_prefix("stdlib/").unwrap_or(path);
+    let name = name.strip_suffix(".rhai").unwrap_or(name);
+    let mut modules = public_module_names();
+    modules.extend(IMPORTABLE_NAMESPACES.map(str::to_owned));
+
+    let suffix = format!("/{name}");
+    let in_directory = modules.iter().find(|module| module.ends_with(&suffix));
+    in_directory
+        .cloned()
+        .or_else(|| nearest(name, &modules).map(str::to_owned))
 }
 
 /// Directory of the scripts behind `agencysh COMMAND`.
