@@ -2,13 +2,14 @@
 
 use std::io::{BufRead, BufReader, IsTerminal, Write};
 use std::path::PathBuf;
-use std::sync::{Arc, Once, OnceLock};
+use std::sync::{Arc, Mutex, Once, OnceLock};
 use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, TlsOptions};
 use agencysh_cluster::{BackendKind, LaunchOptions, Topology};
 use agencysh_control::{long_random_seed, random_seed};
 use agencysh_natives::with_causes;
+use agencysh_runtime::lock;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args};
 use nix::sys::termios::{LocalFlags, SetArg, tcgetattr, tcsetattr};
@@ -58,7 +59,7 @@ pub(super) struct ConnectionArgs {
     chosen_seed: OnceLock<u64>,
     /// The seed, once a script has depended on it
     #[arg(skip)]
-    used_seed: Arc<OnceLock<u64>>,
+    used_seed: Arc<Mutex<Option<u64>>>,
     /// Start servers as child processes, which stop when the run ends; takes the same value as --embedded
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
@@ -245,18 +246,23 @@ impl ConnectionArgs {
         self.seed.unwrap_or_else(|| *self.chosen_seed.get_or_init(choose))
     }
 
-    /// Records whether the scripts of a host have depended on [`Self::script_seed`].
-    pub(super) fn record_seed_use(&self, host: &crate::host::Host) {
+    /// Records whether a script, which may have ended with an `error`, has depended on [`Self::script_seed`].
+    pub(super) fn record_seed_use(&self, host: &crate::host::Host, error: Option<&crate::host::HostError>) {
         let seed = self.script_seed();
-        if host.has_used_seed(seed) {
-            self.used_seed.get_or_init(|| seed);
+        // A script may generate code from random numbers, and then even a syntax error depends on the seed.
+        let has_drawn = host.has_drawn_from(seed);
+
+        if !has_drawn && error.is_some_and(|error| error.as_script_error().is_source_error()) {
+            *lock(&self.used_seed) = None;
+        } else if has_drawn || host.is_simulated_with(seed) {
+            *lock(&self.used_seed) = Some(seed);
         }
     }
 
     /// The seed that a failure has to name. A simulation has it from the start, and other runs once they have used it.
-    pub(super) fn used_seed(&self) -> Arc<OnceLock<u64>> {
+    pub(super) fn used_seed(&self) -> Arc<Mutex<Option<u64>>> {
         if self.simulated.is_some() {
-            self.used_seed.get_or_init(|| self.script_seed());
+            *lock(&self.used_seed) = Some(self.script_seed());
         }
         Arc::clone(&self.used_seed)
     }

@@ -292,7 +292,7 @@ fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error:
         run_steps(&cli.options, &rewritten)
     };
     // `test` reports the seed of each file itself.
-    if let Some(&seed) = used_seed.get()
+    if let Some(seed) = *agencysh_runtime::lock(&used_seed)
         && name != "test"
         && ![ExitCode::OK, ExitCode::USAGE].contains(&code)
     {

@@ -206,7 +206,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         let result = read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
         note_unsupported(&host);
         print_failure_notes(&host, &result);
-        options.connection.record_seed_use(&host);
+        options.connection.record_seed_use(&host, result.as_ref().err());
         exit_code(options, &result, ExitCode::of_exit_call);
         cluster = host
             .cluster()
@@ -342,7 +342,7 @@ fn read_and_run(
         text.and_then(|text| interrupt::run_script(host.interrupt_handle(), options.reporter(), || run(&text)));
     note_unsupported(host);
     print_failure_notes(host, &result);
-    options.connection.record_seed_use(host);
+    options.connection.record_seed_use(host, result.as_ref().err());
     result
 }
 
@@ -402,7 +402,7 @@ fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResu
     });
     note_unsupported(&host);
     print_failure_notes(&host, &result);
-    options.connection.record_seed_use(&host);
+    options.connection.record_seed_use(&host, result.as_ref().err());
     Ok(result)
 }
 

@@ -165,7 +165,7 @@ impl HostError {
     }
 
     /// The error as a script would report it.
-    pub(super) fn as_script_error(&self) -> Cow<'_, ScriptError> {
+    pub(crate) fn as_script_error(&self) -> Cow<'_, ScriptError> {
         match self {
             Self::Script(error) | Self::Native(error) => Cow::Borrowed(error),
             other => Cow::Owned(describe(other.kind(), other)),

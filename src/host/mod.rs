@@ -125,16 +125,19 @@ pub struct Host {
 }
 
 impl Host {
-    /// Returns whether this seed has decided the host's simulation, or numbers that its scripts have drawn.
+    /// Returns whether this seed has decided numbers that the host's scripts have drawn.
     #[cfg(feature = "cli")]
-    pub(crate) fn has_used_seed(&self, seed: u64) -> bool {
-        let simulated = self
-            .context
-            .control
-            .environment()
+    pub(crate) fn has_drawn_from(&self, seed: u64) -> bool {
+        agencysh_runtime::random::used_seed(&self.context) == Some(seed)
+    }
+
+    /// Returns whether the host runs in a simulation with this seed.
+    #[cfg(feature = "cli")]
+    pub(crate) fn is_simulated_with(&self, seed: u64) -> bool {
+        let environment = self.context.control.environment();
+        environment
             .simulation()
-            .map(|simulation| simulation.seed());
-        simulated.or_else(|| agencysh_runtime::random::used_seed(&self.context)) == Some(seed)
+            .is_some_and(|simulation| simulation.seed() == seed)
     }
 
     /// Starts the configuration of a host; see [`HostBuilder`] for the defaults.

@@ -615,6 +615,7 @@ impl Host {
             self.run_on_script_stack(move |interpreter| Linter::new(interpreter).certain_error(&name, &text))?;
         error.map_or(Ok(()), |mut error| {
             error.message.push_str("; the script was not started");
+            error.prevented_start = true;
             Err(HostError::from(sources.with_original_locations(error)))
         })
     }

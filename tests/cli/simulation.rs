@@ -166,6 +166,35 @@ fn every_report_names_the_seed() {
 }
 
 #[test]
+fn an_error_in_the_source_gets_no_note_about_seeds() {
+    let folder = Folder::new();
+    for (name, text) in [
+        ("syntax.rhai", "let x = ;"),
+        ("variable.rhai", "print(none);"),
+        ("function.rhai", "none(1);"),
+        ("import.rhai", r#"import "none" as none;"#),
+        ("syntax.js", "let x = ;"),
+        ("require.js", "require('none');"),
+    ] {
+        let script = folder.file(name, text);
+        for result in [agencysh(&["run", "--simulated", &script]), test(&folder, &[name])] {
+            assert_eq!(result.code, Some(1), "{result:?}");
+            assert!(
+                !result.stdout.contains("--seed") && !result.stderr.contains("--seed"),
+                "{result:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_error_in_generated_code_names_the_seed() {
+    let folder = Folder::new();
+    let script = folder.file("a.rhai", "eval(`let ${random::digits(5)}`);");
+    assert_run_is_repeated(&agencysh(&["run", "--simulated", &script]));
+}
+
+#[test]
 fn a_failed_run_names_the_seed_that_repeats_it() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "throw agency::current().leader().id;");

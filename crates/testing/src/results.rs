@@ -304,6 +304,15 @@ impl FileResult {
         self.has_failed() || self.count(Verdict::Flaky) > 0
     }
 
+    /// Returns whether it has a failure that may depend on the seed, unlike a syntax error that keeps it from loading.
+    #[doc(hidden)]
+    pub fn needs_seed_to_repeat(&self) -> bool {
+        let of_tests = self.tests.iter().flat_map(|test| &test.failures);
+        let mut failures = self.failures.iter().chain(of_tests);
+        self.has_failed_once()
+            && failures.any(|failure| failure.phase != Phase::Load || !failure.error.is_source_error())
+    }
+
     /// Failures that are not listed at any test.
     pub fn failures_outside_tests(&self) -> impl Iterator<Item = &Failure> {
         self.failures

@@ -57,9 +57,9 @@ impl RepeatCommand {
         Self { words, names_tests }
     }
 
-    /// The part of the summary with the commands; empty if nothing has failed.
+    /// The part of the summary with the commands; empty if no failure may depend on the seed.
     pub(super) fn section(&self, run: &TestRun) -> String {
-        let failed = run.files.iter().filter(|file| file.has_failed_once());
+        let failed = run.files.iter().filter(|file| file.needs_seed_to_repeat());
         let commands = failed.flat_map(|file| self.commands_for_tests(file));
         let lines: String = commands.map(|command| format!("    {command}\n")).collect();
         if lines.is_empty() {

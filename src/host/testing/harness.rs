@@ -264,7 +264,7 @@ impl HarnessReporter<'_> {
         if !failures.is_empty() {
             text += &format!("test {name} ... FAILED\n{failures}{}", indented(&result.output));
         }
-        if result.has_failed_once() {
+        if result.needs_seed_to_repeat() {
             text += &format!(
                 "    note: to repeat {name} with the same seed, set {SEED_VARIABLE}={}\n",
                 result.seed

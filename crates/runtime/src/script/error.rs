@@ -65,6 +65,23 @@ pub struct Frame {
     pub location: Option<Location>,
 }
 
+/// The kinds of errors about the text of a script. An unknown function or property is not among them, because it may
+/// result from the type of a value.
+const SOURCE_ERROR_KINDS: &[&str] = &[
+    "import.cycle",
+    "import.not_found",
+    "import.not_needed",
+    "port.not_translated",
+    "script.missing",
+    "script.not_utf8",
+    "script.syntax",
+    "script.too_long",
+    "script.unknown_module",
+    "script.unknown_variable",
+    "script.unreadable",
+    "test.no_tests",
+];
+
 /// An error that a script did not catch.
 ///
 /// Its [`source`](std::error::Error::source) is the underlying error, such as the system's for `fs.failed`.
@@ -95,6 +112,9 @@ pub struct ScriptError {
     pub hint: Option<String>,
     /// Set when a deadline or an interrupt ended the run.
     pub stop: Option<Stop>,
+    /// True if a check has found the error, so that the script was not started.
+    #[doc(hidden)]
+    pub prevented_start: bool,
     /// The original of `cause`, if that is an error of the embedding program.
     pub(crate) foreign: Option<ForeignError>,
 }
@@ -162,6 +182,12 @@ impl ScriptError {
     /// Returns whether this is the failure of an assertion.
     pub fn is_assertion(&self) -> bool {
         self.kind.starts_with("assert.")
+    }
+
+    /// Returns whether the code could not be found, read or compiled, which no seed changes.
+    #[doc(hidden)]
+    pub fn is_source_error(&self) -> bool {
+        self.prevented_start || SOURCE_ERROR_KINDS.contains(&self.kind.as_str())
     }
 
     /// Adds a hint.
