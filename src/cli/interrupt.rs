@@ -25,6 +25,11 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// Set when the next Ctrl-C exits the process.
 static EXITS_ON_NEXT: AtomicBool = AtomicBool::new(false);
 
+/// Set while the REPL runs in a paused script. An interrupt then concerns only one of its entries.
+static IS_PAUSED: AtomicBool = AtomicBool::new(false);
+
+static HANDLER: Mutex<Option<SignalHandler>> = Mutex::new(None);
+
 /// Makes the next Ctrl-C exit the process.
 pub(super) fn exit_on_next() {
     EXITS_ON_NEXT.store(true, Ordering::SeqCst);
@@ -79,6 +84,20 @@ pub(super) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
     });
 }
 
+/// Runs the REPL of a paused script with [`on_ctrl_c_in_repl`], and then restores the handler of the script.
+pub(super) fn during_pause<T>(handle: InterruptHandle, repl: impl FnOnce() -> T) -> T {
+    let outer = lock(&HANDLER).take();
+    on_ctrl_c_in_repl(handle);
+    IS_PAUSED.store(true, Ordering::SeqCst);
+
+    let result = repl();
+
+    IS_PAUSED.store(false, Ordering::SeqCst);
+    *lock(&HANDLER) = outer;
+    reset();
+    result
+}
+
 /// Sets the handler for the first Ctrl-C; the second Ctrl-C exits the process.
 pub(super) fn on_first_ctrl_c(handler: impl Fn() + Send + 'static) {
     on_ctrl_c_with_cleanups(handler, || false);
@@ -92,7 +111,6 @@ type SignalHandler = Box<dyn Fn(SignalKind) + Send>;
 
 /// Sets the handler for SIGINT, SIGTERM and SIGHUP, in place of an earlier one.
 pub(super) fn on_signal(handler: impl Fn(SignalKind) + Send + 'static) {
-    static HANDLER: Mutex<Option<SignalHandler>> = Mutex::new(None);
     static LISTEN: Once = Once::new();
 
     *lock(&HANDLER) = Some(Box::new(handler));
@@ -130,7 +148,7 @@ pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: im
         let mut stopped = None;
         while ended.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
             // There is no reason to stop while a cleanup uses its own grace period.
-            let Some(reason) = handle.stop_reason() else {
+            let Some(reason) = handle.stop_reason().filter(|_| !IS_PAUSED.load(Ordering::SeqCst)) else {
                 stopped = None;
                 continue;
             };

@@ -51,6 +51,7 @@ use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
+use crate::host::debugging::PausedFailures;
 use argv::{RewrittenArgs, ScriptAction};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use exit::ExitCode;
@@ -98,6 +99,9 @@ enum Command {
         /// Run again after each change of the script or a module that it imports, until Ctrl-C
         #[arg(long)]
         watch: bool,
+        /// Open the REPL at a failure that the script does not catch
+        #[arg(long, conflicts_with = "watch")]
+        debug: bool,
         /// The script, in Rhai or in arangosh's JavaScript, or `-` for stdin
         file: PathBuf,
         /// Arguments of the script: everything after FILE, also --help; put `--` before an option such as --endpoint
@@ -289,7 +293,7 @@ fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error:
     let code = if rewritten.steps.is_empty() {
         dispatch(cli, name, selected.transpose()?)
     } else {
-        run_steps(&cli.options, &rewritten)
+        run_steps(&repl::pause::enable(cli.options, PausedFailures::None), &rewritten)
     };
     // `test` reports the seed of each file itself.
     if let Some(seed) = *agencysh_runtime::lock(&used_seed)
@@ -429,11 +433,17 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
 /// an option is spelled as in arangosh.
 fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
     let Cli { options, repl } = cli;
+    let options = match command.as_ref().and_then(paused_failures) {
+        Some(failures) => repl::pause::enable(options, failures),
+        None => options.into(),
+    };
+
     let result = match command {
         Some(Command::Run {
             watch: true,
             file,
             arguments,
+            ..
         }) => run::watch_file(&options, &file, &arguments),
         Some(Command::Run { file, arguments, .. }) => run::run_file(&options, &file, &arguments),
         Some(Command::Eval {
@@ -481,6 +491,17 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         None => run::run_stdin(&options, &[]),
     };
     usage_error(&options, result)
+}
+
+/// The failures at which a command opens the REPL; `None` if it does not even do so at a breakpoint.
+fn paused_failures(command: &Command) -> Option<PausedFailures> {
+    match command {
+        Command::Run { debug: true, .. } => Some(PausedFailures::OfScripts),
+        Command::Test(test) if test.debug => Some(PausedFailures::OfTests),
+        Command::Test(test) if test.list => None,
+        Command::Run { .. } | Command::Eval { .. } | Command::Test(_) => Some(PausedFailures::None),
+        _ => None,
+    }
 }
 
 /// Reports an invalid option and returns the exit code.

@@ -17,6 +17,7 @@ use super::report::Reporter;
 use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
 use super::{CommandResult, UsageError, option_hints};
+use crate::host::debugging::Debugging;
 use crate::host::{Host, HostBuilder, Permissions, Target};
 
 const SHORT_FORMAT: &str = "short_format";
@@ -105,6 +106,9 @@ pub(super) struct GlobalOptions {
     javascript_files: Vec<PathBuf>,
     #[arg(skip)]
     pub(super) is_named_arangosh: bool,
+    /// Set if scripts can pause for the REPL
+    #[arg(skip)]
+    pub(super) debugging: Option<Debugging>,
 }
 
 impl GlobalOptions {
@@ -260,6 +264,7 @@ impl GlobalOptions {
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);
+        builder.debugging.clone_from(&self.debugging);
         if let Some(seed) = self.connection.seed {
             builder = builder.seed(seed);
         }
@@ -311,5 +316,7 @@ impl GlobalOptions {
 }
 
 pub(super) fn build(builder: HostBuilder) -> CommandResult<Host> {
-    builder.build().map_err(|error| UsageError::option("target", error))
+    let host = builder.build().map_err(|error| UsageError::option("target", error))?;
+    host.enable_pauses(Default::default());
+    Ok(host)
 }

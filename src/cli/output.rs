@@ -2,8 +2,8 @@
 
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard};
 
 use agencysh_logging::{LogLevelError, TopicLevels};
 use agencysh_natives::log::{LogLevel, LogRecord};
@@ -45,6 +45,12 @@ pub(super) fn hold<T>(work: impl FnOnce() -> T) -> (T, HeldOutput) {
     *lock(&HELD) = Some(HeldOutput::default());
     let result = work();
     (result, lock(&HELD).take().unwrap_or_default())
+}
+
+/// Waits for the terminal. The REPL of a paused test keeps it, so that the reports of other tests wait.
+pub(super) fn reserve_terminal() -> MutexGuard<'static, ()> {
+    static TERMINAL: Mutex<()> = Mutex::new(());
+    lock(&TERMINAL)
 }
 
 /// Colours of a terminal, as SGR parameters.

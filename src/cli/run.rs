@@ -343,6 +343,9 @@ fn read_and_run(
     note_unsupported(host);
     print_failure_notes(host, &result);
     options.connection.record_seed_use(host, result.as_ref().err());
+    if let Err(error) = &result {
+        host.pause_at(error);
+    }
     result
 }
 

@@ -19,7 +19,6 @@ use agencysh_runtime::script::resolver::{ImportHook, ModuleSearch};
 use rhai::{Module, Shared};
 
 use super::interrupt::TestRunCancelHandle;
-use super::script_stack::ScriptStack;
 use super::target_settings::SharedTargetSettings;
 use super::testing::services::HostTestServices;
 use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, stdlib};
@@ -70,6 +69,9 @@ pub struct HostBuilder {
     pub(crate) keeps_objects: bool,
     /// Scripts that are JavaScript whatever their names are.
     pub(crate) javascript_files: Vec<PathBuf>,
+    /// Takes effect with [`Host::enable_pauses`].
+    #[cfg(feature = "cli")]
+    pub(crate) debugging: Option<super::debugging::Debugging>,
 }
 
 impl HostBuilder {
@@ -401,7 +403,7 @@ impl HostBuilder {
         let interrupt_handle = InterruptHandle::new(context.control.clone());
         Ok(Host {
             builder,
-            stack: ScriptStack::default(),
+            stack: Arc::default(),
             interpreter,
             context,
             timeout: self.timeout,

@@ -13,13 +13,15 @@
 //! * `javascript`: JavaScript, translated in memory
 //! * `future`: runs for async programs
 //! * `handles`: the agency, the cluster and test runs of a host; `interrupt`: ends runs from other threads
-//! * `session`: a REPL session; `probe`: quick requests to its target
+//! * `session`: a REPL session; `probe`: quick requests to its target; `debugging`: sessions in paused runs
 //! * `error`: errors of all of these
 //! * `testing`: the test runner
 
 mod builder;
 #[cfg(feature = "emulator")]
 mod clusters;
+#[cfg(feature = "cli")]
+pub(crate) mod debugging;
 mod error;
 mod future;
 mod handles;
@@ -45,7 +47,9 @@ use agencysh_control::{RunGuard, RunLock};
 use agencysh_os::{OwnerProcess, lock};
 
 use agencysh_natives::{Invocation, NativeContext};
+use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::ExitRequest;
+use agencysh_runtime::script::debugger::Debugger;
 use agencysh_runtime::script::interpreter::Interpreter;
 
 pub(crate) use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
@@ -108,7 +112,7 @@ pub use target::Target;
 #[debug("Host")]
 pub struct Host {
     builder: HostBuilder,
-    stack: script_stack::ScriptStack,
+    stack: Arc<script_stack::ScriptStack>,
     interpreter: Arc<Interpreter>,
     context: Arc<NativeContext>,
     timeout: Option<Duration>,
@@ -170,8 +174,17 @@ impl Host {
 
     /// Resets the state of the last run, and starts the deadline.
     fn start_run(&self, script: Option<&Path>, timeout: Option<Duration>) {
-        self.interpreter.resolver.begin_run(script);
+        if self.is_paused() {
+            self.context.extension::<Debugger>().begin_input();
+        } else {
+            self.interpreter.resolver.begin_run(script);
+        }
         self.reset_limits(timeout);
+    }
+
+    /// Returns whether a script waits at a breakpoint or a failure.
+    pub(crate) fn is_paused(&self) -> bool {
+        self.interpreter.resolver.linker.is_paused()
     }
 
     /// Clears the reason why the last code was stopped, and starts the deadline.
@@ -222,7 +235,9 @@ impl Host {
 
 impl Drop for Host {
     fn drop(&mut self) {
-        if !self.owner.is_current() {
+        if self.owner.is_current() {
+            self.context.extension::<CurrentLine>().failed_locals.clear();
+        } else {
             // the servers, threads and files belong to the parent process, so leak references to keep them alive
             std::mem::forget((Arc::clone(&self.context), Arc::clone(&self.interpreter)));
         }

@@ -34,6 +34,17 @@ impl TargetProbe {
         }
     }
 
+    /// Returns a probe that has no target, and so sends nothing.
+    pub(crate) fn without_target(&self) -> Self {
+        Self {
+            agency: Arc::default(),
+            arango: Arc::default(),
+            clusters: Arc::default(),
+            control: self.control.clone(),
+            may_connect: false,
+        }
+    }
+
     /// Returns a client of the agency with this timeout; `None` if there is no agency, or it has not been started.
     pub(crate) fn client(&self, timeout: Duration) -> Option<AgencyClient> {
         let client = match self.agency.existing_client() {

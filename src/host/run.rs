@@ -9,6 +9,7 @@ use agencysh_control::Stop;
 use agencysh_lint::{Diagnostic, Linter, stop_error};
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
+use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
 use agencysh_runtime::script::translation::{Form, is_javascript};
 use agencysh_runtime::script::{read_script, strip_bom_and_shebang};
@@ -582,9 +583,15 @@ impl Host {
             .has_functions()
             .then(|| Arc::new(without_top_level_code(&ast, &Scope::new())));
         let leaks_data = self.builder.leaks_data;
-        let work = move |Interpreter { engine, .. }: &Interpreter| {
+        let work = move |Interpreter { engine, context, .. }: &Interpreter| {
             let mut scope = Scope::new();
             let result = engine.eval_ast_with_scope(&mut scope, &ast);
+            if let Err(error) = &result {
+                context
+                    .extension::<CurrentLine>()
+                    .failed_locals
+                    .add_top_level(error, &scope);
+            }
             let callable = without_top_level_code(&ast, &scope);
             if leaks_data {
                 leak_data(scope);

@@ -11,7 +11,7 @@ use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::target::TargetSettings;
 use agencysh_os::lock;
-use agencysh_runtime::link::CLOSURE_PREFIX;
+use agencysh_runtime::link::{CLOSURE_PREFIX, Imports, VisibleNames};
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
 use agencysh_syntax::tokens::tokenize;
@@ -56,6 +56,8 @@ pub(crate) struct Session {
     functions: AST,
     /// For each alias, the input that imported the module, and the module's path.
     modules: BTreeMap<String, (String, String)>,
+    /// The imports of the script that has paused for this session.
+    script_imports: Imports,
     input_count: usize,
 }
 
@@ -73,13 +75,23 @@ pub(crate) struct FunctionSignature {
 impl Session {
     /// Creates an empty session.
     pub(crate) fn new(host: Host) -> Self {
-        let mut scope = Scope::new();
+        Self::with_names(host, VisibleNames::default())
+    }
+
+    /// Creates a session whose inputs can use the names of a paused script.
+    pub(super) fn with_names(host: Host, names: VisibleNames) -> Self {
+        for (alias, _) in &names.imports {
+            host.interpreter.resolver.parser.declare_module(alias);
+        }
+
+        let mut scope = names.variables;
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         let scope = Arc::new(Mutex::new(scope));
         Self {
             host,
             scope,
-            functions: AST::empty(),
+            functions: AST::new_from_module(names.functions),
+            script_imports: names.imports,
             modules: BTreeMap::new(),
             input_count: 0,
         }
@@ -240,6 +252,7 @@ impl Session {
         let scope = Arc::clone(&self.scope);
         let functions = self.functions.clone();
         let modules = self.modules.clone();
+        let script_imports = self.script_imports.clone();
         let source_name = name.to_owned();
         let text = text.to_owned();
         let is_file = file.is_some();
@@ -265,6 +278,7 @@ impl Session {
             let inherited = modules
                 .iter()
                 .filter_map(|(alias, (importer, path))| Some((alias.into(), resolver.loaded_module(importer, path)?)));
+            let inherited = script_imports.into_iter().chain(inherited);
             let linked = resolver.linker.link_input(engine, &whole, inherited.collect());
             let result = linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));
             (Some((whole.clone_functions_only(), imports(&line))), result)

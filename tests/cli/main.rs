@@ -20,6 +20,7 @@ mod cluster_members;
 #[cfg(feature = "emulator")]
 mod commands_page;
 #[cfg(feature = "emulator")]
+mod debugging;
 mod deployments;
 mod doc;
 mod dump;

@@ -152,6 +152,18 @@ impl RunState {
         self.reason.clone().unwrap_or_else(|| TIMEOUT_REASON.to_owned())
     }
 
+    /// Moves the deadlines by a pause, as measured on the clock of the environment and on that of the system.
+    fn delay(&mut self, pause: Duration, real_pause: Duration) {
+        for end in [&mut self.run_end, &mut self.script_end, &mut self.operation_end] {
+            *end = end.and_then(|end| end.checked_add(pause));
+        }
+        self.real_end = self.real_end.and_then(|end| end.checked_add(real_pause));
+        if let Grace::Until { end, real_end } = &mut self.grace {
+            *end += pause;
+            *real_end += real_pause;
+        }
+    }
+
     fn expire_script(&mut self, now: Instant, reason: String) {
         let has_grace = self.cleanup_start.is_some() && self.reason.is_none();
         self.script_end = Some(if has_grace { now + GRACE_PERIOD } else { now });
@@ -408,6 +420,23 @@ impl RunControl {
                 ..RunState::default()
             };
         });
+    }
+
+    /// Sets the run aside during `work`, which may start other runs. Afterwards the run has as much time and as many
+    /// operations left as before. Only the [limit in real time](Self::limit_real_time) does not move.
+    #[doc(hidden)]
+    pub fn set_aside<T>(&self, work: impl FnOnce() -> T) -> T {
+        let (start, real_start) = (self.now(), Instant::now());
+        let operations = self.inner.operations.load(Ordering::Relaxed);
+        let mut outer = self.update(std::mem::take);
+
+        let result = work();
+
+        outer.delay(self.environment().since(start), real_start.elapsed());
+        outer.real_end = earlier(outer.real_end, self.inner.real_limit.get().copied());
+        self.inner.operations.store(operations, Ordering::Relaxed);
+        self.update(|state| *state = outer);
+        result
     }
 
     /// Sets or clears the run's deadline, counted from now.

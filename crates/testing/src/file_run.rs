@@ -776,7 +776,9 @@ impl FileHost<'_> {
             run_suite(self)
         });
 
-        let (_, added) = loaded.map_err(|error| host.failure(Phase::Load, *error, self.settings))?;
+        let (_, added) = loaded
+            .map_err(|error| host.failure(Phase::Load, *error, self.settings))
+            .inspect_err(|failure| host.pause_at(Some(failure), self.settings))?;
         for suite in added {
             self.add_suite(suite);
         }

@@ -7,6 +7,7 @@ use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::sequence::{self, Step};
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::{FailureNotes, with_causes};
+use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::random::with_named_stream;
 use rhai::{Dynamic, FnPtr};
 
@@ -145,7 +146,9 @@ impl FileHost<'_> {
     fn tear_down(&self, begin: &TestStart, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
         let has_failed = !failures.is_empty() || self.host.test_registry().has_failures();
         if has_failed {
+            // The pause comes second, so that the report does not describe what the user did in it.
             self.record_cluster(begin, failures.first(), result);
+            self.host.pause_at(failures.first(), self.settings);
         }
 
         // the attempt that is running has not been counted yet
@@ -168,6 +171,7 @@ impl FileHost<'_> {
         if !has_failed {
             self.record_cluster(begin, Some(&failure), result);
         }
+        self.host.pause_at(Some(&failure), self.settings);
         failures.push(failure);
         false
     }
@@ -202,7 +206,13 @@ impl FileHost<'_> {
             Some(test) if takes_name => vec![Dynamic::from(test.to_owned())],
             _ => Vec::new(),
         };
-        self.call(name, arguments, phase)
+        let (failure, duration) = self.call(name, arguments, phase);
+
+        // The hooks of a single test pause after its timeline has been recorded.
+        if failure.is_some() && test.is_none() {
+            self.host.pause_at(failure.as_ref(), self.settings);
+        }
+        (failure, duration)
     }
 
     fn has_hook(&self, name: &str) -> bool {
@@ -222,6 +232,7 @@ impl FileHost<'_> {
     fn call(&self, function: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
         let begin = Instant::now();
         let limit = self.settings.time_limit_from_now();
+        self.host.context().extension::<CurrentLine>().failed_locals.clear();
 
         let closure = self.current_suite().and_then(|suite| closure_of(suite, function));
         let caller = self.current_suite().and_then(|suite| suite.caller.as_ref());

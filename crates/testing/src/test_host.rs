@@ -10,10 +10,12 @@ use std::sync::Arc;
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
 use agencysh_control::Stop;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::test::{LoadPhase, SuiteCounts, TestFailure, TestRegistry, TestSuite, failure_order};
+use agencysh_natives::test::{
+    LoadPhase, SKIPPED_KIND, SuiteCounts, TestFailure, TestRegistry, TestSuite, failure_order,
+};
 use agencysh_runtime::Permission;
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
-use agencysh_runtime::script::{ScriptError, TimeoutTrace};
+use agencysh_runtime::script::{ScriptError, TimeoutTrace, debugger};
 use rhai::{Dynamic, EvalAltResult};
 
 use crate::host::{Code, Completion, HostResult, ScriptHost};
@@ -151,6 +153,17 @@ impl TestHost {
                 .extend(hangs.into_iter().map(crash_analysis::hang_section));
         }
         failure
+    }
+
+    /// Lets the user look at a failure, if the host pauses at those. `None` stands for the first failed soft check.
+    pub(crate) fn pause_at(&self, failure: Option<&Failure>, settings: &TestSettings) {
+        if self.is_cancelled() || settings.has_ended() {
+            return;
+        }
+        debugger::pause_at_failure(self.context(), || match failure {
+            Some(failure) => (failure.error.kind != SKIPPED_KIND).then(|| failure.error.clone()),
+            None => Some(self.explain_check(self.test_registry().first_failure()?).error),
+        });
     }
 
     /// Returns whether the cluster of the target is simulated or embedded.

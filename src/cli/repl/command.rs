@@ -16,6 +16,7 @@ use crate::host::stdlib;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Action {
     Clear,
+    Continue,
     Doc,
     Exit,
     /// `help`
@@ -56,6 +57,12 @@ struct CommandSpec {
 }
 
 const COMMANDS: &[CommandSpec] = &[
+    CommandSpec {
+        name: ":continue",
+        action: Action::Continue,
+        argument: "",
+        description: "lets a script go on that has paused at a breakpoint or a failure",
+    },
     CommandSpec {
         name: ":doc",
         action: Action::Doc,

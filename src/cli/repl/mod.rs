@@ -6,6 +6,7 @@
 //! * `completion`: candidates and hints in code; `arguments`: candidates after a command; `lookup`: names that the
 //!   cluster has
 //! * `tokens`: highlights the input line; `indentation`: indents continuation lines
+//! * `pause`: opens the REPL at a breakpoint or a failure
 //! * `prompt`, `history`
 
 mod arguments;
@@ -17,6 +18,7 @@ mod indentation;
 mod language;
 mod lookup;
 mod pager;
+pub(super) mod pause;
 mod prompt;
 mod runner;
 pub(super) mod show;
@@ -40,6 +42,7 @@ use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
+use super::connection::TargetSummary;
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::host::Session;
 
@@ -61,20 +64,47 @@ pub(super) struct ReplArgs {
     prompt: Option<String>,
 }
 
-/// Reads and runs entries until the user exits.
+/// How the user has left the REPL.
+enum Ending {
+    Exit(ExitCode),
+    /// `:continue`, in a paused run.
+    Continue,
+}
+
+/// Runs the REPL with a host of its own.
 pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     options.connection.announce_target();
     let session = Session::new(super::options::build(options.target_builder()?)?);
     interrupt::on_ctrl_c_in_repl(session.interrupt_handle());
-    let probe = session.probe(target.exists);
+    output::eprintln(concat!(
+        "agencysh ",
+        env!("CARGO_PKG_VERSION"),
+        ": `help` for help, `exit` to exit"
+    ));
+
+    Ok(match read_entries(options, args, session, target) {
+        Ending::Exit(code) => code,
+        Ending::Continue => ExitCode::OK,
+    })
+}
+
+/// Reads and runs entries until the user leaves.
+fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: Session, target: TargetSummary) -> Ending {
+    // Requests for the prompt or for completion would let the time of a paused simulation pass.
+    let entry_probe = session.probe(target.exists);
+    let probe = if session.host().is_paused() && entry_probe.is_simulated() {
+        entry_probe.without_target()
+    } else {
+        entry_probe.clone()
+    };
     let session = Rc::new(RefCell::new(session));
 
     let reporter = options.reporter();
     let color = options.colors_stdout();
     let Ok(mut editor) = Editor::<LineHelper, FileHistory>::with_config(config(color)) else {
         reporter.message("this terminal is not supported", Some("run a script: agencysh FILE"));
-        return Ok(ExitCode::FAILED);
+        return Ending::Exit(ExitCode::FAILED);
     };
 
     let indentation = Indentation::default();
@@ -92,17 +122,12 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);
     let mut prompt = new_prompt(target.clone());
     prompt.request_status();
-    output::eprintln(concat!(
-        "agencysh ",
-        env!("CARGO_PKG_VERSION"),
-        ": `help` for help, `exit` to exit"
-    ));
 
-    let mut runner = EntryRunner::new(options, Rc::clone(&session), probe.clone(), target);
+    let mut runner = EntryRunner::new(options, Rc::clone(&session), entry_probe, target);
     if let Some(file) = in_home(".agencyshrc").filter(|file| !args.no_init && file.exists())
         && runner.run_init_file(&file).is_break()
     {
-        return Ok(runner.code);
+        return Ending::Exit(runner.code);
     }
 
     loop {
@@ -133,12 +158,16 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
             }
             Err(error) => {
                 reporter.message(&format!("cannot read from the terminal: {error}"), None);
-                return Ok(ExitCode::FAILED);
+                return Ending::Exit(ExitCode::FAILED);
             }
         }
     }
 
-    Ok(runner.code)
+    if runner.has_continued {
+        Ending::Continue
+    } else {
+        Ending::Exit(runner.code)
+    }
 }
 
 /// Returns whether the next line has been typed or pasted already.

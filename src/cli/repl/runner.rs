@@ -52,6 +52,8 @@ pub(super) struct EntryRunner<'o> {
     has_more_entries: bool,
     /// Entries without an error, for `:save`.
     entries: Vec<String>,
+    /// Set by `:continue`.
+    pub(super) has_continued: bool,
     /// Exit code of the last entry.
     pub(super) code: ExitCode,
     /// Duration of the last entry.
@@ -74,6 +76,7 @@ impl<'o> EntryRunner<'o> {
             color: options.colors_stdout(),
             has_more_entries: false,
             entries: Vec::new(),
+            has_continued: false,
             code: ExitCode::OK,
             last: Duration::ZERO,
         }
@@ -115,7 +118,18 @@ impl<'o> EntryRunner<'o> {
             return ControlFlow::Continue(());
         }
 
+        let is_paused = self.session.borrow().host().is_paused();
         match (command.action, command.argument) {
+            (Action::Continue, "") if is_paused => {
+                self.has_continued = true;
+                return ControlFlow::Break(());
+            }
+            (Action::Continue, "") => {
+                self.fail(
+                    "no script is paused",
+                    Some("`run` and `test` pause at breakpoint(), and with --debug"),
+                );
+            }
             (Action::Exit, _) => return ControlFlow::Break(()),
             (Action::Load, file) => return self.load(&expand_path(file)),
             (Action::Page, "") => self.show_paged(),
@@ -149,12 +163,18 @@ impl<'o> EntryRunner<'o> {
                 }
             }
             (Action::Target, "") => self.show_target(),
+            (Action::Target, _) if is_paused => {
+                self.fail(
+                    "the target of a paused script cannot be changed",
+                    Some("use agency::connect"),
+                );
+            }
             (Action::Target, url) => match self.connect(url) {
                 Ok(()) => self.show_target(),
                 Err(error) => self.fail(&error.to_string(), None),
             },
             (Action::Vars, "") => output::write(&self.variables()),
-            (Action::Vars, _) => self.fail(&format!("{} takes no argument", command.name), None),
+            (Action::Vars | Action::Continue, _) => self.fail(&format!("{} takes no argument", command.name), None),
             (Action::Other, arguments) => self.run_other_command(command.name, arguments),
         }
 

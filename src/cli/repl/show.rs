@@ -138,6 +138,11 @@ fn ask<T: serde::de::DeserializeOwned>(
     kind: &str,
     argument: &str,
 ) -> Result<Option<T>, HostError> {
+    // Looking at a variable must neither advance the simulation of a paused script, nor read from its cursor.
+    if session.host().is_paused() {
+        return Ok(None);
+    }
+
     // The block keeps the import out of the session.
     let code = format!("{{ import \"display\" as display; display::{function}({kind:?}, {argument}) }}");
     session.eval_aside(&code)?.deserialize()

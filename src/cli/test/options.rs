@@ -41,7 +41,7 @@ pub(in crate::cli) struct TestArgs {
     /// Print the names of the selected tests, and run none
     #[arg(long, help_heading = SELECTION)]
     #[arg(conflicts_with_all = ["watch", "keep", "report", "legacy_reports"])]
-    pub(super) list: bool,
+    pub(in crate::cli) list: bool,
     /// Only tests that failed in their last run
     #[arg(long, help_heading = SELECTION)]
     pub(super) failed: bool,
@@ -65,6 +65,9 @@ pub(in crate::cli) struct TestArgs {
     /// Stop at the first failure
     #[arg(long)]
     fail_fast: bool,
+    /// Open the REPL at a failure, before tear_down
+    #[arg(long, conflicts_with_all = ["watch", "list"])]
+    pub(in crate::cli) debug: bool,
     /// Leave the cluster of a failed file running until Ctrl-C, and say how to connect; uses
     /// embedded servers instead of simulated ones
     #[arg(long, conflicts_with = "watch")]
@@ -257,7 +260,11 @@ impl TestArgs {
     pub(super) fn settings(&self, options: &GlobalOptions) -> TestSettings {
         let defaults = TestSettings::default();
         TestSettings {
-            jobs: self.jobs.map_or(defaults.jobs, NonZeroUsize::get),
+            jobs: if self.debug {
+                1
+            } else {
+                self.jobs.map_or(defaults.jobs, NonZeroUsize::get)
+            },
             timeout: self.test_timeout.unwrap_or(defaults.timeout),
             // a time that cannot be represented is never reached
             ends_at: options.deadline.and_then(|limit| Instant::now().checked_add(limit)),

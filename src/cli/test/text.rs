@@ -80,6 +80,7 @@ impl TextReport {
             let (_running, ended) = channel::<()>();
             scope.spawn(move || {
                 while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                    let _terminal = output::reserve_terminal();
                     let progress = lock(&self.progress);
                     if let Some(line) = progress.line(Instant::now()) {
                         output::show_status(&line);
@@ -93,7 +94,7 @@ impl TextReport {
     }
 
     fn write(&self, text: &str) {
-        let _guard = lock(&self.progress);
+        let _terminal = output::reserve_terminal();
         let Some(without_newline) = text.strip_suffix('\n') else {
             return;
         };

@@ -42,10 +42,17 @@ impl HostFactory for TestRunner {
             .cancel(&self.cancel);
 
         let origin = servers.map(|request| (self.target.clone(), request.requirements.clone()));
-        Ok(Box::new(RecordingHost {
+        let recording = RecordingHost {
             origin,
             ..RecordingHost::build(builder)?
-        }))
+        };
+
+        // A host without servers only finds out what a file needs.
+        #[cfg(feature = "cli")]
+        if servers.is_some() {
+            recording.host.enable_pauses(Arc::clone(&recording.output));
+        }
+        Ok(Box::new(recording))
     }
 
     fn default_cluster(&self, file: &Path) -> Option<Map<String, Value>> {

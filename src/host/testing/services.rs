@@ -32,6 +32,8 @@ impl HostTestServices {
                 target: Target::None,
                 leaks_data: false,
                 keeps_objects: false,
+                #[cfg(feature = "cli")]
+                debugging: None,
                 ..builder.clone()
             },
             interpreter: Arc::downgrade(interpreter),

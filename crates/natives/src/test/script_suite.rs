@@ -3,8 +3,9 @@
 use std::ops::ControlFlow;
 
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::script::ExitRequest;
+use agencysh_runtime::script::debugger::pause_at_failure;
 use agencysh_runtime::script::sources::Sources;
+use agencysh_runtime::script::{ExitRequest, ScriptError};
 use rhai::EvalAltResult;
 
 use super::sequence::{self, Step, Suite};
@@ -97,6 +98,10 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             return (None, seconds);
         }
 
+        pause_at_failure(self.run, || {
+            self.explain(&error).filter(|error| error.kind != SKIPPED_KIND)
+        });
+
         let error = match error.unwrap_inner() {
             EvalAltResult::ErrorRuntime(value, _) => value.clone(),
             other => other.to_string().into(),
@@ -104,16 +109,19 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         (Some(Thrown { phase, error, report }), seconds)
     }
 
+    fn explain(&self, error: &EvalAltResult) -> Option<ScriptError> {
+        let registry = self.run.extension::<TestRegistry>();
+        registry
+            .services
+            .get()?
+            .explain(error, self.ctx.call_source().unwrap_or_default())
+    }
+
     /// Returns the report of an error, and lets the run go on if the error has aborted it.
     fn contain(&self, error: &EvalAltResult) -> String {
         let explained = match self.run.extension::<ExitRequest>().recover("port.unsupported") {
             Some(abort) => Some(self.run.extension::<Sources>().with_original_locations(abort)),
-            None => self
-                .run
-                .extension::<TestRegistry>()
-                .services
-                .get()
-                .and_then(|services| services.explain(error, self.ctx.call_source().unwrap_or_default())),
+            None => self.explain(error),
         };
         let Some(mut explained) = explained else {
             return error.to_string();

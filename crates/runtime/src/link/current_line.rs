@@ -16,7 +16,7 @@ use rhai::{
 };
 
 use super::call_stack::{CallStack, Site, StackFrame, TrackedCode, frames_of};
-use super::{CLOSURE_PREFIX, File, number_at};
+use super::{CLOSURE_PREFIX, FailedLocals, File, number_at};
 use crate::script::stdlib::SOURCE_PREFIX;
 use crate::script::translation::TranslatedScript;
 use crate::{EngineResult, lock};
@@ -33,6 +33,14 @@ const WATCHED_BLOCK: &str = "block$";
 /// Functions of the library `js` that stand for tests of a value. They neither fail nor run a script.
 const VALUE_TESTS: [&str; 4] = ["identical", "is_list", "truthy", "typeof"];
 
+/// The kinds of code that are tracked.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Tracked {
+    Line,
+    TryBlock,
+    FunctionBody,
+}
+
 /// A line of a script or module.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScriptLine {
@@ -46,6 +54,9 @@ pub struct ScriptLine {
 #[derive(Debug, Default)]
 pub struct CurrentLine {
     is_enabled: AtomicBool,
+    includes_top_level: AtomicBool,
+    /// The variables of the tracked code that has failed.
+    pub failed_locals: FailedLocals,
     stack: Mutex<CallStack>,
     /// The changed statements of each function, as a block, and where it begins.
     bodies: Mutex<Vec<Arc<(Expr, Site)>>>,
@@ -55,6 +66,16 @@ impl CurrentLine {
     /// Tracks the files that are compiled from now on.
     pub fn enable(&self) {
         self.is_enabled.store(true, Ordering::Relaxed);
+    }
+
+    /// As [`Self::enable`], and also for the statements outside of functions.
+    pub fn enable_with_top_level(&self) {
+        self.enable();
+        self.includes_top_level.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn tracks_top_level_of(&self, source: &str) -> bool {
+        self.includes_top_level.load(Ordering::Relaxed) && !source.starts_with(SOURCE_PREFIX)
     }
 
     pub(crate) fn is_enabled(&self) -> bool {
@@ -85,12 +106,21 @@ impl CurrentLine {
         context: &mut EvalContext,
         input: &Expression,
         site: &Site,
-        is_block: bool,
+        kind: Tracked,
     ) -> EngineResult<Dynamic> {
+        let is_block = kind != Tracked::Line;
         if !is_block {
             lock(&self.stack).sites.push(site.clone());
         }
-        let result = context.eval_expression_tree(input);
+        let result = if self.failed_locals.is_enabled() {
+            // The variables of a body have to stay until they are copied. The end of the call removes them.
+            #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
+            let evaluate =
+                |context: &mut EvalContext| context.eval_expression_tree_raw(input, kind != Tracked::FunctionBody);
+            self.failed_locals.observe(context, kind == Tracked::TryBlock, evaluate)
+        } else {
+            context.eval_expression_tree(input)
+        };
         if !is_block {
             lock(&self.stack).sites.pop();
         }
@@ -103,20 +133,20 @@ impl CurrentLine {
             let body = number_at(numbers, 0).and_then(|number| lock(&tracker.bodies).get(number).cloned());
             let body = body.ok_or_else(|| format!("'{TRACKED_BODY}' is a reserved word"))?;
             let (block, site) = &*body;
-            tracker.evaluate(context, &Expression::from(block), site, true)
+            tracker.evaluate(context, &Expression::from(block), site, Tracked::FunctionBody)
         };
         engine
             .register_custom_syntax([TRACKED_BODY, "$int$"], false, run_body)
             .expect("the syntax is valid");
 
-        for (key, is_block) in [(AT_LINE, false), (WATCHED_BLOCK, true)] {
+        for (key, kind) in [(AT_LINE, Tracked::Line), (WATCHED_BLOCK, Tracked::TryBlock)] {
             let tracker = Arc::clone(self);
             let evaluate = move |context: &mut EvalContext, inputs: &[Expression], state: &Dynamic| {
                 let (input, site) = inputs
                     .first()
                     .zip(state.read_lock::<Site>())
                     .ok_or("a line has no expression")?;
-                tracker.evaluate(context, input, &site, is_block)
+                tracker.evaluate(context, input, &site, kind)
             };
             engine.register_custom_syntax_with_state_raw(key, |_, _, _| Ok(None), false, evaluate);
         }
@@ -192,10 +222,10 @@ fn statements_of(function: &Shared<ScriptFuncDef>) -> Vec<Stmt> {
     statements
 }
 
-/// Returns a statement of the top level of `file`, which is tracked only in JavaScript.
+/// Returns a statement of the top level of `file`, tracked if the file asks for that.
 pub(super) fn tracked_top_level(statement: &Stmt, file: &File) -> Stmt {
     let mut statement = statement.clone();
-    if file.translation.is_some() {
+    if file.tracks_top_level {
         let code = TrackedCode {
             source: file.name.clone(),
             translation: file.translation.clone(),

@@ -10,7 +10,7 @@ use rhai::{
     Module, Position, Scope, ScriptFuncDef, Shared,
 };
 
-use super::{CLOSURE_PREFIX, Imports, Linker, hidden_methods};
+use super::{CLOSURE_PREFIX, Imports, Linker, VisibleNames, hidden_methods};
 use crate::script::translation::TranslatedScript;
 use crate::{EngineResult, lock};
 
@@ -50,6 +50,8 @@ pub struct File {
     pub(super) number: usize,
     pub(super) name: ImmutableString,
     pub(super) translation: Option<Arc<TranslatedScript>>,
+    /// Whether the statements outside of its functions set the current line.
+    pub(super) tracks_top_level: bool,
     /// For a text of [`Linker::run_text`], the depth of calls at which it begins.
     pub(super) text_level: Option<usize>,
     /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
@@ -156,6 +158,7 @@ impl File {
         let library = Shared::new(library);
         Ok(Self {
             number,
+            tracks_top_level: translation.is_some() || linker.current_line.tracks_top_level_of(&name),
             name,
             translation,
             text_level: None,
@@ -256,6 +259,30 @@ impl File {
             state: Some(global.clone()),
             ..Environment::default()
         };
+    }
+
+    /// Returns the constants, imports and functions that all its code can use.
+    pub(super) fn visible_names(&self) -> VisibleNames {
+        let mut names = VisibleNames::default();
+        for (_, gateway) in &self.functions {
+            if !gateway.name.starts_with(CLOSURE_PREFIX) {
+                names.functions.set_script_fn(Shared::clone(gateway));
+            }
+        }
+
+        let environment = lock(&self.environment);
+        let Some(state) = &environment.state else { return names };
+        for (alias, module) in state.scan_imports_raw() {
+            names.imports.push((alias.clone(), Shared::clone(module)));
+        }
+        if let Some(Ok(constants)) = state.constants.as_ref().map(|constants| constants.read()) {
+            for (name, value) in constants.iter() {
+                names
+                    .variables
+                    .push_constant_dynamic(name.as_str(), value.flatten_clone());
+            }
+        }
+        names
     }
 
     /// Returns the imports that the running code has made in its enclosing blocks and functions, not at the top level.

@@ -15,6 +15,7 @@ mod current_line;
 mod file;
 mod function;
 mod hidden_methods;
+mod locals;
 mod method_positions;
 mod prepare;
 
@@ -36,6 +37,8 @@ pub use call_stack::StackFrame;
 pub use current_line::{CurrentLine, ScriptLine};
 pub use file::{Export, File, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
+pub(crate) use locals::Locals;
+pub use locals::{FailedLocals, VisibleNames};
 pub use method_positions::take_method_position;
 pub(crate) use prepare::Usage;
 
@@ -70,6 +73,8 @@ pub struct Linker {
     nesting: AtomicUsize,
     /// Set while a file is parsed with [`POINTER_TO`].
     renames_pointers: AtomicBool,
+    /// Set while the script is paused. Other scripts and inputs are then linked as texts, and do not replace it.
+    is_paused: AtomicBool,
     method_positions: MethodPositions,
     current_line: Arc<CurrentLine>,
     sources: Arc<Sources>,
@@ -192,17 +197,34 @@ impl Linker {
     /// Links a script that [`Self::prepare`] has returned. When the script starts, the constants in its scope become
     /// `global::` constants.
     pub fn link_script(&self, engine: &Engine, ast: &AST) -> EngineResult<AST> {
-        let file = Arc::new(File::new(engine, SCRIPT, ast, self, false)?);
+        let file = if self.is_paused() {
+            self.add_file(engine, ast, Some(0))?
+        } else {
+            Arc::new(File::new(engine, SCRIPT, ast, self, false)?)
+        };
         Ok(with_records(ast, &file, Imports::new()))
     }
 
     /// Links the next input of a session like a script. It continues the former input, with the `inherited` imports.
     pub fn link_input(&self, engine: &Engine, ast: &AST, inherited: Imports) -> EngineResult<AST> {
+        if self.is_paused() {
+            return Ok(with_records(ast, &self.add_file(engine, ast, Some(0))?, inherited));
+        }
+
         let mut file = File::new(engine, SCRIPT, ast, self, true)?;
         if let Some(former) = self.script() {
             file.extension = Arc::clone(&former.extension);
         }
         Ok(with_records(ast, &Arc::new(file), inherited))
+    }
+
+    /// Returns whether the script is paused, at a breakpoint or a failure.
+    pub fn is_paused(&self) -> bool {
+        self.is_paused.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_paused(&self, is_paused: bool) {
+        self.is_paused.store(is_paused, Ordering::Relaxed);
     }
 
     /// The linked script that was started most recently.

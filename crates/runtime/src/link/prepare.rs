@@ -8,7 +8,7 @@ use rhai::{
 
 use super::{Linker, POINTER_TO, hidden_methods};
 use crate::lock;
-use crate::script::stdlib;
+use crate::script::{breakpoints, stdlib};
 
 /// Maximum number of attempts to make the closure names of a file unique among all files.
 const MAX_ATTEMPTS: usize = 100;
@@ -25,6 +25,8 @@ pub(crate) struct Usage {
     pub(crate) has_dynamic_names: bool,
     /// Whether it uses a namespace whose functions load modules: `js`, or one of [`stdlib::PRELUDE`].
     loads_modules: bool,
+    /// Whether it has a breakpoint, at which the inputs of a REPL may call its functions.
+    has_breakpoint: bool,
     /// Whether it calls `Fn`.
     has_named_pointers: bool,
     /// Levels of sub-modules in its longest path.
@@ -41,6 +43,9 @@ impl Usage {
                     usage.add_call(call);
                 }
                 Some(ASTNode::Expr(Expr::Variable(variable, ..))) => usage.add_path(&variable.2),
+                Some(ASTNode::Expr(Expr::Custom(custom, _))) => {
+                    usage.has_breakpoint |= custom.tokens.first().is_some_and(|key| key == breakpoints::SYNTAX);
+                }
                 _ => {}
             }
             true
@@ -73,7 +78,7 @@ impl Linker {
         // Code that is passed to `eval` may contain imports.
         let usage = Usage::of(ast);
         let uses_modules = !usage.aliases.is_empty() || usage.has_dynamic_names || usage.loads_modules;
-        uses_modules || hidden_methods::find(ast).next().is_some()
+        uses_modules || usage.has_breakpoint || hidden_methods::find(ast).next().is_some()
     }
 
     /// Prepares the parsed `text` for linking, which may need `parse` to parse it again.

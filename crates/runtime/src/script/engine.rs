@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex, OnceLock};
 use rhai::packages::{Package, StandardPackage};
 use rhai::{Engine, LexError, Module, Position, Shared, Token};
 
+use super::breakpoints::{self, Breakpoints};
+use super::debugger::Debugger;
 use super::exit::{ExitRequest, register_exit};
 use super::key_order::KeyOrder;
 use super::operands::{self, Operands};
@@ -64,6 +66,7 @@ pub(super) fn for_parsing(context: &Arc<NativeContext>, linker: &Arc<Linker>, re
         // The optimizer gains less than 1 %, and changes the meaning of some scripts (docs/upstream.md).
         .set_optimization_level(rhai::OptimizationLevel::None);
     operands::declare(&mut engine);
+    breakpoints::register(&mut engine, context);
     register_token_hook(&mut engine, context, repl_input, Arc::clone(linker));
     engine
 }
@@ -86,7 +89,12 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
 
     let exit = ExitRequest::clone(&context.extension());
     let checks = RuntimeChecks::new(context.control.clone(), exit, context.extension(), &context.limits);
-    register_run_hooks(&mut engine, context, Arc::new(checks), Arc::clone(&resolver.linker));
+    let checks = Arc::new(checks);
+    context
+        .extension::<Debugger>()
+        .checks
+        .get_or_init(|| Arc::clone(&checks));
+    register_run_hooks(&mut engine, context, checks, Arc::clone(&resolver.linker));
 
     let output = Arc::clone(context);
     engine.on_debug(move |text, source, position| {
@@ -146,12 +154,13 @@ fn register_run_hooks(
     });
 }
 
-/// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker`, [`Operands`] and
-/// [`KeyOrder`] see all other tokens.
+/// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker`, [`Breakpoints`],
+/// [`Operands`] and [`KeyOrder`] see all other tokens.
 fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_input: ReplInput, linker: Arc<Linker>) {
     let control = context.control.clone();
     let operands = context.extension::<Operands>();
     let key_order = context.extension::<KeyOrder>();
+    let breakpoints = context.extension::<Breakpoints>();
     let tokens = AtomicU32::new(0);
 
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
@@ -164,7 +173,8 @@ fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_i
         } else if token == Token::Underscore && repl_input.is_last_value(position) {
             Token::Identifier(Box::new(LAST_VALUE_VARIABLE.into()))
         } else {
-            key_order.token(operands.token(linker.token(token), position), position)
+            let token = breakpoints.token(linker.token(token), position);
+            key_order.token(operands.token(token, position), position)
         }
     });
 }

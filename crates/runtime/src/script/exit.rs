@@ -87,6 +87,20 @@ impl ExitRequest {
         result
     }
 
+    /// Runs `work`, which may start other runs, and then restores the request of this one.
+    pub(super) fn set_aside<T>(&self, work: impl FnOnce() -> T) -> T {
+        let was_set = self.0.is_set.swap(false, Ordering::AcqRel);
+        let exit = lock(&self.0.exit).take();
+        let failed_cleanups = std::mem::take(&mut *lock(&self.0.failed_cleanups));
+
+        let result = work();
+
+        *lock(&self.0.exit) = exit;
+        *lock(&self.0.failed_cleanups) = failed_cleanups;
+        self.0.is_set.store(was_set, Ordering::Release);
+        result
+    }
+
     /// Records that a cleanup has failed while the run was ending, when the script can no longer be given an error.
     pub fn add_failed_cleanup(&self, message: String) {
         lock(&self.0.failed_cleanups).push(message);

@@ -10,7 +10,10 @@
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
 //! | [`operands`] | the values that the condition of an assertion has compared |
 //! | [`key_order`] | the order in which the keys of a `js::object` are written |
+//! | [`debugger`], `breakpoints` | pauses at failures and at `breakpoint()` |
 
+pub(crate) mod breakpoints;
+pub mod debugger;
 pub mod engine;
 mod error;
 mod exit;

@@ -14,6 +14,7 @@ use rhai::{
     AST, Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared,
 };
 
+use super::breakpoints::Breakpoints;
 use super::engine::{self, ReplInput};
 use super::key_order::KeyOrder;
 use super::lookup::has_extension;
@@ -134,7 +135,8 @@ impl Resolver {
 
     /// Parses a script for running: assertions record the values that they compare, and objects keep their key order.
     pub(super) fn parse_to_run(&self, scope: &Scope<'_>, text: &str) -> Result<AST, ParseError> {
-        let parse = || self.parser.parse(scope, text);
+        let breakpoints = self.context.extension::<Breakpoints>();
+        let parse = || breakpoints.prepare(text, || self.parser.parse(scope, text));
         let with_operands = |ast| self.context.extension::<Operands>().prepare(ast, parse);
         let key_order = self.context.extension::<KeyOrder>();
         key_order.prepare(parse()?, parse, with_operands)

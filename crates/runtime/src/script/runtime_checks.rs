@@ -65,6 +65,13 @@ pub(crate) struct RuntimeChecks {
     grace_start: AtomicU64,
 }
 
+/// What decides when computation next advances the clock of a simulation.
+#[derive(Default)]
+pub(super) struct ComputeProgress {
+    operations: u32,
+    virtual_time: Option<Instant>,
+}
+
 impl RuntimeChecks {
     pub(crate) fn new(
         control: RunControl,
@@ -143,6 +150,14 @@ impl RuntimeChecks {
         // Check here rather than on ticks of the real clock, which are not reproducible.
         self.control.check_run()?;
         self.check_deadline()
+    }
+
+    /// Sets the state of [`Self::pass_virtual_time`], and returns the previous one.
+    pub(super) fn replace_progress(&self, new: ComputeProgress) -> ComputeProgress {
+        ComputeProgress {
+            operations: self.total_operations.swap(new.operations, Ordering::Relaxed),
+            virtual_time: std::mem::replace(&mut *lock(&self.virtual_time), new.virtual_time),
+        }
     }
 
     /// For `Engine::on_var`.

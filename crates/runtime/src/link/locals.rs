@@ -1,0 +1,150 @@
+//! Copies of the names that code can see, for the REPL of a [pause](crate::script::debugger).
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use rhai::{Dynamic, EvalAltResult, EvalContext, Module, Position, Scope};
+
+use super::{Imports, Linker, SCRIPT, file_number};
+use crate::{EngineResult, lock};
+
+/// The variables and imports at one place in a script. By default, that is the start of the running script.
+#[derive(Debug, Default)]
+pub(crate) struct Locals {
+    variables: BTreeMap<String, Dynamic>,
+    imports: Imports,
+    file: Option<usize>,
+}
+
+impl Locals {
+    pub(crate) fn of(context: &EvalContext) -> Self {
+        let global = context.global_runtime_state();
+        let imports = global.scan_imports_raw();
+        let mut locals = Self {
+            variables: BTreeMap::new(),
+            imports: imports.map(|(alias, module)| (alias.clone(), module.clone())).collect(),
+            file: file_number(global),
+        };
+        locals.add_outer(context.scope());
+        locals
+    }
+
+    /// Adds the variables whose names are still free.
+    fn add_outer(&mut self, scope: &Scope<'_>) {
+        // The scope lists the latest declaration first.
+        for (name, _, value) in scope.iter_raw() {
+            self.variables
+                .entry(name.to_owned())
+                .or_insert_with(|| value.flatten_clone());
+        }
+    }
+}
+
+/// Everything that code can name at one place in a script.
+#[derive(Debug, Default)]
+pub struct VisibleNames {
+    /// Copies of the constants of the file and of the local variables.
+    pub variables: Scope<'static>,
+    /// The imported modules.
+    pub imports: Imports,
+    /// Gateways to the functions of the file.
+    pub functions: Module,
+}
+
+impl Linker {
+    /// Completes `locals` with the names of their file.
+    pub(crate) fn visible_names(&self, locals: Locals) -> VisibleNames {
+        let file = lock(&self.files).get(locals.file.unwrap_or(SCRIPT)).cloned();
+        let mut names = file.map(|file| file.visible_names()).unwrap_or_default();
+
+        names.imports.extend(locals.imports);
+        for (name, value) in locals.variables {
+            names.variables.push(name, value);
+        }
+        names
+    }
+}
+
+/// The variables of the code that errors have left.
+///
+/// Whether an error is caught is known only when its variables are gone. So tracked code copies them for every error,
+/// and drops the copy as soon as some code around it succeeds.
+#[derive(Debug, Default)]
+pub struct FailedLocals {
+    is_enabled: AtomicBool,
+    /// Each error is recognized by its innermost position. There are several if a cleanup fails, for example.
+    errors: Mutex<Vec<(Position, Locals)>>,
+}
+
+impl FailedLocals {
+    /// Starts to copy variables, and lets failures pause the run.
+    pub fn enable(&self) {
+        self.is_enabled.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_enabled(&self) -> bool {
+        self.is_enabled.load(Ordering::Relaxed)
+    }
+
+    /// Calls `evaluate`, and copies the variables if it fails. `is_tried` says that it is the block of a `try`.
+    pub(super) fn observe(
+        &self,
+        context: &mut EvalContext,
+        is_tried: bool,
+        evaluate: impl FnOnce(&mut EvalContext) -> EngineResult<Dynamic>,
+    ) -> EngineResult<Dynamic> {
+        let earlier = lock(&self.errors).len();
+        let result = evaluate(context);
+
+        match &result {
+            // `return`, `break` and `continue` are errors, too.
+            Err(error) if !(error.is_pseudo_error() || is_tried && error.is_catchable()) => {
+                self.add(error, earlier, context.scope(), || Locals::of(context));
+            }
+            _ => lock(&self.errors).truncate(earlier),
+        }
+        result
+    }
+
+    /// Adds the variables that the top level of the script has left behind with an error.
+    pub fn add_top_level(&self, error: &EvalAltResult, scope: &Scope<'_>) {
+        if self.is_enabled() {
+            self.add(error, 0, scope, Locals::default);
+        }
+    }
+
+    /// Replaces all but the `earlier` errors with this one. It keeps the variables of the calls that it has left.
+    fn add(&self, error: &EvalAltResult, earlier: usize, scope: &Scope<'_>, new: impl FnOnce() -> Locals) {
+        let position = error.unwrap_inner().position();
+        let mut errors = lock(&self.errors);
+        let earlier = earlier.min(errors.len());
+        let inner = errors.drain(earlier..).rfind(|(known, _)| *known == position);
+
+        let mut locals = inner.map_or_else(new, |(_, locals)| locals);
+        locals.add_outer(scope);
+        errors.push((position, locals));
+    }
+
+    /// Returns whether no running code has failed. This is the case after a syntax error, too.
+    pub fn is_empty(&self) -> bool {
+        lock(&self.errors).is_empty()
+    }
+
+    /// Drops all copies, which may keep servers running.
+    pub fn clear(&self) {
+        lock(&self.errors).clear();
+    }
+
+    pub(crate) fn take_latest(&self) -> Locals {
+        lock(&self.errors).pop().map(|(_, locals)| locals).unwrap_or_default()
+    }
+
+    /// Runs `work`, and forgets its errors.
+    pub(crate) fn set_aside<T>(&self, work: impl FnOnce() -> T) -> T {
+        let outer = std::mem::take(&mut *lock(&self.errors));
+        let result = work();
+        *lock(&self.errors) = outer;
+        result
+    }
+}

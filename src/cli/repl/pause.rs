@@ -1,0 +1,107 @@
+//! The REPL in a run that has paused at a breakpoint or, with `--debug`, at a failure.
+
+use std::io::{IsTerminal, stdin, stdout};
+use std::sync::{Arc, Mutex};
+
+use agencysh_os::lock;
+use agencysh_runtime::script::debugger::{AfterPause, PauseReason};
+
+use super::{Ending, ReplArgs, read_entries};
+use crate::cli::{GlobalOptions, interrupt, output};
+use crate::host::debugging::{Debugging, Pause, PausedFailures};
+
+const PROMPT: &str = "agencysh paused> ";
+
+/// What one pause leaves for the next.
+#[derive(Default)]
+struct EarlierPauses {
+    /// How all further pauses end at once, after the user has left one with `exit`.
+    decision: Option<AfterPause>,
+    /// The output of a test that has been shown.
+    captured: String,
+}
+
+/// Lets the hosts that are built from `options` pause, provided that there is a terminal.
+pub(in crate::cli) fn enable(mut options: GlobalOptions, failures: PausedFailures) -> Arc<GlobalOptions> {
+    if !stdin().is_terminal() || !stdout().is_terminal() {
+        if failures != PausedFailures::None {
+            output::eprintln("note: --debug opens no REPL, because stdin or stdout is not a terminal");
+        }
+        return Arc::new(options);
+    }
+
+    Arc::<GlobalOptions>::new_cyclic(|shared| {
+        let shared = shared.clone();
+        let earlier = Mutex::new(EarlierPauses::default());
+        let on_pause = move |pause: Pause<'_>| match shared.upgrade() {
+            Some(options) => run(&options, pause, &mut lock(&earlier)),
+            None => AfterPause::Continue,
+        };
+        options.debugging = Some(Debugging {
+            failures,
+            on_pause: Arc::new(on_pause),
+            output: output::write,
+        });
+        options
+    })
+}
+
+fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -> AfterPause {
+    if let Some(decision) = earlier.decision {
+        return decision;
+    }
+    // A cleanup may reach a breakpoint after Ctrl-C.
+    if interrupt::is_pressed() {
+        return AfterPause::Continue;
+    }
+
+    let _terminal = output::reserve_terminal();
+    let Pause {
+        reason,
+        session,
+        captured,
+    } = pause;
+    output::write_data(captured.strip_prefix(&earlier.captured).unwrap_or(&captured));
+    earlier.captured = captured;
+    announce(options, reason);
+
+    // The init file could change the cluster.
+    let args = ReplArgs {
+        no_init: true,
+        no_history: false,
+        prompt: Some(PROMPT.to_owned()),
+    };
+    let mut target = options.connection.target_summary().unwrap_or_default();
+    target.name = Some("that of the paused script".to_owned());
+    let ending = interrupt::during_pause(session.interrupt_handle(), || {
+        read_entries(options, &args, session, target)
+    });
+
+    match (ending, reason) {
+        (Ending::Continue, _) => AfterPause::Continue,
+        (Ending::Exit(_), PauseReason::Failure(_)) => *earlier.decision.insert(AfterPause::Continue),
+        (Ending::Exit(_), PauseReason::Breakpoint(_)) => {
+            // As after Ctrl-C, which also ends `--watch`.
+            interrupt::exit_on_next();
+            *earlier.decision.insert(AfterPause::Interrupt)
+        }
+    }
+}
+
+fn announce(options: &GlobalOptions, reason: PauseReason<'_>) {
+    let effect_of_exit = match reason {
+        PauseReason::Breakpoint(location) => {
+            let place = location.map(|location| format!(" in {}:{}", location.source, location.line));
+            output::note(&format!("paused at a breakpoint{}", place.unwrap_or_default()));
+            "interrupts the run"
+        }
+        PauseReason::Failure(error) => {
+            options.reporter().script_error(&error.clone().without_secrets());
+            output::note("paused at this failure");
+            "goes on without further pauses"
+        }
+    };
+    output::note(&format!(
+        "`:vars` lists the variables, `:continue` goes on, `exit` {effect_of_exit}"
+    ));
+}

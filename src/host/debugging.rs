@@ -1,0 +1,115 @@
+//! Opens a [`Session`] in a run that has paused at a breakpoint or a failure.
+
+use std::sync::{Arc, Mutex};
+
+use agencysh_natives::cluster::Clusters;
+use agencysh_os::lock;
+use agencysh_runtime::link::CurrentLine;
+use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
+
+use super::{Host, HostBuilder, HostError, InterruptHandle, Session, Target};
+
+/// The failures at which a host pauses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PausedFailures {
+    None,
+    OfScripts,
+    OfTests,
+}
+
+/// A run that waits for the user.
+pub(crate) struct Pause<'a> {
+    pub(crate) reason: PauseReason<'a>,
+    pub(crate) session: Session,
+    /// What a test has printed so far, which the user has not seen yet.
+    pub(crate) captured: String,
+}
+
+/// How the hosts of a program pause.
+#[derive(Clone, derive_more::Debug)]
+#[debug("Debugging")]
+pub(crate) struct Debugging {
+    pub(crate) failures: PausedFailures,
+    pub(crate) on_pause: Arc<dyn Fn(Pause<'_>) -> AfterPause + Send + Sync>,
+    /// Receives what the inputs of the session print.
+    pub(crate) output: fn(&str),
+}
+
+impl Host {
+    /// Lets the runs of this host pause, if its builder says how. `captured` is where the output of a test goes.
+    pub(crate) fn enable_pauses(&self, captured: Arc<Mutex<String>>) {
+        let Some(debugging) = self.builder.debugging.clone() else {
+            return;
+        };
+
+        // The test runner tracks lines anyway. Tracking more of them could change the run of a seed.
+        let lines = self.context.extension::<CurrentLine>();
+        if debugging.failures == PausedFailures::OfScripts {
+            lines.enable_with_top_level();
+        }
+        if debugging.failures != PausedFailures::None {
+            lines.failed_locals.enable();
+        }
+
+        let handler = self.pause_handler(debugging, captured);
+        self.context.extension::<Debugger>().handler.get_or_init(|| handler);
+    }
+
+    fn pause_handler(&self, debugging: Debugging, captured: Arc<Mutex<String>>) -> PauseHandler {
+        // The context owns the handler, which therefore must not keep servers or the objects of scripts alive.
+        let builder = HostBuilder {
+            target: Target::None,
+            ..self.builder.clone()
+        };
+        let stack = Arc::downgrade(&self.stack);
+        let exit = self.exit.clone();
+
+        Box::new(move |interpreter, reason, names| {
+            // This host is in the middle of a run, so the session gets a second one with the same engine.
+            let context = Arc::clone(&interpreter.context);
+            let host = Self {
+                builder: builder.clone(),
+                stack: stack.upgrade().unwrap_or_default(),
+                interpreter,
+                context: Arc::clone(&context),
+                timeout: None,
+                exit: exit.clone(),
+                run_lock: Default::default(),
+                last_script: Default::default(),
+                client: Default::default(),
+                interrupt_handle: Arc::new(InterruptHandle::new(context.control.clone())),
+                cancel: Default::default(),
+                owner: Default::default(),
+            };
+
+            // The verdict of a test depends on the unsupported features that it has requested itself.
+            let unsupported = Clusters::take_unsupported(&context);
+            let output = context.replace_output(Arc::new(debugging.output));
+            let captured = lock(&captured).clone();
+
+            let session = Session::with_names(host, names);
+            let next = (debugging.on_pause)(Pause {
+                reason,
+                session,
+                captured,
+            });
+
+            context.replace_output(output);
+            for feature in unsupported {
+                agencysh_client::unsupported::add(&context.control, feature);
+            }
+            if next == AfterPause::Interrupt {
+                builder.cancel.cancel();
+            }
+            next
+        })
+    }
+
+    /// Pauses at the error that has ended a script, unless the script has never started or was stopped from outside.
+    pub(crate) fn pause_at(&self, error: &HostError) {
+        let has_started = !self.context.extension::<CurrentLine>().failed_locals.is_empty();
+        debugger::pause_at_failure(&self.context, || {
+            Some(error.as_script_error().into_owned()).filter(|error| has_started && error.stop.is_none())
+        });
+    }
+}
