@@ -94,11 +94,13 @@ fn a_failure_has_its_own_events_and_leaves_no_faults() {
     );
 
     let note = "after the failure, the runner resumed dbserver1, restarted dbserver2";
+    assert_eq!(results[0]["notes"].as_array().unwrap().last().unwrap(), note);
+
+    let timeline = results[0]["timeline"].to_string();
     assert!(
-        results[0]["notes"][0].as_str().unwrap().contains(" is dbserver1"),
-        "{results:?}"
+        timeline.contains("dbserver1 FAILED") && !timeline.contains("DBServer0"),
+        "{timeline}"
     );
-    assert_eq!(results[0]["notes"][1], note);
 }
 
 /// The entries of a timeline that have a line, each as that line and the text.
@@ -134,6 +136,7 @@ fn the_timeline_has_the_changes_and_failed_requests_of_a_test_with_their_lines()
         // Real time may pass anywhere, and a slow request is shown with its duration.
         let entries = own_entries(&results[0]);
         let expected = [
+            ("4 POST /_db/_system/_api/collection to coordinator1", "status 200"),
             ("6 lets the network lose responses of coordinator1", "probability 1"),
             (
                 "7 POST /_db/_system/_api/document/orders to coordinator1",
@@ -176,12 +179,86 @@ fn the_timeline_file_has_the_write_that_succeeded_in_a_new_term_and_the_names_of
 
     agencysh_in(&folder, &["test", "--seed", "1"]);
     let text = std::fs::read_to_string(folder.path().join("out/a_test-test_it.timeline.txt")).unwrap();
-    let last_write = text.lines().rfind(|line| line.contains("/_api/agency/write")).unwrap();
+    for part in [
+        "had meant it for term 1",
+        "changes /arango/x from 1 to 2 (a_test.rhai:6)",
+        "elected agent",
+    ] {
+        assert!(text.contains(part), "{text}");
+    }
+    assert!(!text.contains("AGNT-") && !text.contains("tcp://"), "{text}");
+}
+
+#[test]
+fn the_timeline_has_the_values_of_writes_and_failed_preconditions_but_no_secrets() {
+    let script = r#"fn test_it() {
+            let agency = agency::current();
+            agency.set("/lock", #{ owner: "a", password: 12345678 });
+            agency.set("/lock/owner", "b");
+            agency.write([[#{ "/x": 1 }, #{ "/lock": #{ old: #{ owner: "a", password: 12345678 } } }]]);
+            agency.transact([["/lock"]]); agency.transient([["/lock"]]);
+            agency.remove("/lock");
+            throw "no";
+        }
+    "#;
+    let expected = [
+        r#"3 sets /lock to {"owner":"a","password":"SECRET"}"#,
+        r#"4 changes /lock/owner from "a" to "b""#,
+        "5 the write to /x was refused, because a precondition failed: \
+         /lock/owner was \"b\" since the write at a_test.rhai:4, expected \"a\"",
+        "7 removes /lock",
+        "8 fails",
+    ];
+    for backend in ["--simulated", "--embedded"] {
+        let entries = own_entries(&results(&format!("{script}{AGENT}"), &[backend])[0]);
+        assert_eq!(entries.len(), expected.len(), "{backend}: {entries:#?}");
+        for (entry, start) in entries.iter().zip(expected) {
+            assert!(entry.starts_with(start), "{backend}: {entry}");
+        }
+    }
+}
+
+#[test]
+fn the_timeline_has_the_write_of_a_rival() {
+    let script = r#"fn test_it() {
+            let server = cluster::current().find("dbserver1");
+            let unchanged = #{};
+            unchanged[`/arango/Supervision/Health/${server.id}/Status`] = "GOOD";
+            server.kill();
+            server.wait_until_failed();
+            assert(agency::current().write([[#{ "/x": 1 }, unchanged]]).applied);
+        }
+    "#;
+    let results = results(&format!("{script}{CLUSTER}"), &[]);
+
+    let mut entries = results[0]["timeline"].as_array().unwrap().iter();
+    let rival = entries.find(|entry| entry["kind"] == "rival-write").unwrap()["text"]
+        .as_str()
+        .unwrap();
+    assert!(rival.contains("of the supervision"), "{rival}");
+    assert!(rival.contains(r#"/dbserver1/Status from "BAD" to "FAILED""#), "{rival}");
+}
+
+#[test]
+fn the_timeline_has_failed_elections_and_one_line_for_polling() {
+    let folder = Folder::new();
+    let script = r#"fn cluster() { #{ agents: 3 } }
+        fn test_it() {
+            cluster::current().partition([["agent1"], ["agent2"]]);
+            time::sleep(20);
+            try { agency::current().get("x", #{ timeout: 10 }); } catch {}
+            throw "no";
+        }
+    "#;
+    folder.file("a_test.rhai", script);
+
+    let text = test(&folder, &["--no-dump", "--seed", "1"]).stdout;
     assert!(
-        text.contains("status 412") && last_write.contains("status 200"),
+        text.contains("had no winner: agent") && text.contains("agent1 was not reached"),
         "{text}"
     );
-    assert!(text.contains(" is agent"), "{text}");
+    assert!(text.contains("request  polls "), "{text}");
+    assert_eq!(text.matches("(a_test.rhai:5)").count(), 1, "{text}");
 }
 
 #[test]
@@ -204,6 +281,7 @@ fn the_timeline_of_javascript_has_its_lines_and_is_written_beside_the_dump() {
     let output = agencysh_in(&folder, &["test", "a.js", "--seed", "1"]);
     let whole = std::fs::read_to_string(folder.path().join("out/a-test_it.timeline.txt")).unwrap();
     for text in [&output.stdout, &whole] {
+        assert!(text.contains("status 200 (a.js:5)"), "{text}");
         assert!(text.contains("error 1207: duplicate name (a.js:7)"), "{text}");
         assert!(text.contains("test     fails (a.js:8)"), "{text}");
     }

@@ -10,6 +10,7 @@ use agencysh_client::unsupported::UnsupportedRecord;
 use agencysh_client::{AgencyClient, ClientAuth};
 use agencysh_control::RunControl;
 use agencysh_logging::queue::LogQueue;
+use agencysh_model::Candidacy;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -173,6 +174,11 @@ pub trait Backend: Send + Sync {
     /// The latest responses that the network has dropped, each with the name of its sender. Sends no request.
     fn lost_responses(&self) -> Vec<(String, LostResponse)> {
         Vec::new()
+    }
+
+    /// The latest attempts of agents to become the leader; `None` if the backend cannot see them. Sends no request.
+    fn candidacies(&self) -> Option<Vec<Candidacy>> {
+        None
     }
 
     /// Adds a DB-server and returns its name.

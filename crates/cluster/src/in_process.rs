@@ -15,6 +15,7 @@ use agencysh_emulator::in_process::{InProcessServer, ServerConfig, StartError};
 use agencysh_emulator::web::{UnsupportedRecorder, to_url};
 use agencysh_emulator::{BOOTSTRAP_PATHS, MemberConfig, MemberTiming, is_bootstrapped, system_replication_factor};
 use agencysh_logging::queue::LogQueue;
+use agencysh_model::Candidacy;
 use agencysh_os::lock;
 use serde_json::{Map, Value};
 
@@ -650,6 +651,13 @@ impl Backend for InProcess {
             lost.extend(responses.map(|response| (format!("{role}{number}"), response)));
         }
         lost
+    }
+
+    fn candidacies(&self) -> Option<Vec<Candidacy>> {
+        let Phase::Running(running) = &*lock(&self.phase) else {
+            return None;
+        };
+        Some(running.driver.environment().candidacies())
     }
 
     fn add_dbserver(&self, control: &RunControl) -> Result<String> {

@@ -1,5 +1,6 @@
-//! Revisions of the tree over time, and the gaps in what could be read.
+//! Revisions of the tree over time, the elections between them, and the gaps in what could be read.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -20,6 +21,32 @@ pub struct Revision {
     pub client_id: Option<Arc<str>>,
     /// The root of the agency, in which `arango` is a child.
     pub tree: Value,
+}
+
+/// An agent's attempt to become the leader of a term. The agency's log has no trace of one that fails.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Candidacy {
+    /// When the agent became a candidate.
+    pub time: SystemTime,
+    /// The Raft term.
+    pub term: u64,
+    /// The name of the agent.
+    pub candidate: String,
+    /// The other agents by name, each with its decision.
+    pub ballots: BTreeMap<String, Ballot>,
+    /// True if the agent has become the leader.
+    pub has_won: bool,
+}
+
+/// An agent's decision about a candidate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ballot {
+    /// The candidate's request has not reached the agent.
+    Missing,
+    /// The agent has voted for the candidate. The network may still lose that response.
+    Granted,
+    /// The agent has denied its vote for this reason.
+    Denied(String),
 }
 
 /// Something that could not be read. A command that encounters a gap reports it, and does not exit with 0.

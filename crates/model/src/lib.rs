@@ -41,7 +41,7 @@ use std::sync::Arc;
 pub use availability::Outage;
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
 pub use comparison::{Comparison, ReplicaChecksum};
-pub use history::{Gap, Revision};
+pub use history::{Ballot, Candidacy, Gap, Revision};
 pub use job::{Job, JobKind, JobState};
 pub use liveness::LivenessReport;
 pub use lock::Lock;

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_cluster::Role;
 use agencysh_doctor::{Event, EventRecorder};
 use agencysh_dump::source::Source;
+use agencysh_model::Revision;
 use agencysh_natives::with_causes;
 
 use crate::test_host::TestHost;
@@ -14,6 +14,16 @@ const POSITION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Timeout for the whole log.
 const LOG_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The part of the agency's log that was written during a test.
+#[derive(Default)]
+pub(crate) struct LogExcerpt {
+    pub(crate) events: Vec<Event>,
+    /// The revisions in their order, from the last one before the test on.
+    pub(crate) revisions: Vec<Revision>,
+    /// Says why entries may be missing.
+    pub(crate) note: Option<String>,
+}
 
 /// The position of the agency's log at the start of a test.
 pub(crate) struct LogPosition {
@@ -34,16 +44,18 @@ impl LogPosition {
         }
     }
 
-    /// The events since this position, and a note if some may be missing.
-    pub(crate) fn events_since(&self, host: &TestHost) -> (Vec<Event>, Option<String>) {
+    /// Reads the log since this position. Unless `keeps_all` is set, only the first and the last revision of each term
+    /// are kept, which saves memory.
+    pub(crate) fn log_since(&self, host: &TestHost, keeps_all: bool) -> LogExcerpt {
         let agency = host.probe_agency(LOG_TIMEOUT).filter(|_| !host.is_cancelled());
         let Some(agency) = agency else {
-            return (Vec::new(), None);
+            return LogExcerpt::default();
         };
 
         let mut recorder = EventRecorder::default();
         // the recorder starts at the last revision before the test, so that it merges no events across tests
         let mut earlier = None;
+        let mut revisions: Vec<Revision> = Vec::new();
         let mut has_begin = false;
         let read = Source::Live(agency).history(&mut |revision| {
             let is_earlier = match self.index {
@@ -57,9 +69,16 @@ impl LogPosition {
             }
             if let Some(earlier) = earlier.take() {
                 recorder.observe(&earlier);
+                revisions.push(earlier);
             }
             recorder.observe(revision);
+
+            if !keeps_all && matches!(revisions.as_slice(), [.., before, _] if before.term == revision.term) {
+                revisions.pop();
+            }
+            revisions.push(revision.clone());
         });
+        revisions.extend(earlier);
 
         let problem = match read {
             Err(error) => Some(with_causes(&error)),
@@ -68,28 +87,10 @@ impl LogPosition {
         };
 
         let note = problem.map(|problem| format!("events of the cluster may be missing: {problem}"));
-        (recorder.events(), note)
+        LogExcerpt {
+            events: recorder.events(),
+            revisions,
+            note,
+        }
     }
-}
-
-/// A note that gives the agency's and the runner's name for the servers in these events. The names can differ: the
-/// agency numbers servers in order of registration, and the runner in start order.
-pub(crate) fn server_names(host: &TestHost, events: &[Event]) -> Option<String> {
-    let cluster = host.cluster().filter(|_| !events.is_empty())?;
-    let cluster = cluster.with_control(cluster.control().independent_after(LOG_TIMEOUT));
-    let is_named = |id: &String| events.iter().any(|event| event.servers.contains(id));
-
-    let servers = cluster.servers().ok()?;
-    let named = servers.iter().filter(|server| server.id.as_ref().is_some_and(is_named));
-    let names: Vec<String> = named
-        .filter_map(|server| {
-            // Agents have no short names, so events show their ids.
-            let shown = match server.role {
-                Role::Agent => server.id.clone(),
-                _ => cluster.short_name(server).ok().flatten(),
-            };
-            Some(format!("{} is {}", shown?, server.name))
-        })
-        .collect();
-    (!names.is_empty()).then(|| names.join(", "))
 }

@@ -67,7 +67,7 @@ fn write_timeline(host: &TestHost, file: &Path, result: &TestResult) -> Result<(
     let permitted = host.context().permitted_host_path(file);
     let file = permitted.map_err(|error| error.message().to_owned())?;
 
-    // The notes say which server is which, and whether events are missing.
+    // The notes say, for example, whether events are missing.
     let notes: String = result.notes.iter().map(|note| format!("note: {note}\n")).collect();
     std::fs::create_dir_all(atomic_file::parent_folder(&file))
         .and_then(|()| atomic_file::replace(&file, format!("{}{notes}", result.timeline)))

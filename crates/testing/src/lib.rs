@@ -59,4 +59,4 @@ pub use runner::Runner;
 pub use script::tests_of;
 pub use selection::{Glob, ParseShardError, Selection, TestShard};
 pub use settings::TestSettings;
-pub use timeline::{EntryKind, SourceLine, TestRequest, Timeline, TimelineEntry};
+pub use timeline::{EntryKind, FailedElection, SourceLine, TestRequest, Timeline, TimelineEntry};

@@ -28,7 +28,7 @@ pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use message::{Auth, MAX_BODY_BYTES, Request, Response};
 pub use options::HttpOptions;
-pub use record::{LostResponse, RequestOutcome, RequestRecord, recorded_path, set_request_listener};
+pub use record::{LostResponse, RecordedBodies, RequestOutcome, RequestRecord, recorded_path, set_request_listener};
 pub use tls::{KeyFileError, TlsOptions, read_certified_key};
 
 /// Result of this module's functions, by default with [`HttpError`].

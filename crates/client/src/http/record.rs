@@ -1,5 +1,5 @@
 //! The log lines of each request, and the record that a listener receives. Headers, query and body are left out, as
-//! they may hold secrets.
+//! they may hold secrets. Only the record of a write to the agency has its bodies, which the listener has to mask.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::OnceLock;
@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{Endpoint, HttpError, Request, Response, Result};
-use crate::log;
+use crate::{is_read_only_request, log};
 use agencysh_control::RunControl;
 
 /// Longer paths are cut off.
@@ -20,6 +20,9 @@ const MAX_PATH_CHARS: usize = 200;
 
 /// A larger body is not searched for an error number.
 const MAX_ERROR_BODY_BYTES: usize = 64 * 1024;
+
+/// The bodies of a write to the agency are recorded only if neither is larger than this.
+const MAX_RECORDED_BODY_BYTES: usize = 64 * 1024;
 
 /// Called at the end of each request of a run.
 #[derive(Default)]
@@ -45,6 +48,40 @@ pub struct RequestRecord {
     pub duration: Duration,
     /// How it has ended.
     pub outcome: RequestOutcome,
+    /// True if the request is known to change nothing.
+    pub is_read: bool,
+    /// The bodies, if the request has sent transactions to the agency.
+    pub bodies: Option<RecordedBodies>,
+}
+
+/// The bodies of a request and its response. They are decoded on demand, because most records are never read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RecordedBodies {
+    request: Vec<u8>,
+    response: Vec<u8>,
+}
+
+impl RecordedBodies {
+    /// The body of the request, if it is JSON or VelocyPack.
+    pub fn request(&self) -> Option<Value> {
+        decode(&self.request)
+    }
+
+    /// The body of the response, if there was one in JSON or VelocyPack.
+    pub fn response(&self) -> Option<Value> {
+        decode(&self.response)
+    }
+
+    fn new(request: Vec<u8>, result: &Result<Response>) -> Option<Self> {
+        let response = result
+            .as_ref()
+            .map(|response| response.body.as_slice())
+            .unwrap_or_default();
+        (response.len() <= MAX_RECORDED_BODY_BYTES).then(|| Self {
+            request,
+            response: response.to_vec(),
+        })
+    }
 }
 
 /// A response that the emulator's network has dropped after the server had executed the request.
@@ -128,6 +165,9 @@ pub(super) fn recorded(
     let mut hasher = DefaultHasher::new();
     (&request.method, target, &request.body).hash(&mut hasher);
     let (method, path) = (request.method.clone(), recorded_path(target));
+    let is_read = is_read(&request, &path);
+    let has_transactions = !is_read && matches!(path.as_str(), "/_api/agency/write" | "/_api/agency/transact");
+    let body = (has_transactions && request.body.len() <= MAX_RECORDED_BODY_BYTES).then(|| request.body.clone());
 
     let start = control.environment().now();
     let result = send(request);
@@ -138,8 +178,25 @@ pub(super) fn recorded(
         fingerprint: hasher.finish(),
         duration: control.environment().since(start),
         outcome: RequestOutcome::of(&result),
+        is_read,
+        bodies: body.and_then(|body| RecordedBodies::new(body, &result)),
     });
     result
+}
+
+/// Returns whether a request changes nothing. Unlike [`is_read_only_request`], it looks at the body, and is not strict
+/// enough to decide on a permission.
+fn is_read(request: &Request, path: &str) -> bool {
+    if matches!(path, "/_api/agency/transact" | "/_api/agency/transient") {
+        // A read is an array of paths, whereas a write begins with an object.
+        let body = decode(&request.body).unwrap_or_default();
+        return body
+            .as_array()
+            .is_some_and(|items| items.iter().all(|item| !item[0].is_object()));
+    }
+
+    let is_shard_lookup = path.contains("/_api/collection/") && path.ends_with("/responsibleShard");
+    is_shard_lookup || is_read_only_request(&request.method, path)
 }
 
 fn logged(request: Request, control: &RunControl, send: impl FnOnce(Request) -> Result<Response>) -> Result<Response> {
@@ -182,7 +239,10 @@ fn error_number(response: &Response) -> Option<i64> {
         return None;
     }
 
-    let json = serde_json::from_slice::<Value>(&response.body).ok();
-    let body = json.or_else(|| vpack::decode_lenient(&response.body).ok())?;
-    body.get("errorNum")?.as_i64()
+    decode(&response.body)?.get("errorNum")?.as_i64()
+}
+
+fn decode(body: &[u8]) -> Option<Value> {
+    let json = serde_json::from_slice(body).ok();
+    json.or_else(|| vpack::decode_lenient(body).ok())
 }

@@ -14,11 +14,13 @@
 //! * `node`: the tasks of one server, which can be suspended and killed together
 //! * `network`: faults, and the ports of a simulation
 //! * `disk`: the data that a server in this process keeps over a restart
+//! * `elections`: a record of the agents' candidacies
 //! * `simulation`: the thread and the clock of a simulation
 
 #![allow(clippy::disallowed_methods, reason = "this module is the way to the system")]
 
 mod disk;
+mod elections;
 mod network;
 mod node;
 mod simulation;
@@ -31,6 +33,7 @@ use std::sync::mpsc::{self, RecvTimeoutError, SendError};
 use std::time::{Duration, SystemTime};
 
 use agencysh_control::{RunControl, Stop};
+use agencysh_model::Candidacy;
 use agencysh_os::POLL_INTERVAL;
 use agencysh_os::detached::spawn_detached;
 use nix::sys::signal::{Signal, raise};
@@ -44,6 +47,7 @@ use crate::web::Listener;
 use simulation::World;
 
 pub use disk::EmulatedDisk;
+pub(crate) use elections::ElectionRecord;
 pub use network::{Address, Network};
 pub(crate) use network::{Delivery, Ports, SimulatedError, deliver, transmit};
 pub(crate) use node::Node;
@@ -158,6 +162,7 @@ impl<F: Future<Output: Send> + Send + 'static> hyper::rt::Executor<F> for Execut
 pub struct Environment {
     runtime: Handle,
     network: Network,
+    elections: ElectionRecord,
     world: Option<Arc<World>>,
 }
 
@@ -185,6 +190,7 @@ impl Environment {
         let environment = Self {
             runtime: runtime.handle().clone(),
             network: Network::default(),
+            elections: ElectionRecord::default(),
             world: None,
         };
         Ok(Driver {
@@ -204,6 +210,11 @@ impl Environment {
     /// The network faults between the servers.
     pub fn network(&self) -> &Network {
         &self.network
+    }
+
+    /// The latest attempts of agents to become the leader, the oldest first.
+    pub fn candidacies(&self) -> Vec<Candidacy> {
+        self.elections.candidacies()
     }
 
     /// Reserves an address for a server.

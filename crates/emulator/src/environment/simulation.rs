@@ -30,7 +30,7 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::oneshot;
 
 use super::network::{Ports, SimulatedError};
-use super::{Environment, Network, Node, receive};
+use super::{ElectionRecord, Environment, Network, Node, receive};
 use crate::web::BoxFuture;
 use crate::web::peer_client::PeerClient;
 use crate::{STACK_BYTES, lock};
@@ -230,6 +230,7 @@ impl Simulation {
         Environment {
             runtime: self.runtime.clone(),
             network: Network::default(),
+            elections: ElectionRecord::default(),
             world: Some(Arc::clone(&self.world)),
         }
     }

@@ -9,7 +9,7 @@ use agencysh_cluster::{Action, Fault};
 use agencysh_runtime::link::{CurrentLine, ScriptLine};
 use agencysh_runtime::{NativeContext, lock};
 
-/// Number of changes, and number of requests, that a recording keeps. The oldest ones are dropped.
+/// Number of steps of each kind that a recording keeps. The oldest ones are dropped.
 const MAX_STEPS: usize = 2000;
 
 /// How many failed requests are remembered in order to recognize a retry.
@@ -37,6 +37,8 @@ pub enum ClusterChange {
     Network(Fault),
     /// A DB-server was added.
     ServerAdded,
+    /// A process, which is given by its id or as a server, was sent the signal with this name.
+    Signal(String, &'static str),
 }
 
 /// A request that is important enough to appear in a timeline.
@@ -53,7 +55,10 @@ pub struct NotableRequest {
 pub struct Recording {
     /// The script's changes to servers and networks.
     pub changes: VecDeque<Step<ClusterChange>>,
-    /// The requests that failed, followed a failed request, or administered a server.
+    /// The successful requests that may have changed something. They are kept apart, so that a bulk load does not
+    /// push the failures out.
+    pub writes: VecDeque<Step<NotableRequest>>,
+    /// The requests that failed or followed a failed request.
     pub requests: VecDeque<Step<NotableRequest>>,
     /// The number of earlier steps that were dropped.
     pub dropped: usize,
@@ -67,7 +72,7 @@ pub struct Recording {
 
 impl Recording {
     fn next_step<T>(&self, time: SystemTime, line: Option<ScriptLine>, what: T) -> Step<T> {
-        let number = self.dropped + self.changes.len() + self.requests.len();
+        let number = self.dropped + self.changes.len() + self.writes.len() + self.requests.len();
         Step {
             time,
             number,
@@ -103,11 +108,15 @@ impl Recording {
         let is_recovery = line.is_some() && self.unanswered_at == line;
         self.unanswered_at = line.clone().filter(|_| !record.outcome.has_response());
 
-        // Failure points, maintenance and jobs are things that the script does to servers, too.
-        let is_administration = record.method != "GET" && record.path.contains("/_admin/");
-        if is_failure || is_repeat || may_be_retry || is_recovery || is_administration {
-            let step = self.next_step(time, line, NotableRequest { record, is_repeat });
+        // Whichever function a script calls to change data, a job or a failure point, it ends in such a request.
+        // Requests without a line are those of the test runner.
+        let is_write = line.is_some() && !record.is_read;
+
+        let step = self.next_step(time, line, NotableRequest { record, is_repeat });
+        if is_failure || is_repeat || may_be_retry || is_recovery {
             self.dropped += push_bounded(&mut self.requests, step);
+        } else if is_write {
+            self.dropped += push_bounded(&mut self.writes, step);
         }
     }
 }
@@ -196,6 +205,8 @@ mod tests {
                 fingerprint,
                 duration: Duration::ZERO,
                 outcome,
+                is_read: false,
+                bodies: None,
             };
             recording.add_request(SystemTime::UNIX_EPOCH, None, record);
         }
@@ -203,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_successful_request_is_recorded_only_if_it_repeats_a_failed_one() {
+    fn a_successful_request_without_a_line_is_recorded_only_if_it_repeats_a_failed_one() {
         let recording = recording_of([
             (1, status(202)),
             (2, RequestOutcome::Timeout),

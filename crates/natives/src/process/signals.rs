@@ -12,6 +12,7 @@ use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
 use super::{Child, ChildState, Children, poll_interval, status_map, unknown_process_status, with_pid};
+use crate::cluster::activity::{Activity, ClusterChange};
 use crate::with_errno;
 
 const SIGNAL_NUMBERS: std::ops::RangeInclusive<INT> = 1..=64;
@@ -115,6 +116,13 @@ impl SignalTarget {
         }
     }
 
+    /// Sends a signal that the script has asked for, and records it for the timeline of a test.
+    fn send_recorded(&self, run: &Run, pid: INT, signal: Option<Signal>) -> Result<bool> {
+        let Some(signal) = signal else { return self.send(None) };
+        let change = ClusterChange::Signal(pid.to_string(), signal.as_str());
+        Activity::change(run, change, || self.send(Some(signal)))
+    }
+
     /// Returns the status for the script, and marks it as reported if it is final.
     fn report_status(&self) -> Map {
         match self {
@@ -190,7 +198,7 @@ fn send_job_control(run: &Run, pid: INT, signal: Signal) -> Result<bool> {
         return Ok(false);
     };
 
-    let is_sent = target.send(Some(signal))?;
+    let is_sent = target.send_recorded(run, pid, Some(signal))?;
     target.wait_for_state_change(Some(signal));
     Ok(is_sent)
 }
@@ -228,7 +236,7 @@ pub(crate) mod natives {
             return Ok(unknown_process_status(pid));
         };
 
-        target.send(signal)?;
+        target.send_recorded(run, pid, signal)?;
         if waits {
             // signal 0 only asks whether the process exists
             let grace = signal.map(|_| grace);

@@ -1,17 +1,17 @@
-//! Gathers a timeline from its three sources: the script, the network, and the agency's log.
+//! Gathers a timeline from its three sources: the script, the emulator, and the agency's log.
 
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{LostResponse, RequestOutcome, RequestRecord};
-use agencysh_cluster::Server;
-use agencysh_natives::cluster::activity::{Activity, ClusterChange, NotableRequest, Step};
+use agencysh_natives::cluster::activity::{Activity, NotableRequest, Recording, Step};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::Location;
 use agencysh_runtime::script::sources::Sources;
 
-use super::{EntryKind, SourceLine, TestRequest, Timeline, TimelineEntry};
-use crate::cluster_checks::PROBE_TIMEOUT;
-use crate::cluster_events::{self, LogPosition};
+use super::names::ServerNames;
+use super::transactions::{DecidedTransaction, Explainer, OwnTransaction};
+use super::{EntryKind, FailedElection, SourceLine, TestRequest, Timeline, TimelineEntry};
+use crate::cluster_events::LogPosition;
 use crate::test_host::TestHost;
 
 /// The moment at which a timeline starts.
@@ -32,14 +32,24 @@ impl TestStart {
         let clusters = host.clusters();
         let lost = clusters.iter().flat_map(|cluster| cluster.backend().lost_responses());
         let mut lost: Vec<_> = lost.filter(|(_, response)| response.time > start).collect();
+        let candidacies = host.cluster().and_then(|cluster| cluster.backend().candidacies());
 
-        let (events, note) = self.0.events_since(host);
-        let notes = note.into_iter().chain(cluster_events::server_names(host, &events));
-        let has_steps = !recording.changes.is_empty() || !recording.requests.is_empty();
-        let names = if has_steps {
-            ServerNames::of(host)
-        } else {
+        let Recording {
+            changes,
+            writes,
+            requests,
+            dropped,
+            ..
+        } = recording;
+        let mut requests: Vec<_> = requests.into_iter().chain(writes).collect();
+        requests.sort_by_key(|step| step.number);
+
+        let has_transactions = requests.iter().any(|step| step.what.record.bodies.is_some());
+        let log = self.0.log_since(host, has_transactions);
+        let names = if changes.is_empty() && requests.is_empty() && log.events.is_empty() {
             ServerNames::default()
+        } else {
+            ServerNames::of(host, &log.revisions)
         };
 
         let sources = host.context().extension::<Sources>();
@@ -49,36 +59,40 @@ impl TestStart {
             kind,
         };
 
+        let transactions = own_transactions(&requests, &sources, &names);
+        let mut explainer = Explainer::new(&transactions, &log.revisions, &names);
         let mut steps = Vec::new();
-        for Step {
-            time,
-            number,
-            line,
-            what,
-        } in recording.requests
-        {
-            let request = test_request(what, time, &names, &mut lost);
-            steps.push((number, entry(Some(time), line, EntryKind::Request(request))));
+        for step in requests {
+            let sent = start_of(&step);
+            let mut request = test_request(step.what, step.time, &names, &mut lost);
+            (request.keys, request.effect) = explainer.explain(step.number);
+
+            // A change is listed before the events that it causes, and a failure after those that have caused it.
+            let time = if request.is_change() { sent } else { step.time };
+            steps.push((step.number, entry(Some(time), step.line, EntryKind::Request(request))));
         }
-        for Step {
-            time,
-            number,
-            line,
-            what,
-        } in recording.changes
-        {
-            steps.push((
-                number,
-                entry(Some(time), line, EntryKind::Change(names.in_change(what))),
-            ));
+        for step in changes {
+            let change = EntryKind::Change(names.in_change(step.what));
+            steps.push((step.number, entry(Some(step.time), step.line, change)));
         }
         steps.sort_by_key(|(number, _)| *number);
 
-        // At equal times, cluster events come first, because they happen before a response reports them.
-        let events = events
+        let elections = match candidacies {
+            Some(candidacies) => FailedElection::among(candidacies, start),
+            None => FailedElection::between(&log.revisions),
+        };
+        let elections = elections
             .into_iter()
-            .map(|event| entry(event.time, None, EntryKind::Event(event)));
-        let mut entries: Vec<_> = events.chain(steps.into_iter().map(|(_, step)| step)).collect();
+            .map(|(time, election)| (time, EntryKind::FailedElection(election)));
+        let events = log
+            .events
+            .into_iter()
+            .map(|event| (event.time, EntryKind::Event(names.in_event(event))));
+
+        // At equal times, cluster events come first, because they happen before a response reports them.
+        let of_cluster = elections.chain(explainer.rival_writes()).chain(events);
+        let mut entries: Vec<_> = of_cluster.map(|(time, kind)| entry(time, None, kind)).collect();
+        entries.extend(steps.into_iter().map(|(_, step)| step));
         for (server, response) in lost {
             let time = Some(response.time);
             entries.push(entry(time, None, EntryKind::LostResponse(server, response)));
@@ -95,10 +109,10 @@ impl TestStart {
 
         let timeline = Timeline {
             entries,
-            dropped: recording.dropped,
+            dropped,
             file: None,
         };
-        (timeline, notes.collect())
+        (timeline, log.note.into_iter().chain(names.note()).collect())
     }
 }
 
@@ -117,6 +131,34 @@ fn original_line(sources: &Sources, line: &ScriptLine) -> Option<SourceLine> {
     Some(SourceLine::from(&sources.original_location(location)))
 }
 
+fn start_of(step: &Step<NotableRequest>) -> SystemTime {
+    step.time.checked_sub(step.what.record.duration).unwrap_or(step.time)
+}
+
+/// The writes on which the agency has decided in a request. Any other status leaves their outcome open.
+fn decided_in(record: &RequestRecord) -> Option<Vec<DecidedTransaction>> {
+    let is_decided = matches!(record.outcome, RequestOutcome::Response { status: 200 | 412, .. });
+    DecidedTransaction::all_in(record.bodies.as_ref().filter(|_| is_decided)?)
+}
+
+fn own_transactions(requests: &[Step<NotableRequest>], sources: &Sources, names: &ServerNames) -> Vec<OwnTransaction> {
+    let mut transactions = Vec::new();
+    for step in requests {
+        let record = &step.what.record;
+        for content in decided_in(record).unwrap_or_default() {
+            transactions.push(OwnTransaction {
+                step: step.number,
+                line: step.line.as_ref().and_then(|line| original_line(sources, line)),
+                period: names
+                    .is_in_main_cluster(&record.server)
+                    .then(|| (start_of(step), step.time)),
+                content,
+            });
+        }
+    }
+    transactions
+}
+
 /// Describes a request that ended at `end`. If `lost` contains its response, the response is moved into the result.
 fn test_request(
     request: NotableRequest,
@@ -130,6 +172,7 @@ fn test_request(
         path,
         duration,
         outcome,
+        is_read,
         ..
     } = request.record;
     let server = names.name(&server);
@@ -155,41 +198,10 @@ fn test_request(
         path,
         duration,
         outcome,
+        is_read,
         is_repeat: request.is_repeat,
         lost_status,
-    }
-}
-
-/// The servers of all clusters of a test.
-#[derive(Default)]
-struct ServerNames(Vec<Server>);
-
-impl ServerNames {
-    fn of(host: &TestHost) -> Self {
-        let mut clusters = host.clusters();
-        clusters.extend(host.deployment().filter(|deployment| !clusters.contains(deployment)));
-        clusters.retain(|cluster| !host.is_cancelled() && cluster.backend().is_started());
-
-        let servers = clusters.iter().flat_map(|cluster| {
-            let control = cluster.control().independent_after(PROBE_TIMEOUT);
-            cluster.with_control(control).servers().unwrap_or_default()
-        });
-        Self(servers.collect())
-    }
-
-    /// The name of the server with an id or URL; any other text is returned as it is.
-    fn name(&self, given: &str) -> String {
-        let mut servers = self.0.iter();
-        let server = servers.find(|server| server.url == given || server.id.as_deref() == Some(given));
-        server.map_or(given, |server| &server.name).to_owned()
-    }
-
-    fn in_change(&self, mut change: ClusterChange) -> ClusterChange {
-        if let ClusterChange::Network(fault) = &mut change {
-            for server in fault.servers_mut() {
-                *server = self.name(server);
-            }
-        }
-        change
+        keys: Vec::new(),
+        effect: None,
     }
 }

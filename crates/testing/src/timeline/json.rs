@@ -17,6 +17,12 @@ impl TimelineEntry {
                 json!({"kind": "lost-response", "server": server, "method": method, "path": path, "status": status})
             }
             EntryKind::Event(event) => json!(event),
+            EntryKind::FailedElection(election) => {
+                let (first, last) = (election.terms.start(), election.terms.end());
+                let candidates = election.candidates();
+                json!({"kind": "failed-election", "term": first, "last_term": last, "candidates": candidates})
+            }
+            EntryKind::RivalWrite { key, .. } => json!({"kind": "rival-write", "key": key}),
             EntryKind::Failure => json!({"kind": "failure"}),
         };
 
@@ -49,6 +55,7 @@ fn change_json(change: &ClusterChange) -> Value {
             }
             Fault::Heal => json!({"kind": "heal"}),
         },
+        ClusterChange::Signal(process, signal) => json!({"kind": "signal", "process": process, "name": signal}),
         ClusterChange::ServerAdded => json!({"kind": "add-dbserver"}),
     }
 }
@@ -63,6 +70,7 @@ fn request_json(request: &TestRequest) -> Value {
     entry["server"] = request.server.as_str().into();
     entry["method"] = request.method.as_str().into();
     entry["path"] = request.path.as_str().into();
+    entry["keys"] = json!(request.keys);
     entry["duration"] = request.duration.as_secs_f64().into();
     entry["repeated"] = request.is_repeat.into();
     entry

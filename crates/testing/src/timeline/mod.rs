@@ -1,14 +1,20 @@
 //! The timeline of a failed test: what it did, which of its requests went wrong, and what the cluster did.
 //!
-//! This file has the data. `collect` gathers it after a failure; `text` and `json` write it.
+//! This file has the data. `collect` gathers it after a failure, with the help of `transactions`, `elections` and
+//! `names`. `text` and `json` write it, and `summary` fits it on a screen.
 //!
-//! Three sources are merged by the cluster's clock: the script's `Activity`, the responses that the emulator's network
-//! has dropped (which tell a lost response from a crashed server), and the events in the agency's log. Recording
-//! neither waits nor draws random numbers, so it does not change the course of a simulation.
+//! Three sources are merged by the cluster's clock: the script's `Activity`, what only the emulator knows (dropped
+//! responses and the agents' votes), and the agency's log. Recording neither waits nor draws random numbers, so it does
+//! not change the course of a simulation.
 
 mod collect;
+mod elections;
 mod json;
+mod names;
+mod summary;
 mod text;
+mod transactions;
+mod values;
 
 use std::fmt;
 use std::path::PathBuf;
@@ -18,6 +24,7 @@ use agencysh_client::http::{LostResponse, RequestOutcome};
 use agencysh_natives::cluster::activity::ClusterChange;
 
 pub(crate) use collect::TestStart;
+pub use elections::FailedElection;
 
 /// The events from `set_up` until a failure. `Display` prints a line for each entry.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -57,23 +64,32 @@ impl fmt::Display for SourceLine {
     }
 }
 
-/// The subject of a [`TimelineEntry`]. Servers have their own names, such as `dbserver1`, except in events.
+/// The subject of a [`TimelineEntry`]. Servers have their own names, such as `dbserver1`.
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub enum EntryKind {
     /// The test has started to change a server or the network.
     Change(ClusterChange),
-    /// A request of the test has ended.
+    /// The test has sent a request.
     Request(TestRequest),
     /// The network has dropped this server's response to another server, or to a writer in the background.
     LostResponse(String, LostResponse),
     /// An event as `agencysh events` shows it.
     Event(agencysh_doctor::Event),
+    /// The agency has failed to elect a leader.
+    FailedElection(FailedElection),
+    /// Somebody else has written a key, and so made a precondition of the test fail.
+    RivalWrite {
+        /// The path of the key.
+        key: String,
+        /// Says who has changed what.
+        text: String,
+    },
     /// The test has ended with a failure.
     Failure,
 }
 
-/// A request that has failed, has followed a failed one, or has administered a server.
+/// A request that has failed, has followed a failed one, or may have changed something.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TestRequest {
     /// The name of the server, or its URL if it belongs to no cluster.
@@ -88,6 +104,19 @@ pub struct TestRequest {
     pub outcome: RequestOutcome,
     /// True if the same request has failed before.
     pub is_repeat: bool,
+    /// True if it is known to change nothing.
+    pub is_read: bool,
     /// The status of the response, if the network is known to have dropped one.
     pub lost_status: Option<u16>,
+    /// The paths in the agency that it has written or tried to write.
+    pub keys: Vec<String>,
+    /// What its transactions have changed in the agency, or why they were refused.
+    pub effect: Option<String>,
+}
+
+impl TestRequest {
+    /// Returns whether it has succeeded and may have changed something.
+    fn is_change(&self) -> bool {
+        !self.outcome.is_failure() && !self.is_read
+    }
 }

@@ -2,17 +2,20 @@
 //!
 //! The `debug` level covers elections, snapshots and compactions; `trace` adds what happens to each entry. A line has
 //! names, terms and indices, and never the contents of an entry, which may be secrets. Tracing neither waits nor takes
-//! random numbers, so a simulation runs the same with and without it.
+//! random numbers, so a simulation runs the same with and without it. Elections also go to the `ElectionRecord`, at any
+//! log level.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
 use agencysh_logging::queue::{LogQueue, LogTopic, QueuedLine};
+use agencysh_model::{Ballot, Candidacy};
 use openraft::EntryPayload;
 use openraft::raft::{AppendEntriesResponse, VoteRequest, VoteResponse};
 
 use super::{Entry, LogId, NO_NODE, NodeId, RaftCommand, Vote, node_id};
 use crate::agent::AgentConfig;
+use crate::environment::ElectionRecord;
 use crate::web::{LogControl, LogLevel};
 use crate::{environment, lock};
 
@@ -105,6 +108,9 @@ impl RaftTrace {
     pub(crate) fn vote_saved(&self, before: Option<Vote>, vote: Vote, last: Option<LogId>) {
         let term = vote.leader_id.term;
         let is_new_term = before.map_or(0, |before| before.leader_id.term) < term;
+        if vote.leader_id.voted_for == Some(self.0.own_id) {
+            self.record_own_vote(vote, is_new_term);
+        }
 
         match vote.leader_id.voted_for {
             Some(agent) if agent == self.0.own_id && vote.committed => {
@@ -126,17 +132,42 @@ impl RaftTrace {
         }
     }
 
+    /// Records that this agent has become a candidate, or has won.
+    fn record_own_vote(&self, vote: Vote, is_new_term: bool) {
+        let Some(record) = ElectionRecord::current() else {
+            return;
+        };
+        let (term, candidate) = (vote.leader_id.term, self.name(self.0.own_id));
+
+        if is_new_term {
+            let others = self.0.names.values().filter(|name| *name != candidate);
+            record.add(Candidacy {
+                time: environment::system_now(),
+                term,
+                candidate: candidate.to_owned(),
+                ballots: others.map(|name| (name.clone(), Ballot::Missing)).collect(),
+                has_won: false,
+            });
+        }
+        record.update(term, candidate, |candidacy| candidacy.has_won |= vote.committed);
+    }
+
     /// The agent has responded to a candidate.
     pub(crate) fn vote_requested(&self, request: &VoteRequest<NodeId>, response: &VoteResponse<NodeId>) {
-        self.write(LogLevel::Debug, || {
-            let term = request.vote.leader_id.term;
-            let candidate = self.name(request.vote.leader_id.voted_for.unwrap_or(NO_NODE));
-            if response.vote_granted {
-                return format!("votes for {candidate} in term {term}");
-            }
-            let reason = self.denial_reason(request, response);
-            format!("denies {candidate} its vote in term {term}: {reason}")
+        let term = request.vote.leader_id.term;
+        let candidate = self.name(request.vote.leader_id.voted_for.unwrap_or(NO_NODE));
+        let denial = (!response.vote_granted).then(|| self.denial_reason(request, response));
+        self.write(LogLevel::Debug, || match &denial {
+            None => format!("votes for {candidate} in term {term}"),
+            Some(reason) => format!("denies {candidate} its vote in term {term}: {reason}"),
         });
+
+        if let Some(record) = ElectionRecord::current() {
+            let ballot = denial.map_or(Ballot::Granted, Ballot::Denied);
+            record.update(term, candidate, |candidacy| {
+                candidacy.ballots.insert(self.name(self.0.own_id).to_owned(), ballot);
+            });
+        }
     }
 
     fn denial_reason(&self, request: &VoteRequest<NodeId>, response: &VoteResponse<NodeId>) -> String {

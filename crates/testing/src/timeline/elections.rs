@@ -1,0 +1,121 @@
+//! The elections of the agency that had no winner.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::RangeInclusive;
+use std::time::SystemTime;
+
+use agencysh_model::{Ballot, Candidacy, Revision};
+
+/// One or more terms of the agency without a leader.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FailedElection {
+    /// The terms. There is only one if the candidates are known.
+    pub terms: RangeInclusive<u64>,
+    /// The candidates with their votes; empty unless the agents run in this process.
+    pub candidacies: Vec<Candidacy>,
+}
+
+impl FailedElection {
+    /// The terms that had candidates since `start` and no winner, each with the time of its first candidacy.
+    pub(super) fn among(candidacies: Vec<Candidacy>, start: SystemTime) -> Vec<(Option<SystemTime>, Self)> {
+        let mut terms: BTreeMap<u64, Vec<Candidacy>> = BTreeMap::new();
+        for candidacy in candidacies {
+            terms.entry(candidacy.term).or_default().push(candidacy);
+        }
+
+        let mut failed = Vec::new();
+        for (term, candidacies) in terms {
+            let time = candidacies
+                .iter()
+                .map(|candidacy| candidacy.time)
+                .find(|time| *time >= start);
+            if time.is_some() && !candidacies.iter().any(|candidacy| candidacy.has_won) {
+                failed.push((
+                    time,
+                    Self {
+                        terms: term..=term,
+                        candidacies,
+                    },
+                ));
+            }
+        }
+        failed
+    }
+
+    /// The terms that the log skips, each with the time of the next leader's first entry.
+    pub(super) fn between(revisions: &[Revision]) -> Vec<(Option<SystemTime>, Self)> {
+        let gaps = revisions.windows(2).filter_map(|pair| {
+            let terms = pair[0].term?.checked_add(1)?..=pair[1].term?.checked_sub(1)?;
+            let is_gap = !terms.is_empty() && pair[1].index.checked_sub(1) == Some(pair[0].index);
+            is_gap.then_some((
+                pair[1].time,
+                Self {
+                    terms,
+                    candidacies: Vec::new(),
+                },
+            ))
+        });
+        gaps.collect()
+    }
+
+    pub(super) fn candidates(&self) -> Vec<&str> {
+        self.candidacies
+            .iter()
+            .map(|candidacy| candidacy.candidate.as_str())
+            .collect()
+    }
+}
+
+impl fmt::Display for FailedElection {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (first, last) = (self.terms.start(), self.terms.end());
+        if first != last {
+            return write!(
+                formatter,
+                "the agency had no working leader in the terms {first} to {last}"
+            );
+        }
+        if self.candidacies.is_empty() {
+            return write!(formatter, "the agency had no working leader in term {first}");
+        }
+
+        let results: Vec<_> = self.candidacies.iter().map(candidacy_text).collect();
+        write!(
+            formatter,
+            "the agency's election for term {first} had no winner: {}",
+            results.join(", and ")
+        )
+    }
+}
+
+fn candidacy_text(candidacy: &Candidacy) -> String {
+    let ballots = candidacy.ballots.iter().map(|(agent, ballot)| match ballot {
+        Ballot::Missing => format!("{agent} was not reached"),
+        Ballot::Granted => format!("{agent} agreed"),
+        Ballot::Denied(reason) => format!("{agent} refused, as {reason}"),
+    });
+    format!(
+        "{} asked for votes ({})",
+        candidacy.candidate,
+        ballots.collect::<Vec<_>>().join("; ")
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn terms_that_the_log_skips_had_no_leader_unless_entries_are_missing() {
+        let revisions = [(1, 1), (2, 2), (3, 5), (9, 8)].map(|(index, term)| Revision {
+            index,
+            term: Some(term),
+            ..Revision::default()
+        });
+
+        let failed = FailedElection::between(&revisions);
+        let texts: Vec<_> = failed.iter().map(|(_, election)| election.to_string()).collect();
+        assert_eq!(texts, ["the agency had no working leader in the terms 3 to 4"]);
+    }
+}

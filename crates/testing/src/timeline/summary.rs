@@ -1,0 +1,331 @@
+//! As much of a timeline as fits on a screen.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use agencysh_client::http::RequestOutcome;
+
+use super::text::time;
+use super::values::listed;
+use super::{EntryKind, TestRequest, Timeline, TimelineEntry};
+
+/// Number of entries in a summary.
+const SCREEN_LINES: usize = 24;
+
+/// Lines of a summary that are reserved for each of these: the latest changes, writes, unanswered and other requests.
+const RESERVED_LINES: usize = 8;
+
+/// Minimum number of similar entries that a summary collapses into one line.
+const MIN_COLLAPSED: usize = 3;
+
+impl Timeline {
+    /// The lines that fit on a screen. Repeats are collapsed; then the test's own entries and the entries nearest to
+    /// the failure take priority. If anything is left out, the last line says so.
+    pub fn summary(&self) -> String {
+        let rows = collapse(&self.entries);
+        let shown = select(&rows);
+        let mut text: String = shown.iter().map(|row| format!("{}\n", row.text)).collect();
+
+        let total = self.entries.len();
+        if shown.len() < total {
+            let omitted = total - shown.iter().map(|row| row.count).sum::<usize>();
+            let place = match &self.file {
+                Some(file) => file.display().to_string(),
+                None => "the reports junit and jsonl".to_owned(),
+            };
+            text += &match omitted {
+                0 => format!("all {total} entries are in {place}\n"),
+                _ => format!("{omitted} of {total} entries are omitted; all are in {place}\n"),
+            };
+        }
+        text
+    }
+}
+
+/// A line of a summary, which stands for one entry or for several similar ones.
+struct Row<'a> {
+    /// The entry whose time and source it shows.
+    entry: &'a TimelineEntry,
+    count: usize,
+    text: String,
+}
+
+/// Merges similar entries, unless the test has changed a server or the network between them.
+fn collapse(entries: &[TimelineEntry]) -> Vec<Row<'_>> {
+    let mut groups: HashMap<_, Vec<usize>> = HashMap::new();
+    let mut phase = 0;
+    for (position, entry) in entries.iter().enumerate() {
+        phase += usize::from(matches!(entry.kind, EntryKind::Change(_)));
+        let key = (phase, entry.line.as_ref(), Similarity::of(entry, position));
+        groups.entry(key).or_default().push(position);
+    }
+
+    let mut rows = Vec::new();
+    for ((_, _, similarity), positions) in groups {
+        if positions.len() >= MIN_COLLAPSED {
+            rows.push(merge(entries, &positions, &similarity));
+            continue;
+        }
+        for position in positions {
+            let entry = &entries[position];
+            rows.push((
+                position,
+                Row {
+                    entry,
+                    count: 1,
+                    text: entry.to_string(),
+                },
+            ));
+        }
+    }
+    rows.sort_by_key(|(position, _)| *position);
+    rows.into_iter().map(|(_, row)| row).collect()
+}
+
+/// Returns the row for the entries at `positions`, which must not be empty, and its position.
+fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Similarity<'_>) -> (usize, Row<'a>) {
+    let count = positions.len();
+    let (first, last) = (positions[0], positions[count - 1]);
+    let (since, until) = (time(entries[first].after), time(entries[last].after));
+    let kinds = positions.iter().map(|position| &entries[*position].kind);
+    let texts: BTreeSet<String> = kinds.clone().map(ToString::to_string).collect();
+
+    let (position, text) = if texts.len() == 1 {
+        (first, format!("{}, {count} times until {until}", entries[first]))
+    } else if *similarity == Similarity::Polling {
+        let text = format!("polls {count} times until {until}: {}", polling_text(kinds));
+        (first, entries[first].with_text(&text))
+    } else {
+        (
+            last,
+            format!("{}, the last of {count} like it since {since}", entries[last]),
+        )
+    };
+    (
+        position,
+        Row {
+            entry: &entries[position],
+            count,
+            text,
+        },
+    )
+}
+
+/// Such as `GET /a; agent1: status 503, then status 200`, with the first and the last outcome for each server.
+fn polling_text<'a>(kinds: impl Iterator<Item = &'a EntryKind>) -> String {
+    let mut calls = BTreeSet::new();
+    let mut servers = BTreeMap::new();
+    for kind in kinds {
+        let EntryKind::Request(request) = kind else { continue };
+        calls.insert(format!("{} {}", request.method, request.path));
+        servers.entry(&request.server).or_insert([request; 2])[1] = request;
+    }
+
+    let mut parts = vec![listed(calls.into_iter(), ", ")];
+    for (server, requests) in servers {
+        let mut outcomes = requests.map(TestRequest::outcome_text).to_vec();
+        outcomes.dedup();
+        parts.push(format!("{server}: {}", outcomes.join(", then ")));
+    }
+    parts.join("; ")
+}
+
+/// What the entries of a row have in common, besides their line.
+#[derive(PartialEq, Eq, Hash)]
+enum Similarity<'a> {
+    /// Reads, and attempts that found a server unavailable, whichever server they went to.
+    Polling,
+    /// Successful writes with this method, to these keys if they went to the agency.
+    Writes(&'a str, &'a [String]),
+    Requests {
+        /// The server, the method and the path.
+        request: [&'a str; 3],
+        keys: &'a [String],
+        outcome: RequestOutcome,
+        lost_status: Option<u16>,
+        is_repeat: bool,
+    },
+    LostResponses([&'a str; 3], u16),
+    /// Failed elections with these candidates.
+    Elections(BTreeSet<&'a str>),
+    RivalWrites(&'a str),
+    /// The entry at this position is like no other.
+    Unique(usize),
+}
+
+impl<'a> Similarity<'a> {
+    fn of(entry: &'a TimelineEntry, position: usize) -> Self {
+        match &entry.kind {
+            EntryKind::Request(request) if entry.line.is_some() && is_polling(request) => Self::Polling,
+            EntryKind::Request(request) if request.is_change() && !request.is_repeat => {
+                Self::Writes(&request.method, &request.keys)
+            }
+            EntryKind::Request(request) => Self::Requests {
+                request: [&request.server, &request.method, &request.path],
+                keys: &request.keys,
+                outcome: request.outcome,
+                lost_status: request.lost_status,
+                is_repeat: request.is_repeat,
+            },
+            EntryKind::LostResponse(server, response) => {
+                Self::LostResponses([server, &response.method, &response.path], response.status)
+            }
+            EntryKind::FailedElection(election) => Self::Elections(election.candidates().into_iter().collect()),
+            EntryKind::RivalWrite { key, .. } => Self::RivalWrites(key),
+            EntryKind::Change(_) | EntryKind::Event(_) | EntryKind::Failure => Self::Unique(position),
+        }
+    }
+}
+
+fn is_polling(request: &TestRequest) -> bool {
+    request.is_read
+        || matches!(
+            request.outcome,
+            RequestOutcome::NotSent | RequestOutcome::Response { status: 503, .. }
+        )
+}
+
+/// The rows that fit on a screen, in their order.
+fn select<'r, 'a>(rows: &'r [Row<'a>]) -> Vec<&'r Row<'a>> {
+    let (mut changes, mut unanswered, mut requests) = (0, 0, 0);
+    let mut writing_lines = HashSet::new();
+    let mut ranked = Vec::new();
+    for (index, row) in rows.iter().enumerate().rev() {
+        let kind = &row.entry.kind;
+        let is_unanswered = matches!(kind, EntryKind::Request(request) if !request.outcome.has_response());
+        changes += usize::from(matches!(kind, EntryKind::Change(_)));
+        unanswered += usize::from(is_unanswered);
+        let is_write = matches!(kind, EntryKind::Request(request) if request.is_change() && !request.is_repeat);
+        requests += usize::from(matches!(kind, EntryKind::Request(_)) && !is_write);
+
+        // A loop that writes many keys must not push out the single write of another line.
+        let is_last_write_of_line = is_write && writing_lines.insert(&row.entry.line);
+
+        let rank = match kind {
+            EntryKind::Failure => 0,
+            EntryKind::Change(_) if changes <= RESERVED_LINES => 0,
+            EntryKind::Request(_) if is_unanswered && unanswered <= RESERVED_LINES => 0,
+            EntryKind::Request(_) if is_last_write_of_line && writing_lines.len() <= RESERVED_LINES => 1,
+            EntryKind::Request(_) if is_last_write_of_line => 2,
+            EntryKind::FailedElection(_) | EntryKind::RivalWrite { .. } => 1,
+            EntryKind::Request(_) if !is_write && requests <= RESERVED_LINES => 1,
+            // The test has seen these responses and gone on, as after a 404 for a document that need not exist.
+            EntryKind::Request(request) if !is_unanswered && !request.is_repeat => 3,
+            // Servers retry most of their requests, so these entries are the least informative.
+            EntryKind::LostResponse(..) => 4,
+            _ => 2,
+        };
+        ranked.push((rank, index));
+    }
+
+    // The sort is stable, so within a rank the latest rows stay in front.
+    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.truncate(SCREEN_LINES);
+    ranked.sort_by_key(|(_, index)| *index);
+    ranked.into_iter().map(|(_, index)| &rows[index]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use agencysh_cluster::{Action, Fault};
+    use agencysh_natives::cluster::activity::ClusterChange;
+
+    use super::*;
+
+    fn refused(path: &str) -> EntryKind {
+        request("GET", path, RequestOutcome::NotSent, false)
+    }
+
+    fn request(method: &str, path: &str, outcome: RequestOutcome, is_repeat: bool) -> EntryKind {
+        EntryKind::Request(TestRequest {
+            server: "agent1".to_owned(),
+            method: method.to_owned(),
+            path: path.to_owned(),
+            duration: Duration::ZERO,
+            outcome,
+            is_repeat,
+            is_read: method == "GET",
+            lost_status: None,
+            keys: Vec::new(),
+            effect: None,
+        })
+    }
+
+    /// The summary of entries that are a second apart.
+    fn summary(kinds: impl IntoIterator<Item = EntryKind>) -> Vec<String> {
+        let entries = kinds.into_iter().zip(0..).map(|(kind, seconds)| TimelineEntry {
+            after: Some(Duration::from_secs(seconds)),
+            line: None,
+            kind,
+        });
+        let timeline = Timeline {
+            entries: entries.collect(),
+            dropped: 0,
+            file: Some("out/a.txt".into()),
+        };
+        timeline.summary().lines().map(|line| line.trim().to_owned()).collect()
+    }
+
+    #[test]
+    fn repeats_are_collapsed_but_not_across_a_change() {
+        let heal = EntryKind::Change(ClusterChange::Network(Fault::Heal));
+        assert_eq!(
+            summary([
+                refused("/a"),
+                refused("/b"),
+                refused("/a"),
+                refused("/a"),
+                heal,
+                refused("/a")
+            ]),
+            [
+                "+0.000 s  request  GET /a to agent1: no connection, so it was not executed, 3 times until +3.000 s",
+                "+1.000 s  request  GET /b to agent1: no connection, so it was not executed",
+                "+4.000 s  test     heals the network",
+                "+5.000 s  request  GET /a to agent1: no connection, so it was not executed",
+                "all 6 entries are in out/a.txt",
+            ]
+        );
+    }
+
+    #[test]
+    fn unanswered_and_repeated_requests_outrank_answered_ones() {
+        let status = |status| RequestOutcome::Response {
+            status,
+            error_num: None,
+        };
+        let causes = [
+            request("GET", "/a", RequestOutcome::ConnectionClosed, false),
+            request("POST", "/a", RequestOutcome::ConnectionClosed, false),
+            request("POST", "/a", status(202), true),
+        ];
+        let noise = (0..30).map(|number| request("GET", &format!("/{number}"), status(404), false));
+
+        assert_eq!(
+            summary(causes.into_iter().chain(noise))[..3],
+            [
+                "+0.000 s  request  GET /a to agent1: connection closed",
+                "+1.000 s  request  POST /a to agent1: connection closed; it may have been executed",
+                "+2.000 s  test     repeated POST /a to agent1: status 202",
+            ]
+        );
+    }
+
+    #[test]
+    fn a_long_timeline_keeps_the_changes_and_what_is_nearest_to_the_failure() {
+        let kill = EntryKind::Change(ClusterChange::Server("agent1".to_owned(), Action::KILL));
+        let requests = (1..=98).map(|number| refused(&format!("/{number}")));
+        let lines = summary([kill].into_iter().chain(requests).chain([EntryKind::Failure]));
+
+        assert_eq!(lines[0], "+0.000 s  test     kills agent1");
+        assert!(lines[1].contains("GET /77 "), "{lines:?}");
+        assert_eq!(
+            lines[SCREEN_LINES - 1..],
+            [
+                "+99.000 s  test     fails",
+                "76 of 100 entries are omitted; all are in out/a.txt"
+            ]
+        );
+    }
+}

@@ -1,0 +1,268 @@
+//! Explains a test's transactions with the agency's log: what each one has changed, or why it was refused.
+//!
+//! The response to a write does not say which precondition has failed, and asking at once would change the course of a
+//! simulation. So the preconditions are evaluated after the test, on the revisions that the request can have met.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, SystemTime};
+
+use agencysh_agency::{Object, Store, Value, overlap, segments};
+use agencysh_client::http::RecordedBodies;
+use agencysh_logging::secrets::mask;
+use agencysh_model::Revision;
+
+use super::names::ServerNames;
+use super::values::{changes_text, differences, listed, value_text};
+use super::{EntryKind, SourceLine};
+
+/// The agency client adds a precondition on this key to every write.
+const TERM_PATH: &str = "/.agency/term";
+
+/// The log rounds its times down to this unit.
+const LOG_TIME_UNIT: Duration = Duration::from_millis(1);
+
+/// A transaction of the test that the agency has applied or refused.
+pub(super) struct OwnTransaction {
+    /// The number of the step that has sent it.
+    pub(super) step: usize,
+    pub(super) line: Option<SourceLine>,
+    /// The start and the end of its request; `None` if that went to an agency whose log we do not have.
+    pub(super) period: Option<(SystemTime, SystemTime)>,
+    pub(super) content: DecidedTransaction,
+}
+
+/// A transaction with the agency's response to it.
+pub(super) struct DecidedTransaction {
+    paths: Vec<String>,
+    preconditions: Object,
+    /// Its log index; `None` if it was refused.
+    index: Option<u64>,
+}
+
+impl DecidedTransaction {
+    /// The writes in a call of `write` or `transact`; `None` if the response has no results.
+    pub(super) fn all_in(bodies: &RecordedBodies) -> Option<Vec<Self>> {
+        let (request, response) = (Value::from(bodies.request()?), bodies.response()?);
+        let results = response.get("results").unwrap_or(&response).as_array()?;
+
+        let writes = request.as_array()?.iter().zip(results).filter_map(|(item, result)| {
+            let parts = item.as_array()?;
+            Some(Self {
+                paths: parts.first()?.as_object()?.keys().map(ToString::to_string).collect(),
+                preconditions: parts.get(1).and_then(Value::as_object).cloned().unwrap_or_default(),
+                index: result.as_u64().filter(|index| *index > 0),
+            })
+        });
+        Some(writes.collect())
+    }
+}
+
+impl OwnTransaction {
+    /// Its index in the log that we have.
+    fn logged_index(&self) -> Option<u64> {
+        self.period.and(self.content.index)
+    }
+}
+
+/// Describes the transactions of a test, and collects the writes of others that have made them fail.
+pub(super) struct Explainer<'a> {
+    /// In the order in which they were sent.
+    transactions: &'a [OwnTransaction],
+    revisions: &'a [Revision],
+    names: &'a ServerNames,
+    /// The contested paths, by the position of the rival write in `revisions`.
+    rivals: BTreeMap<usize, String>,
+}
+
+impl<'a> Explainer<'a> {
+    pub(super) fn new(transactions: &'a [OwnTransaction], revisions: &'a [Revision], names: &'a ServerNames) -> Self {
+        Self {
+            transactions,
+            revisions,
+            names,
+            rivals: BTreeMap::new(),
+        }
+    }
+
+    /// The paths that a step has tried to write, and a description of the effect if it has any transactions.
+    pub(super) fn explain(&mut self, step: usize) -> (Vec<String>, Option<String>) {
+        let all = self.transactions;
+        let range = all.partition_point(|own| own.step < step)..all.partition_point(|own| own.step <= step);
+        let paths = all[range.clone()].iter().flat_map(|own| &own.content.paths);
+
+        // Refusals come first, so that a long list is not cut off before them.
+        let mut positions: Vec<usize> = range.collect();
+        positions.sort_by_key(|position| all[*position].content.index.is_some());
+        let effect = listed(positions.into_iter().map(|position| self.effect(position)), "; ");
+        let effect = (!effect.is_empty()).then(|| self.names.in_text(&mask(&effect)));
+        (paths.map(|path| mask(path)).collect(), effect)
+    }
+
+    /// The entries for the writes of others that [`Self::explain`] has referred to.
+    pub(super) fn rival_writes(&self) -> Vec<(Option<SystemTime>, EntryKind)> {
+        let entries = self.rivals.iter().map(|(&position, path)| {
+            let revision = &self.revisions[position];
+            let mut changes = differences(&self.revisions[position - 1].tree, &revision.tree);
+            changes.sort_by_key(|change| !overlap(&change.path, path));
+
+            let effect = changes_text(&changes, self.names);
+            let text = format!("log entry {} of {} {effect}", revision.index, author(revision));
+            let (key, text) = (mask(path), self.names.in_text(&mask(&text)));
+            (revision.time, EntryKind::RivalWrite { key, text })
+        });
+        entries.collect()
+    }
+
+    fn effect(&mut self, position: usize) -> String {
+        let own = &self.transactions[position];
+        let paths = listed(own.content.paths.iter().cloned(), ", ");
+        if own.content.index.is_none() {
+            return format!("the write to {paths} was refused{}", self.refusal(position));
+        }
+
+        let found = own.logged_index().and_then(|index| {
+            let position = self
+                .revisions
+                .binary_search_by_key(&index, |revision| revision.index)
+                .ok()?;
+            Some(differences(
+                &self.predecessor(position)?.tree,
+                &self.revisions[position].tree,
+            ))
+        });
+        match found {
+            None => format!("writes {paths}"),
+            Some(changes) if changes.is_empty() => format!("writes {paths}, which changes nothing"),
+            Some(mut changes) => {
+                // Most writes also raise a version, which says least about them.
+                changes.sort_by_key(|change| change.path.ends_with("/Version"));
+                changes_text(&changes, self.names)
+            }
+        }
+    }
+
+    /// The revision directly before the one at `position`, unless the log has a gap there.
+    fn predecessor(&self, position: usize) -> Option<&'a Revision> {
+        let before = &self.revisions[position.checked_sub(1)?];
+        (self.revisions[position].index.checked_sub(1) == Some(before.index)).then_some(before)
+    }
+
+    /// The end of the sentence that says that a transaction was refused.
+    fn refusal(&mut self, position: usize) -> String {
+        let preconditions = &self.transactions[position].content.preconditions;
+
+        // If a value changed while the request was under way, the agency may have seen either one.
+        let mut reasons = Vec::new();
+        for revision in self.revisions_met_by(position).unwrap_or_default() {
+            let store = Store::from_value(self.revisions[revision].tree.clone());
+            let failed = store.check(preconditions).unwrap_or_default();
+            let texts = failed
+                .iter()
+                .map(|path| self.failed_precondition(revision, path, preconditions.get(path)));
+            reasons.push(listed(texts, "; "));
+        }
+        reasons.retain(|reason| !reason.is_empty());
+        reasons.dedup();
+        if !reasons.is_empty() {
+            return format!(", because {}", listed(reasons.into_iter(), "; or "));
+        }
+
+        let paths: Vec<_> = preconditions
+            .keys()
+            .map(ToString::to_string)
+            .filter(|path| path != TERM_PATH)
+            .collect();
+        if paths.is_empty() {
+            return String::new();
+        }
+        format!("; it had preconditions on {}", listed(paths.into_iter(), ", "))
+    }
+
+    /// The positions of the revisions that were current at some time during a transaction's request.
+    fn revisions_met_by(&self, position: usize) -> Option<Vec<usize>> {
+        let (start, end) = self.transactions[position].period?;
+        let current_at = |time| {
+            let mut revisions = self.revisions.iter();
+            revisions.rposition(|revision| revision.time.is_some_and(|written| written <= time))
+        };
+        let last = current_at(end)?;
+        let first = current_at(start.checked_sub(LOG_TIME_UNIT)?).unwrap_or_default();
+
+        // The test's other writes give exact bounds, even within one millisecond or one request.
+        let (earlier, later) = self.transactions.split_at(position);
+        let lowest = earlier
+            .iter()
+            .rev()
+            .find_map(OwnTransaction::logged_index)
+            .unwrap_or_default();
+        let beyond = later.iter().find_map(OwnTransaction::logged_index).unwrap_or(u64::MAX);
+        Some(
+            (first..=last)
+                .filter(|met| (lowest..beyond).contains(&self.revisions[*met].index))
+                .collect(),
+        )
+    }
+
+    /// Says what a precondition expected, what it found in the revision at `position`, and who had written that.
+    fn failed_precondition(&mut self, position: usize, path: &str, condition: Option<&Value>) -> String {
+        let mut path = path.to_owned();
+        let mut expected = condition.map(|condition| required_value(condition).unwrap_or(condition).clone());
+
+        // Two large objects would look the same when they are cut off, so the first difference stands for them.
+        if let Some(old @ Value::Object(_)) = condition.and_then(required_value)
+            && let Some(found @ Value::Object(_)) = node(&self.revisions[position], &path)
+            && let Some(difference) = differences(old, found).into_iter().next()
+        {
+            path.push_str(&difference.path);
+            expected = difference.before;
+        }
+
+        let actual = value_text(&path, node(&self.revisions[position], &path), self.names);
+        let expected = value_text(&path, expected.as_ref(), self.names);
+        if path == TERM_PATH {
+            return format!("the client had meant it for term {expected}, and the agency was in term {actual}");
+        }
+        let origin = self.origin(position, &path).unwrap_or_default();
+        format!("a precondition failed: {path} was {actual}{origin}, expected {expected}")
+    }
+
+    /// Names the last write to `path` up to the revision at `position`, if it was made during the test.
+    fn origin(&mut self, position: usize, path: &str) -> Option<String> {
+        let revisions = self.revisions;
+        let value = node(&revisions[position], path);
+        let written = revisions[..position]
+            .iter()
+            .rposition(|revision| node(revision, path) != value)?
+            + 1;
+        self.predecessor(written)?;
+
+        let index = revisions[written].index;
+        let own = self.transactions.iter().find(|own| own.logged_index() == Some(index));
+        if let Some(line) = own.and_then(|own| own.line.as_ref()) {
+            return Some(format!(" since the write at {line}"));
+        }
+        self.rivals.insert(written, path.to_owned());
+        Some(format!(" since log entry {index}"))
+    }
+}
+
+/// The argument of `old`, if a condition has no other operator.
+fn required_value(condition: &Value) -> Option<&Value> {
+    condition
+        .as_object()
+        .filter(|operators| operators.len() == 1)?
+        .get("old")
+}
+
+fn node<'a>(revision: &'a Revision, path: &str) -> Option<&'a Value> {
+    segments(path).try_fold(&revision.tree, |node, key| node.get(key))
+}
+
+/// Who has written a revision. A client id usually consists of the client's name, a colon and a UUID.
+fn author(revision: &Revision) -> String {
+    match revision.client_id.as_deref() {
+        None => "an unknown client".to_owned(),
+        Some("") => "the supervision (or a client without an id)".to_owned(),
+        Some(id) => format!("the client {}", id.split_once(':').map_or(id, |(name, _)| name)),
+    }
+}
