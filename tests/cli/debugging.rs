@@ -63,6 +63,25 @@ fn a_failed_test_pauses_with_its_variables_before_tear_down() {
 }
 
 #[test]
+fn a_simulation_pauses_at_the_moment_of_the_failure_and_its_timeline_ends_there() {
+    let script = r#"fn test_a() {
+        let agent = cluster::current().leader();
+        agent.kill();
+        let failed_at = time::now();
+        assert(false);
+    }"#;
+    let mut repl = start_tests("--debug", script);
+    repl.expect(READY);
+    assert_contains(&repl.run("time::now() == failed_at"), "true");
+    assert!(!repl.run("agent.restart(); time::sleep(20)").contains("error"));
+
+    repl.enter(":continue");
+    let report = repl.expect("1 failed");
+    assert_in_order(&report, &["kills agent1", "+0.", "fails", "the state after the pause"]);
+    assert!(!report.contains("restarts"), "{report}");
+}
+
+#[test]
 fn hooks_timeouts_and_other_errors_pause_until_the_user_exits() {
     let script = r#"
         fn set_up(name) { let mark = 101; assert(name != "test_a"); }

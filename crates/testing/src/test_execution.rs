@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::cluster::activity::Activity;
 use agencysh_natives::test::sequence::{self, Step};
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::{FailureNotes, with_causes};
@@ -146,9 +147,7 @@ impl FileHost<'_> {
     fn tear_down(&self, begin: &TestStart, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
         let has_failed = !failures.is_empty() || self.host.test_registry().has_failures();
         if has_failed {
-            // The pause comes second, so that the report does not describe what the user did in it.
             self.record_cluster(begin, failures.first(), result);
-            self.host.pause_at(failures.first(), self.settings);
         }
 
         // the attempt that is running has not been counted yet
@@ -168,19 +167,43 @@ impl FileHost<'_> {
         result.tear_down = duration;
 
         let Some(failure) = failure else { return true };
-        if !has_failed {
+        if has_failed {
+            self.host.pause_at(Some(&failure), self.settings);
+        } else {
             self.record_cluster(begin, Some(&failure), result);
         }
-        self.host.pause_at(Some(&failure), self.settings);
         failures.push(failure);
         false
     }
 
-    /// Records the timeline, and writes it and a dump of the agency to files if the settings ask for that.
+    /// Records the timeline, and writes it and a dump of the agency to files if the settings ask for that. A host that
+    /// pauses at failures does so here.
     fn record_cluster(&self, begin: &TestStart, failure: Option<&Failure>, result: &mut TestResult) {
+        let (host, settings) = (&self.host, self.settings);
+
+        // Reading the agency takes time, so a simulation pauses first. Other servers would move on during the pause.
+        let is_simulated = host.context().control.environment().simulation().is_some();
+        let failed_after = begin.elapsed(host);
+        if is_simulated {
+            host.context()
+                .extension::<Activity>()
+                .set_aside(|| host.pause_at(failure, settings));
+        }
+        let has_moved_on = is_simulated && begin.elapsed(host) > failed_after;
+
         self.record_timeline(begin, failure, result);
-        if let Some(folder) = &self.settings.dumps {
-            failure_dump::write_files(&self.host, folder, self.path, self.settings.timeout, result);
+        if has_moved_on {
+            result.timeline.end_at(failed_after);
+        }
+        if let Some(folder) = &settings.dumps {
+            failure_dump::write_files(host, folder, self.path, settings.timeout, result);
+            if has_moved_on {
+                result.notes.push("the dump has the state after the pause".to_owned());
+            }
+        }
+
+        if !is_simulated {
+            host.pause_at(failure, settings);
         }
     }
 
@@ -208,7 +231,7 @@ impl FileHost<'_> {
         };
         let (failure, duration) = self.call(name, arguments, phase);
 
-        // The hooks of a single test pause after its timeline has been recorded.
+        // The hooks of a single test pause when its timeline is recorded.
         if failure.is_some() && test.is_none() {
             self.host.pause_at(failure.as_ref(), self.settings);
         }

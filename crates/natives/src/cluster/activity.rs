@@ -134,6 +134,13 @@ fn push_bounded<T>(steps: &mut VecDeque<T>, step: T) -> usize {
 pub struct Activity(Mutex<Option<Recording>>);
 
 impl Activity {
+    /// Runs `work` without recording it.
+    pub fn set_aside(&self, work: impl FnOnce()) {
+        let recording = lock(&self.0).take();
+        work();
+        *lock(&self.0) = recording;
+    }
+
     /// Starts recording the scripts of a run. Line numbers are known only for files that are compiled afterwards.
     pub fn enable(run: &NativeContext) {
         let (activity, current_line) = (run.extension::<Self>(), run.extension::<CurrentLine>());

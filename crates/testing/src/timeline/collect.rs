@@ -18,6 +18,12 @@ use crate::test_host::TestHost;
 pub(crate) struct TestStart(LogPosition);
 
 impl TestStart {
+    /// The time since this moment, on the clock of the host.
+    pub(crate) fn elapsed(&self, host: &TestHost) -> Duration {
+        let now = host.context().control.environment().system_now();
+        now.duration_since(self.0.time).unwrap_or_default()
+    }
+
     pub(crate) fn now(host: &TestHost) -> Self {
         let position = LogPosition::now(host);
         host.context().extension::<Activity>().restart();

@@ -120,3 +120,15 @@ impl TestRequest {
         !self.outcome.is_failure() && !self.is_read
     }
 }
+
+impl Timeline {
+    /// Moves the failure to an earlier time, and drops what has happened since.
+    pub(crate) fn end_at(&mut self, end: Duration) {
+        for entry in &mut self.entries {
+            if matches!(entry.kind, EntryKind::Failure) {
+                entry.after = Some(end);
+            }
+        }
+        self.entries.retain(|entry| entry.after <= Some(end));
+    }
+}
