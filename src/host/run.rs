@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
-use agencysh_lint::{Diagnostic, Linter, stop_error};
+use agencysh_lint::{BREAKPOINT_KIND, Diagnostic, Linter, stop_error};
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
 use agencysh_runtime::link::CurrentLine;
@@ -279,11 +279,11 @@ impl Host {
     pub fn check_script(&self, path: impl AsRef<Path>, text: &str) -> Result<Vec<ScriptError>, HostError> {
         let diagnostics = self.diagnostics(path.as_ref(), &strip_bom_and_shebang(text.to_owned()))?;
 
-        // warnings are advice for authors of Rhai
+        // Warnings are advice for authors of Rhai, except the one about `debugger`.
         let sources = &self.interpreter.sources;
         let is_translated = sources.is_translated(&path.as_ref().to_string_lossy());
         let errors = diagnostics.into_iter().map(|diagnostic| diagnostic.error);
-        let errors = errors.filter(|error| !(is_translated && error.is_warning()));
+        let errors = errors.filter(|error| !(is_translated && error.is_warning() && error.kind != BREAKPOINT_KIND));
         Ok(errors.map(|error| sources.with_original_locations(error)).collect())
     }
 

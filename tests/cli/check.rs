@@ -419,3 +419,29 @@ fn folders_and_the_working_directory_are_checked() {
         );
     }
 }
+
+#[test]
+fn only_check_warns_about_a_breakpoint() {
+    let folder = Folder::new();
+    for (name, text) in [
+        ("a.rhai", "fn f() {\n    breakpoint();\n    7\n}\nprint(f());"),
+        ("a.js", "if (true)\n    debugger;\nprint(7);"),
+        (
+            "b.js",
+            "function breakpoint() {\n    debugger;\n    return 7;\n}\nprint(breakpoint());",
+        ),
+    ] {
+        let script = folder.file(name, text);
+        let checked = agencysh(&["check", &script]);
+        assert_eq!(
+            (checked.code, kinds(&checked.stderr)),
+            (Some(0), vec!["warning.breakpoint"]),
+            "{checked:?}"
+        );
+        assert!(checked.stderr.contains(&format!("{name}:2:")), "{checked:?}");
+
+        let run = agencysh(&["run", &script]);
+        assert_eq!((run.code, &*run.stdout), (Some(0), "7\n"), "{run:?}");
+        assert!(!run.stderr.contains("warning.breakpoint"), "{run:?}");
+    }
+}

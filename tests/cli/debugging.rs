@@ -161,6 +161,23 @@ fn a_breakpoint_has_copies_and_survives_ctrl_c() {
 }
 
 #[test]
+fn the_debugger_statement_is_a_breakpoint() {
+    let script = "function triple(n) {
+            const result = n * 3;
+            debugger;
+            return result;
+        }
+        print([111].map(triple)[0] + 1);";
+    let mut repl = start("run --simulated=1,0,0 a.js", &[("a.js", script)]);
+    assert_contains(&repl.expect(READY), "paused at a breakpoint in a.js:3");
+    assert_contains(&repl.run("result + n"), "444");
+
+    repl.enter(":continue");
+    repl.expect("334");
+    assert_eq!(repl.ended().0, 0);
+}
+
+#[test]
 fn timeouts_do_not_count_a_pause_but_apply_after_it() {
     let script = "fn test_a() { breakpoint(); time::sleep(20); print(111 * 3); time::sleep(20); }";
     let mut repl = start_tests("--test-timeout 30", script);

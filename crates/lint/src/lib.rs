@@ -30,6 +30,7 @@ use rhai::{AST, ParseError, Scope};
 pub use diagnostic::{Diagnostic, Edit, Fix};
 pub use hints::stop_error;
 pub use hints::thrown::hint_for;
+pub use rules::breakpoint::BREAKPOINT_KIND;
 
 /// Checks scripts for an interpreter, and explains its errors.
 pub struct Linter<'a> {

@@ -4,6 +4,9 @@ use agencysh_js::member_name;
 
 use crate::syntax::{Expr, ExprKind};
 
+/// The function that `debugger` calls. No function of a script gets this name, as it would be called instead.
+pub(crate) const BREAKPOINT: &str = "breakpoint";
+
 /// Words that Rhai does not accept as identifiers.
 const RESERVED: &[&str] = &[
     "Fn",
@@ -102,7 +105,7 @@ pub(crate) fn rhai_name(name: &str) -> String {
         })
         .collect();
 
-    if is_reserved(&clean) {
+    if is_reserved(&clean) || clean == BREAKPOINT {
         format!("{clean}_")
     } else if is_name(&clean) {
         clean

@@ -174,7 +174,8 @@ impl Reader<'_> {
                 StmtKind::Labeled(label, self.statement_field(node, "body"))
             }
             "statement_block" => StmtKind::Block(self.statements(node)),
-            "empty_statement" | "debugger_statement" => StmtKind::Empty,
+            "empty_statement" => StmtKind::Empty,
+            "debugger_statement" => StmtKind::Debugger,
             "import_statement" => StmtKind::Unsupported("import"),
             "export_statement" => StmtKind::Unsupported("export"),
             "with_statement" => StmtKind::Unsupported("with"),

@@ -107,6 +107,7 @@ pub(crate) enum StmtKind {
     Labeled(String, Box<Stmt>),
     Block(Vec<Stmt>),
     Empty,
+    Debugger,
     /// Syntax that has no translation; the string names the construct.
     Unsupported(&'static str),
 }

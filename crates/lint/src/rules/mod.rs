@@ -2,6 +2,7 @@
 //!
 //! A new rule is a function `check` in a new file, and a line in `WARNINGS`. `data_race` is a short example.
 
+pub(crate) mod breakpoint;
 mod closure_call;
 mod comparison;
 pub(crate) mod data_race;

@@ -2,6 +2,7 @@
 
 use super::Emitter;
 use super::jumps::Tail;
+use crate::names::BREAKPOINT;
 use crate::operator::{BinaryOp, UnaryOp};
 use crate::rhai::{self, Block};
 use crate::syntax::{Expr, ExprKind, Span, Stmt, StmtKind};
@@ -159,6 +160,7 @@ impl<'a> Emitter<'a> {
                 self.push(rhai::StmtKind::Block(body));
             }
             StmtKind::Empty => {}
+            StmtKind::Debugger => self.push_effect(rhai::Expr::call(BREAKPOINT, [])),
             StmtKind::Unsupported(construct) => {
                 self.push_unsupported(
                     stmt.span,

@@ -358,7 +358,11 @@ impl<'a> Walker<'a> {
             }
             StmtKind::Labeled(_, body) => self.stmt(body),
             StmtKind::Block(body) => self.block_of(body, stmt.span),
-            StmtKind::Break(_) | StmtKind::Continue(_) | StmtKind::Empty | StmtKind::Unsupported(_) => {}
+            StmtKind::Break(_)
+            | StmtKind::Continue(_)
+            | StmtKind::Empty
+            | StmtKind::Debugger
+            | StmtKind::Unsupported(_) => {}
         }
     }
 
