@@ -74,6 +74,11 @@ pub(super) fn print_source(name: &str) -> ExitCode {
 
 /// The most similar function, namespace or arangosh name.
 fn nearest_name(name: &str) -> Option<String> {
+    nearest(name.trim(), &names()).map(str::to_owned)
+}
+
+/// The names of the namespaces, functions and findings, and arangosh's names.
+pub(super) fn names() -> Vec<String> {
     let docs = functions();
     let mut known: Vec<String> = reference::namespaces().iter().map(|&name| name.to_owned()).collect();
     for doc in docs {
@@ -88,7 +93,7 @@ fn nearest_name(name: &str) -> Option<String> {
             .map(|(name, _)| (*name).to_owned()),
     );
     known.extend(finding_ids().into_iter().map(str::to_owned));
-    nearest(name.trim(), &known).map(str::to_owned)
+    known
 }
 
 /// Documentation of all built-in functions and of the public modules of the standard library.

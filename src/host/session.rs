@@ -221,13 +221,12 @@ impl Session {
         format!("<input {}>", self.input_count + 1)
     }
 
-    /// Runs a script file like an input.
+    /// Runs the text of a script file like an input.
     ///
     /// # Errors
-    /// Fails if the file cannot be read or its code fails. Definitions that it made before the error are kept.
-    pub(crate) fn run_file(&mut self, path: &Path) -> RunResult {
-        let text = self.host.script_text(path)?;
-        let result = self.run(&path.to_string_lossy(), &text, Some(path));
+    /// Fails if the code does. Definitions that it made before the error are kept.
+    pub(crate) fn run_file(&mut self, path: &Path, text: &str) -> RunResult {
+        let result = self.run(&path.to_string_lossy(), text, Some(path));
         result.inspect(|outcome| self.set_last_value(outcome))
     }
 
@@ -346,9 +345,11 @@ impl Session {
         all
     }
 
-    /// Aliases of imported modules.
-    pub(crate) fn modules(&self) -> impl Iterator<Item = &str> {
-        self.modules.keys().map(String::as_str)
+    /// The alias and the path of each imported module.
+    pub(crate) fn modules(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.modules
+            .iter()
+            .map(|(alias, (_, path))| (alias.as_str(), path.as_str()))
     }
 
     /// The names that are visible to JavaScript that continues this session.

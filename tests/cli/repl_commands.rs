@@ -136,6 +136,126 @@ fn time_type_and_vars_show_values() {
 }
 
 #[test]
+fn the_habits_of_other_shells_work_or_name_the_command() {
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    for (entry, expected) in [
+        ("help()", "Enter Rhai code"),
+        ("help(\"vpack\")", "vpack::decode("),
+        ("db._help();", "_createDatabase("),
+        ("db.orders.help()", "ensureIndex("),
+        ("status", "`:status`"),
+        ("status()", "`:status`"),
+        ("ls /Plan", "`:ls`"),
+        ("size + 1", "declare it first"),
+        ("let status = 1000; fn help() { 2 * 1001 }", ""),
+        ("status", "1000"),
+        ("help()", "2002"),
+    ] {
+        let shown = repl.run(entry);
+        assert!(shown.contains(expected), "{entry}: {shown}");
+    }
+    repl.enter("quit()");
+    assert_eq!(repl.ended().0, 0);
+}
+
+#[test]
+fn an_entry_with_a_secret_can_be_recalled_but_is_not_stored() {
+    let mut repl = Repl::start();
+    repl.run("let password = \"hunter2\"; 1001 * 3");
+    assert!(repl.run("\u{1b}[A").contains("3003"));
+    repl.run("6 * 7");
+
+    let history = std::fs::read_to_string(leave(repl).path().join(".agencysh_history")).unwrap();
+    assert!(history.contains("6 * 7") && !history.contains("hunter2"), "{history}");
+}
+
+/// Saves a session in another directory than its own. Returns the messages of `:save`, and what the script prints.
+fn save_and_run(entries: &[&str]) -> (String, String) {
+    let (home, elsewhere) = (Folder::new(), Folder::new());
+    home.file(".agencyshrc", "let initial = 7;");
+    home.file("one.rhai", "/// The number.\nfn n() { 1 }");
+    home.file("two.rhai", "fn n() { 2 }");
+    let directory = home.path().to_owned();
+    let mut repl = Repl::at_home(home, |command| {
+        command.current_dir(directory);
+    });
+    for entry in entries {
+        repl.run(entry);
+    }
+    let path = elsewhere.path_of("saved.rhai");
+    let messages = repl.run(&format!(":save {path}"));
+    let _home = leave(repl);
+
+    let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"));
+    let output = program.args(["run", &path]).output().unwrap();
+    assert!(
+        output.status.success(),
+        "{output:?}\n{}",
+        std::fs::read_to_string(path).unwrap()
+    );
+    (
+        messages,
+        String::from_utf8(output.stdout).unwrap().trim().replace('\n', " "),
+    )
+}
+
+#[test]
+fn a_saved_script_prints_what_its_session_did() {
+    for (session, expected) in [
+        ("fn f() { 1 }\nfn f(a) { a }\nfn f() { 2 }\nprint(f() + f(1))", "3"),
+        (
+            "fn f(a) { a + 1 }\nfn g(a) { f(a) }\nprint(g(1))\nfn f(a) { a.len() }\nprint(g([0]))",
+            "2 1",
+        ),
+        (
+            "let a = 1; f(0); let a = 2; fn f(x) { 6 / x }\nlet a = 3; nothing\nprint(f(a))",
+            "6",
+        ),
+        (
+            "print(_ ?? 0)\nlet a = 2; a += 1; a // three\n_ * 2\nprint(switch 1 { _ => `${_}` })",
+            "0 6",
+        ),
+        ("if true { return 5; } print(0)\nprint(_)\n1 == 2", "5"),
+        (
+            "const A = 1\nfn f() { global::A }\nprint(f())\nconst A = 2\nprint(f())",
+            "1 2",
+        ),
+        (
+            "import \"one\" as m\nprint(m::n())\nimport \"two\" as m\nprint(m::n())",
+            "1 2",
+        ),
+        (":load one.rhai\n:load two.rhai\nprint(n() + initial)", "9"),
+        (
+            "function f() { return 1 }\nfunction f() { return 2 }\nx = f()\nprint(x)",
+            "2",
+        ),
+        ("fn broken() { initial }\nbroken()\nprint(1)", "1"),
+    ] {
+        assert_eq!(
+            save_and_run(&session.lines().collect::<Vec<_>>()).1,
+            expected,
+            "{session}"
+        );
+    }
+}
+
+#[test]
+fn save_warns_about_commands_and_secrets() {
+    let (messages, printed) = save_and_run(&[
+        "agency.set(\"password\", 4)",
+        ":set b 1",
+        ":get b",
+        "print(agency.get(\"password\"))",
+    ]);
+    assert_eq!(printed, "4");
+    assert!(messages.contains("`:set b 1` is saved as a comment"), "{messages}");
+    assert!(
+        messages.contains("a secret") && !messages.contains(":get"),
+        "{messages}"
+    );
+}
+
+#[test]
 fn entries_can_be_saved_and_loaded() {
     let folder = Folder::new();
     let file = folder.path().join("saved.rhai");
@@ -148,9 +268,6 @@ fn entries_can_be_saved_and_loaded() {
     repl.run("map.a = twice(21)");
     assert!(repl.run(&format!(":save {path}")).contains("saved 4 entries to"));
 
-    repl.run("_ ?? 1");
-    let shown = repl.run(&format!(":save {path}.2"));
-    assert!(shown.contains("1 of them use `_`"), "{shown}");
     assert!(repl.run(&format!(":save {path}")).contains("cannot write"));
     leave(repl);
     let script = std::fs::read_to_string(&file).unwrap();
@@ -411,7 +528,7 @@ fn lines_are_indented_by_their_open_brackets() {
     leave(repl);
 
     let script = std::fs::read_to_string(saved).unwrap();
-    assert_eq!(script, "fn f(x) {\n    if x {\n        1\n    }\n};\n");
+    assert_eq!(script, "fn f(x) {\n    if x {\n        1\n    }\n}\n");
 }
 
 #[test]

@@ -111,6 +111,36 @@ fn tab_completes_the_manager_and_all_members_of_a_handle() {
 }
 
 #[test]
+fn tab_completes_results_options_and_topics_without_running_anything() {
+    let mut repl = Repl::start_with(&["--endpoint", "none"]);
+    repl.run("import \"agency/logs\" as mine; let rows = [#{ amount: 1 }];");
+    for (typed, completed) in [
+        ("cluster.leader().susp", "suspend("),
+        ("cluster.leader().short_", "short_name"),
+        ("cluster.servers()[0].short_", "short_name"),
+        ("mine::create().leader().cluster.capa", "capabilities("),
+        ("db._query(\"RETURN 1\").toAr", "toArray("),
+        ("fs::read(\"x\").starts_", "starts_with("),
+        ("rows[0].am", "amount"),
+        ("http::get(\"x\", #{ timeo", "timeout: "),
+        ("logs::create(#{ writeC", "writeConcern: "),
+        ("logs::create(#{}, #{ servers: [1, 2], s", "state_type: "),
+        ("logs::get(1).bump_term(#{ w", "wait: "),
+        ("db::collection(\"a\").insert(#{}, #{ return_n", "return_new: "),
+        ("db::query(\"\", #{}, #{ batch", "batch_size: "),
+        ("help logs::cr", "logs::create"),
+        ("help server.susp", "server.suspend"),
+        ("help SYS_DOWNL", "SYS_DOWNLOAD"),
+    ] {
+        repl.press(&format!("{typed}\t"));
+        repl.press_control('c');
+        let shown = repl.expect(READY);
+        assert!(shown.contains(completed), "{typed}: {shown:?}");
+    }
+    leave(repl);
+}
+
+#[test]
 fn a_failed_lookup_keeps_the_names_and_takes_little_simulated_time() {
     let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
     repl.run("db._create(\"orders\")");

@@ -13,7 +13,7 @@ use lsp_types::{CompletionItem, CompletionItemKind, InsertTextFormat, Range, Tex
 
 use crate::protocol::{Positions, markdown};
 use crate::reference::{REFERENCE, function_doc};
-use crate::types::{declared_keys, type_before};
+use crate::types::{Inference, map_keys};
 use crate::workspace::{Document, Workspace};
 
 /// A name that can be inserted.
@@ -65,7 +65,13 @@ impl Workspace {
             CursorContext::Member { receiver } => members(index, receiver, start),
             CursorContext::Import => modules(&document.path),
             CursorContext::StringArgument { .. } => Vec::new(),
-            CursorContext::Name => names(index, start),
+            CursorContext::Name => match Inference::new(index).option_keys(start) {
+                Some(keys) => keys
+                    .into_iter()
+                    .map(|key| plain(key, CompletionItemKind::Field))
+                    .collect(),
+                None => names(index, start),
+            },
         };
 
         let mut seen = BTreeSet::new();
@@ -134,7 +140,7 @@ fn declared(declaration: &Declaration, module: &str) -> Candidate {
 fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Candidate> {
     // The index just after the tokens that precede the dot.
     let end = index.code.partition_point(|token| token.end <= start).saturating_sub(1);
-    let receiver_type = type_before(index, end);
+    let receiver_type = Inference::new(index).type_before(end);
     let variable = match receiver {
         Receiver::Variable { name, keys } if keys.is_empty() => {
             index.visible_at(start).find(|variable| variable.name == *name)
@@ -145,7 +151,8 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Ca
     let mut keys: BTreeSet<&str> = BTreeSet::new();
     if receiver_type.as_deref().is_none_or(|name| name == "map") {
         let own = variable
-            .map(|variable| declared_keys(index, variable))
+            .filter(|variable| !variable.value.is_empty())
+            .map(|variable| map_keys(index, variable.value.start))
             .unwrap_or_default();
         // For other maps, offer every key that the script uses anywhere.
         let used = index.names.iter().filter_map(|name| match &name.target {

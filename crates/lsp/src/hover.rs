@@ -6,7 +6,7 @@ use lsp_types::{ActiveParameter, Hover, ParameterInformation, SignatureHelp, Sig
 
 use crate::protocol::{Positions, markdown};
 use crate::reference::{REFERENCE, function_doc};
-use crate::types::{declared_type, type_before};
+use crate::types::Inference;
 use crate::workspace::{Document, Workspace};
 
 impl Workspace {
@@ -62,7 +62,7 @@ impl Workspace {
                 let at = index.code.partition_point(|token| token.end <= name.range.start);
                 match at.checked_sub(1) {
                     Some(dot) if [".", "?."].contains(&index.token(dot)) => {
-                        let methods = REFERENCE.methods(type_before(index, dot).as_deref());
+                        let methods = REFERENCE.methods(Inference::new(index).type_before(dot).as_deref());
                         methods
                             .into_iter()
                             .filter(|doc| doc.name == *function)
@@ -88,7 +88,7 @@ impl Workspace {
             DeclarationKind::Parameter | DeclarationKind::Function { .. } => "",
         };
 
-        match declared_type(&document.index, declaration) {
+        match Inference::new(&document.index).declared_type(declaration) {
             Some(type_name) => format!("`{keyword}{name}: {type_name}`"),
             None => format!("`{keyword}{name}`"),
         }

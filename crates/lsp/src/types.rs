@@ -1,22 +1,150 @@
 //! Types of expressions, where they are evident from the source.
 
-use agencysh_natives::reference::{functions_of, module_reference};
+use agencysh_natives::handle;
+use agencysh_natives::reference::{NativeDoc, element_type, functions_of, module_reference};
+use agencysh_syntax::cursor::{self, Receiver};
 use agencysh_syntax::index::{Declaration, ScriptIndex, Target};
 use agencysh_syntax::tokens::TokenKind;
 
+use crate::options;
 use crate::reference::{REFERENCE, function_doc, result_type};
 
 /// Maximum number of variables that a type is followed through.
 const MAX_STEPS: usize = 8;
 
-/// Returns the type of the operand that ends before token `end` of `code`, named as in signatures.
-pub(crate) fn type_before(index: &ScriptIndex, end: usize) -> Option<String> {
-    operand_type(index, end.checked_sub(1)?, MAX_STEPS)
+/// The type of one of arangosh's objects is the name of its module, which has this prefix.
+const ARANGOSH_PREFIX: &str = "arangosh/";
+
+/// Infers types from literals and from the signatures in the reference, and names them as those do.
+pub struct Inference<'a> {
+    /// The script, which may be unfinished.
+    pub index: &'a ScriptIndex,
+    /// Returns the type of a variable that the script does not declare, or of a member of it. The REPL has such.
+    pub outer_type: &'a dyn Fn(&Receiver<'_>) -> Option<String>,
 }
 
-/// Returns the type of a variable's initial value.
-pub(crate) fn declared_type(index: &ScriptIndex, declaration: &Declaration) -> Option<String> {
-    value_type(index, declaration, MAX_STEPS)
+impl<'a> Inference<'a> {
+    pub(crate) fn new(index: &'a ScriptIndex) -> Self {
+        Self {
+            index,
+            outer_type: &|_| None,
+        }
+    }
+
+    /// Returns the type of the operand that ends before token `end` of `code`.
+    pub fn type_before(&self, end: usize) -> Option<String> {
+        self.operand_type(end.checked_sub(1)?, MAX_STEPS)
+    }
+
+    /// Returns the type of a variable's initial value.
+    pub(crate) fn declared_type(&self, declaration: &Declaration) -> Option<String> {
+        self.value_type(declaration, MAX_STEPS)
+    }
+
+    /// Returns the options that are not given yet, if a key of a map begins at `offset` and the map is an argument of
+    /// a known function.
+    pub fn option_keys(&self, offset: usize) -> Option<Vec<String>> {
+        let index = self.index;
+        let map = cursor::map_argument(index.text.get(..offset)?)?;
+        let (name, position) = index.unfinished_call(map)?;
+        let function = self.callee(index.token_at(name.range.end), MAX_STEPS)?;
+
+        let given = map_keys(index, index.token_at(map));
+        let mut keys = options::keys(&function, position);
+        keys.retain(|key| !given.contains(&key.as_str()));
+        Some(keys)
+    }
+
+    fn value_type(&self, declaration: &Declaration, steps: usize) -> Option<String> {
+        let value = declaration.value.clone();
+        let last = value.end.checked_sub(1).filter(|last| *last >= value.start)?;
+
+        // an operator may change the type
+        if operand_start(self.index, last) != value.start {
+            return None;
+        }
+        self.operand_type(last, steps)
+    }
+
+    fn operand_type(&self, last: usize, steps: usize) -> Option<String> {
+        let index = self.index;
+        let steps = steps.checked_sub(1)?;
+        let token = index.code.get(last)?;
+        let text = index.token(last);
+
+        let receiver = cursor::receiver(&index.text, &index.code[..=last]);
+        if let Receiver::Variable { name, .. } = &receiver
+            && !index
+                .visible_at(token.start)
+                .any(|own| own.name == *name && !own.is_import())
+            && let Some(outer) = (self.outer_type)(&receiver)
+        {
+            return Some(outer);
+        }
+
+        let type_name = match token.kind {
+            TokenKind::String if text.starts_with('\'') => "char",
+            TokenKind::String => "string",
+            TokenKind::Number if text.contains('.') => "float",
+            TokenKind::Number => "integer",
+            TokenKind::Word if ["true", "false"].contains(&text) => "boolean",
+            TokenKind::Word => match &index.name_at(token.start)?.target {
+                Target::Local(declaration) => return self.value_type(&index.declarations[*declaration], steps),
+                // A property such as `server.cluster` is named after its type.
+                Target::Key(key) if key == "cluster" => {
+                    handle::type_named(&self.operand_type(last.checked_sub(2)?, steps)?)?;
+                    handle::type_named(key)?.name
+                }
+                _ => return None,
+            },
+            TokenKind::Close => {
+                let open = index.open_index(last)?;
+                match index.token(open) {
+                    "#{" => "map",
+                    "[" if open == 0 || !ends_operand(index, open - 1) => "array",
+                    "[" if index.token(open - 1) == ")" => {
+                        element_type(&self.callee(index.open_index(open - 1)?, steps)?)?
+                    }
+                    "(" => return call_type(&self.callee(open, steps)?),
+                    _ => return None,
+                }
+            }
+            _ => return None,
+        };
+        Some(type_name.to_owned())
+    }
+
+    /// Returns the function of the call with this opening parenthesis.
+    fn callee(&self, open: usize, steps: usize) -> Option<NativeDoc> {
+        let index = self.index;
+        let callee = open.checked_sub(1)?;
+
+        let doc = match &index.name_at(index.code[callee].start)?.target {
+            Target::Function(function) => return Some(function_doc(index.functions_named(function).next()?, "")),
+            Target::ModuleItem { module, name } => match index.import_path(module) {
+                Some(path) => module_reference(path).iter().find(|doc| doc.name == *name),
+                None => functions_of(module).find(|doc| doc.name == *name),
+            },
+            Target::Unknown(function) if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) => {
+                let methods = match self.operand_type(callee - 2, steps).as_deref() {
+                    Some(module) if module.starts_with(ARANGOSH_PREFIX) => module_reference(module).iter().collect(),
+                    receiver_type => REFERENCE.methods(receiver_type),
+                };
+                methods.into_iter().find(|doc| doc.name == *function)
+            }
+            Target::Unknown(function) => REFERENCE.language_functions(function).next(),
+            _ => None,
+        };
+        doc.cloned()
+    }
+}
+
+/// Returns the type of a function's result.
+fn call_type(function: &NativeDoc) -> Option<String> {
+    let result = result_type(&function.signature)?;
+    let module = format!("{ARANGOSH_PREFIX}{result}");
+    let is_object = function.namespace.starts_with(ARANGOSH_PREFIX) && !module_reference(&module).is_empty();
+    Some(if is_object { module } else { result.to_owned() })
 }
 
 /// Index of the first token of an operand whose last token is `last`.
@@ -45,97 +173,15 @@ fn ends_operand(index: &ScriptIndex, at: usize) -> bool {
     index.code[at].kind == TokenKind::Word || index.open_index(at).is_some()
 }
 
-fn value_type(index: &ScriptIndex, declaration: &Declaration, steps: usize) -> Option<String> {
-    let value = declaration.value.clone();
-    let last = value.end.checked_sub(1).filter(|last| *last >= value.start)?;
-
-    // an operator may change the type
-    if operand_start(index, last) != value.start {
-        return None;
-    }
-    operand_type(index, last, steps)
-}
-
-fn operand_type(index: &ScriptIndex, last: usize, steps: usize) -> Option<String> {
-    let steps = steps.checked_sub(1)?;
-    let token = index.code.get(last)?;
-    let text = index.token(last);
-
-    let type_name = match token.kind {
-        TokenKind::String if text.starts_with('\'') => "char",
-        TokenKind::String => "string",
-        TokenKind::Number if text.contains('.') => "float",
-        TokenKind::Number => "integer",
-        TokenKind::Word if ["true", "false"].contains(&text) => "boolean",
-        TokenKind::Word => match &index.name_at(token.start)?.target {
-            Target::Local(declaration) => {
-                return value_type(index, &index.declarations[*declaration], steps);
-            }
-            _ => return None,
-        },
-        TokenKind::Close => {
-            let open = index.open_index(last)?;
-            match index.token(open) {
-                "#{" => "map",
-                "[" if open == 0 || !ends_operand(index, open - 1) => "array",
-                "(" => return call_type(index, open, steps),
-                _ => return None,
-            }
-        }
-        _ => return None,
-    };
-    Some(type_name.to_owned())
-}
-
-/// Type of the result of the call with this opening parenthesis.
-fn call_type(index: &ScriptIndex, open: usize, steps: usize) -> Option<String> {
-    let callee = open.checked_sub(1)?;
-    let name = index.name_at(index.code[callee].start)?;
-
-    let signature = match &name.target {
-        Target::Function(function) => function_doc(index.functions_named(function).next()?, "").signature,
-        Target::ModuleItem { module, name } => {
-            let doc = match index.import_path(module) {
-                Some(path) => module_reference(path).iter().find(|doc| doc.name == *name),
-                None => functions_of(module).find(|doc| doc.name == *name),
-            };
-            doc?.signature.clone()
-        }
-        Target::Unknown(function) if callee > 1 && [".", "?."].contains(&index.token(callee - 1)) => {
-            let receiver_type = operand_type(index, callee - 2, steps);
-            let methods = REFERENCE.methods(receiver_type.as_deref());
-            methods.iter().find(|doc| doc.name == *function)?.signature.clone()
-        }
-        Target::Unknown(function) => REFERENCE.language_functions(function).next()?.signature.clone(),
-        _ => return None,
-    };
-    result_type(&signature).map(str::to_owned)
-}
-
-/// Keys of the map that a variable is declared with.
-pub(crate) fn declared_keys<'a>(index: &'a ScriptIndex, declaration: &Declaration) -> Vec<&'a str> {
-    let start = declaration.value.start;
-    let close = index
-        .brackets
-        .iter()
-        .find(|(open, _)| *open == start)
-        .map(|(_, close)| *close);
-    let (Some(close), "#{") = (close, index.token(start)) else {
+/// Returns the keys of the map that token `open` begins; none if it begins something else.
+pub(crate) fn map_keys(index: &ScriptIndex, open: usize) -> Vec<&str> {
+    if !["#{", "{"].contains(&index.token(open)) {
         return Vec::new();
-    };
-
-    let mut depth = 0_usize;
-    let mut keys = Vec::new();
-    for at in start + 1..close {
-        match index.code[at].kind {
-            TokenKind::Open => depth += 1,
-            TokenKind::Close => depth = depth.saturating_sub(1),
-            TokenKind::Word if depth == 0 && index.token(at + 1) == ":" => keys.push(index.token(at)),
-            _ => {}
-        }
     }
 
-    keys
+    let starts = options::items(index, open).into_iter().map(|member| member.start);
+    let keys = starts.filter(|at| index.code[*at].kind == TokenKind::Word && index.token(at + 1) == ":");
+    keys.map(|at| index.token(at)).collect()
 }
 
 #[cfg(test)]
@@ -159,7 +205,11 @@ mod tests {
             ("import \"db\" as d; d::databases()", Some("array")),
         ] {
             let index = ScriptIndex::new(text.to_owned());
-            assert_eq!(type_before(&index, index.code.len()).as_deref(), expected, "{text}");
+            assert_eq!(
+                Inference::new(&index).type_before(index.code.len()).as_deref(),
+                expected,
+                "{text}"
+            );
         }
     }
 }

@@ -26,14 +26,12 @@ pub enum CursorContext<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[allow(missing_docs, reason = "the comments describe the fields")]
 pub enum Receiver<'a> {
-    /// A variable, and the keys after it, outermost first.
+    /// A variable, and the keys or indices after it, outermost first.
     Variable { name: &'a str, keys: Vec<&'a str> },
-    /// `agency::current()`
-    CurrentAgency,
     /// A string literal.
     String,
-    /// Any other expression: its value is unknown without running code.
-    Unknown,
+    /// Any other expression, whose value is unknown without running code. It is at the end of this text.
+    Expression(&'a str),
 }
 
 /// The context at the end of `line`, and the byte offset of the unfinished name or string.
@@ -76,6 +74,19 @@ pub fn unfinished_call(line: &str) -> Option<(CursorContext<'_>, &str, usize)> {
 
     let (context, function) = callee(line, &tokens[..bracket])?;
     Some((context, function, commas))
+}
+
+/// Returns the offset of a map that is an argument of a call, if one of its keys comes next after `line`.
+pub fn map_argument(line: &str) -> Option<usize> {
+    let tokens = without_trivia(&tokenize(line));
+    let (bracket, _) = open_bracket(line, &tokens)?;
+    let map = tokens[bracket];
+
+    // The REPL also accepts JavaScript's objects.
+    let is_map = ["#{", "{"].contains(&map.text(line));
+    let is_argument = ["(", ","].contains(&tokens[..bracket].last()?.text(line));
+    let is_before_key = bracket + 1 == tokens.len() || tokens.last()?.text(line) == ",";
+    (is_map && is_argument && is_before_key && unfinished_call(&line[..map.start]).is_some()).then_some(map.start)
 }
 
 /// Index of the innermost unclosed bracket, and the number of commas after it.
@@ -135,20 +146,20 @@ fn without_trivia(tokens: &[Token]) -> Vec<Token> {
     tokens.iter().filter(|token| !token.is_trivia()).copied().collect()
 }
 
-/// The expression that ends `tokens`.
-fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
+/// The expression that ends `tokens`, which are those of `line` without whitespace and comments.
+pub fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
+    let expression = Receiver::Expression(&line[..tokens.last().map_or(0, |last| last.end)]);
     let mut rest = tokens;
     let mut keys = Vec::new();
 
     // Walk backwards, taking one key per iteration, until the start of the expression.
     loop {
         rest = match rest {
-            [.., agency, colons, current, open, close]
-                if keys.is_empty()
-                    && [agency, colons, current, open, close].map(|token| token.text(line))
-                        == ["agency", "::", "current", "(", ")"] =>
+            [before @ .., open, index, close]
+                if index.kind == TokenKind::Number && [open, close].map(|token| token.text(line)) == ["[", "]"] =>
             {
-                return Receiver::CurrentAgency;
+                keys.push(index.text(line));
+                before
             }
             [before @ .., open, key, close]
                 if key.kind == TokenKind::String && [open, close].map(|token| token.text(line)) == ["[", "]"] =>
@@ -165,7 +176,7 @@ fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
                 before
             }
             [.., last, name] if name.kind == TokenKind::Word && last.text(line) == "::" => {
-                return Receiver::Unknown;
+                return expression;
             }
             [.., name] if name.kind == TokenKind::Word => {
                 keys.reverse();
@@ -174,7 +185,7 @@ fn receiver<'a>(line: &'a str, tokens: &[Token]) -> Receiver<'a> {
                     keys,
                 };
             }
-            _ => return Receiver::Unknown,
+            _ => return expression,
         };
     }
 }
@@ -202,9 +213,9 @@ mod tests {
             ("x = a.b.c", member(variable("a", &["b"])), "c"),
             ("a[\"x y\"].", member(variable("a", &["x y"])), ""),
             ("a?.b[\"c\"].d.e", member(variable("a", &["b", "c", "d"])), "e"),
-            ("agency::current().ge", member(Receiver::CurrentAgency), "ge"),
+            ("a[0].ge", member(variable("a", &["0"])), "ge"),
             ("\"abc\".to", member(Receiver::String), "to"),
-            ("f(1).x", member(Receiver::Unknown), "x"),
+            ("f(1).x", member(Receiver::Expression("f(1)")), "x"),
             ("pri", CursorContext::Name, "pri"),
             ("", CursorContext::Name, ""),
             ("a + ", CursorContext::Name, ""),
@@ -225,7 +236,7 @@ mod tests {
             (
                 "agency::current().cas(\"x",
                 None,
-                Some(Receiver::CurrentAgency),
+                Some(Receiver::Expression("agency::current()")),
                 "cas",
                 "x",
             ),

@@ -1,14 +1,10 @@
 //! Commands of the REPL, such as `:load`.
 
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use agencysh_os::atomic_file;
 use agencysh_runtime::nearest;
 
 use super::in_home;
-use super::tokens::{TokenKind, tokenize};
-use crate::cli::output;
 use crate::cli::session::SessionCommand;
 use crate::host::stdlib;
 
@@ -202,6 +198,18 @@ pub(super) fn nearest_command(name: &str) -> Option<String> {
     nearest(name, names.iter().map(String::as_str)).map(str::to_owned)
 }
 
+/// Returns the command that code such as `status`, `status()` or `ls Plan` would be with a colon.
+pub(super) fn with_colon(code: &str) -> Option<String> {
+    let mut words = code.trim().trim_end_matches(';').split_whitespace();
+    let name = format!(":{}", words.next()?.split('(').next()?);
+
+    // In `size + 1`, a variable is meant.
+    let is_operand = words
+        .next()
+        .is_some_and(|next| next != "/" && !next.contains(char::is_alphanumeric));
+    (!is_operand && names().contains(&name)).then_some(name)
+}
+
 /// The commands that start with a prefix.
 pub(super) fn matching(prefix: &str) -> Vec<String> {
     names().into_iter().filter(|name| name.starts_with(prefix)).collect()
@@ -214,7 +222,10 @@ pub(super) fn file_argument(before: &str) -> Option<&str> {
 
 /// The unfinished name after `help` and `:doc`.
 pub(super) fn help_argument(before: &str) -> Option<&str> {
-    argument(before, &[Action::Help, Action::Doc, Action::ListCommands])
+    let of_call = before
+        .strip_prefix("help(")
+        .map(|rest| rest.trim_start_matches(['"', '\'']));
+    of_call.or_else(|| argument(before, &[Action::Help, Action::Doc, Action::ListCommands]))
 }
 
 fn argument<'a>(before: &'a str, actions: &[Action]) -> Option<&'a str> {
@@ -222,50 +233,10 @@ fn argument<'a>(before: &'a str, actions: &[Action]) -> Option<&'a str> {
     actions.contains(&Action::of_name(name)?).then(|| rest.trim_start())
 }
 
-/// Writes the entries into a new script; fails if the file exists.
-pub(super) fn save_entries(entries: &[String], path: &Path) -> io::Result<()> {
-    atomic_file::create(path, script(entries), atomic_file::OWNER_ONLY)?;
-    output::eprintln(&format!("saved {} entries to '{}'", entries.len(), path.display()));
-
-    let count = entries.iter().filter(|entry| uses_last_value(entry)).count();
-    if count > 0 {
-        output::eprintln(&format!("{count} of them use `_`, which does not exist in scripts"));
-    }
-    Ok(())
-}
-
-fn script(entries: &[String]) -> String {
-    let mut script = String::new();
-    for entry in entries {
-        script.push_str(entry);
-        if !entry.ends_with(';') {
-            // A semicolon appended to a trailing comment would have no effect.
-            let ends_in_comment = tokenize(entry)
-                .last()
-                .is_some_and(|last| last.kind == TokenKind::Comment);
-            script.push_str(if ends_in_comment { "\n;" } else { ";" });
-        }
-        script.push('\n');
-    }
-
-    script
-}
-
 /// Expands a leading `~/` and removes the backslashes that completion puts before spaces.
 pub(super) fn expand_path(text: &str) -> PathBuf {
     let path = text.replace("\\ ", " ");
     path.strip_prefix("~/").and_then(in_home).unwrap_or_else(|| path.into())
-}
-
-/// Returns whether code uses `_` or `_last`, the value of the previous entry.
-fn uses_last_value(code: &str) -> bool {
-    let tokens = tokenize(code);
-    tokens.iter().any(|token| match (token.kind, token.text(code)) {
-        (TokenKind::Word, "_last") => true,
-        // `_ =>` is the default case of a switch
-        (TokenKind::Word, "_") => !code[token.end..].trim_start().starts_with("=>"),
-        _ => false,
-    })
 }
 
 #[cfg(test)]
@@ -297,18 +268,5 @@ mod tests {
         assert_eq!(nearest_command(":tmie").as_deref(), Some(":time"));
         assert_eq!(nearest_command(":staus").as_deref(), Some(":status"));
         assert_eq!(nearest_command(":something"), None);
-    }
-
-    #[test]
-    fn entries_that_use_the_last_value_are_known() {
-        for (code, uses) in [
-            ("_ + 1", true),
-            ("f(_last)", true),
-            ("`${_}`", true),
-            ("switch x { _ => 1 }", false),
-            ("\"_\" + a_b", false),
-        ] {
-            assert_eq!(uses_last_value(code), uses, "{code}");
-        }
     }
 }

@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use agencysh_lsp::Inference;
 use agencysh_natives::handle;
 use agencysh_natives::js::{inspection, member_name};
 use agencysh_natives::language_reference::methods_by_type;
 use agencysh_natives::reference::{self, NativeDoc, Signature};
 use agencysh_natives::{escape_control_characters, open_tree};
+use agencysh_syntax::index::ScriptIndex;
 use rhai::{Dynamic, Map};
 use rustyline::completion::Pair;
 
@@ -76,7 +78,11 @@ impl CompletionSources<'_> {
                 subject.map_or_else(Vec::new, |subject| name_candidates(self.names, &subject, escaped))
             }
             CursorContext::Import => stdlib::public_module_names().into_iter().map(candidate).collect(),
-            CursorContext::Name => self.names(before.trim().is_empty()),
+            CursorContext::Name => match infer(self.session, before, |types| types.option_keys(types.index.text.len()))
+            {
+                Some(keys) => keys.into_iter().map(|key| candidate(format!("{key}: "))).collect(),
+                None => self.names(before.trim().is_empty()),
+            },
         }
     }
 
@@ -103,7 +109,11 @@ impl CompletionSources<'_> {
         let documented = documented_methods(&namespace);
         let mut members: Vec<Pair> = documented.iter().filter_map(|doc| documented_member(doc)).collect();
         if documented.is_empty() {
-            members.extend(self.methods_of_type(&value).map(call));
+            let of_rhai = METHODS.iter().filter(|(name, _)| name.eq_ignore_ascii_case(&namespace));
+            members.extend(of_rhai.flat_map(|(_, names)| names).map(|name| call(name)));
+            for name in inspection::built_in_methods(&value) {
+                members.push(call(name));
+            }
         } else {
             // The other members of a handle are private if they start with an underscore.
             properties.retain(|(name, value)| !name.starts_with('_') && !value.is_fnptr());
@@ -127,29 +137,15 @@ impl CompletionSources<'_> {
         members
     }
 
-    /// The methods that Rhai or JavaScript gives to all values of a type.
-    fn methods_of_type(&self, value: &Dynamic) -> impl Iterator<Item = &'static str> {
-        // Some types have another name in signatures.
-        let type_name = match self.session.type_name(value) {
-            "i64" => "integer",
-            "f64" => "float",
-            "timestamp" => "Instant",
-            other => other,
-        };
-        let of_rhai = METHODS
-            .get(type_name)
-            .filter(|_| !value.is_unit())
-            .into_iter()
-            .flatten();
-        of_rhai.map(String::as_str).chain(inspection::built_in_methods(value))
-    }
-
     /// Variables, functions, modules and keywords.
     fn names(&self, is_first: bool) -> Vec<Pair> {
         let variables = self.session.variables().into_iter();
         let functions = self.session.functions();
         let own_functions = functions.iter().filter(|function| function.module.is_none());
-        let modules = reference::namespaces().iter().copied().chain(self.session.modules());
+        let modules = reference::namespaces()
+            .iter()
+            .copied()
+            .chain(self.session.modules().map(|(alias, _)| alias));
         let global_functions = ["print", "sleep", "exit", "type_of"].into_iter();
         let commands = ["clear", "exit", "help"].into_iter().filter(|_| is_first);
 
@@ -165,15 +161,29 @@ impl CompletionSources<'_> {
     }
 }
 
+/// Asks the language server's inference about code that follows the imports and variables of the session.
+fn infer<T>(session: &Session, code: &str, query: impl Fn(&Inference<'_>) -> T) -> T {
+    let imports = session
+        .modules()
+        .map(|(alias, path)| format!("import {path:?} as {alias};"));
+    query(&Inference {
+        index: &ScriptIndex::new(imports.chain([code.to_owned()]).collect()),
+        outer_type: &|variable| namespace_of(session, variable),
+    })
+}
+
 /// The value of an expression, if it is known without running code.
 fn value_of(session: &Session, receiver: &Receiver<'_>) -> Option<Dynamic> {
     match receiver {
         Receiver::String => Some("".into()),
         Receiver::Variable { name, keys } => keys.iter().try_fold(session.variable(name)?, |value, key| {
+            if let Ok(array) = value.as_array_ref() {
+                return array.get(key.parse::<usize>().ok()?).map(Dynamic::flatten_clone);
+            }
             let (_, member) = properties(&value).into_iter().find(|(name, _)| name == key)?;
             Some(member.flatten())
         }),
-        Receiver::CurrentAgency | Receiver::Unknown => None,
+        Receiver::Expression(_) => None,
     }
 }
 
@@ -185,21 +195,34 @@ fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
     }
 }
 
-/// The name under which the reference documents the methods of an expression: a type of handles, or a module.
+/// The name under which the reference documents the methods of an expression: a type, or a module.
 pub(super) fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
-        let module = inspection::arangosh_module(&value);
-        return module.or_else(|| Some(session.type_name(&value).to_lowercase()));
+        // Some types have another name in signatures.
+        let type_name = match session.type_name(&value) {
+            "()" => return None,
+            "i64" => "integer",
+            "f64" => "float",
+            "timestamp" => "Instant",
+            other => other,
+        };
+        return inspection::arangosh_module(&value).or_else(|| Some(type_name.to_lowercase()));
     }
 
     match receiver {
-        Receiver::CurrentAgency => Some("agency".to_owned()),
+        Receiver::Expression(code) => {
+            let inferred = infer(session, code, |types| types.type_before(types.index.code.len()));
+            inferred.map(|name| name.to_lowercase())
+        }
         Receiver::Variable { name, keys } if keys.is_empty() => {
             let predefined = Session::predefined_variables().find(|variable| variable.name == *name)?;
             Some(predefined.namespace.to_owned())
         }
         Receiver::Variable { name, keys } if keys.len() == 1 => {
             let owner = namespace_of(session, &Receiver::Variable { name, keys: Vec::new() })?;
+            if keys[0] == "cluster" && handle::type_named(&owner).is_some() {
+                return Some("cluster".to_owned());
+            }
             (owner == DB).then(|| "arangosh/collection".to_owned())
         }
         _ => None,
@@ -261,16 +284,46 @@ fn argument_subject(callee: &NativeDoc, before: &str, typed: &str) -> Option<Sub
 
 /// Candidates for the argument of `help`.
 pub(super) fn help_topics(prefix: &str) -> Vec<Pair> {
-    let topics: Vec<String> = if prefix.contains("::") {
-        doc::functions().iter().map(NativeDoc::full_name).collect()
-    } else {
-        reference::namespaces().iter().map(|name| (*name).to_owned()).collect()
-    };
-    topics
-        .into_iter()
-        .filter(|topic| topic.starts_with(prefix))
-        .map(candidate)
-        .collect()
+    let mut topics = doc::names();
+    topics.extend(
+        doc::functions()
+            .iter()
+            .flat_map(|doc| [doc.full_name(), doc.namespace.clone()]),
+    );
+    topics.extend(handle::types().iter().map(|handle| handle.name.to_lowercase()));
+    topics.extend(["arangosh", "findings", "functions"].map(str::to_owned));
+    topics.retain(|topic| topic.starts_with(prefix));
+    if prefix.is_empty() {
+        topics.retain(|topic| reference::namespaces().contains(&topic.as_str()));
+    }
+
+    // A namespace stands for its members until its separator has been typed.
+    let is_member = |topic: &String| topic[prefix.len()..].contains([':', '.', '/']);
+    if !topics.iter().all(is_member) {
+        topics.retain(|topic| !is_member(topic));
+    }
+    matching(topics.into_iter().map(candidate).collect(), prefix)
+}
+
+/// Returns the topic that a call such as `help()`, `help("fs")` or arangosh's `db._help()` asks for.
+pub(super) fn topic_of_help_call(session: &Session, entry: &str) -> Option<String> {
+    let call = entry.trim().trim_end_matches(';').strip_suffix(')')?;
+    let (context, name, _) = unfinished_call(call)?;
+    let (callee, argument) = call.split_once('(')?;
+    let is_only_call = !callee.contains([' ', '\n', ';', '=']) && !argument.contains('(');
+    if !is_only_call || !["help", "_help"].contains(&name) || session.has_function(name) {
+        return None;
+    }
+
+    match context {
+        CursorContext::Member { receiver } => {
+            namespace_of(session, &receiver).filter(|namespace| !documented_methods(namespace).is_empty())
+        }
+        _ if callee == "help" && session.variable(name).is_none() => {
+            Some(argument.trim_matches(['"', '\'', ' ']).to_owned())
+        }
+        _ => None,
+    }
 }
 
 /// Escapes a string for a literal in double quotes.

@@ -1,4 +1,4 @@
-//! History of the entered lines: a file readable by the owner only, without secrets.
+//! History of the entered lines. The editor has all of them; its file, which only the owner can read, has no secrets.
 
 use std::fs::{File, Permissions};
 use std::os::unix::fs::{FileTypeExt, OpenOptionsExt, PermissionsExt};
@@ -8,11 +8,11 @@ use agencysh_logging::secrets::{is_secret_name, mask};
 use agencysh_os::atomic_file::OWNER_ONLY;
 use agencysh_syntax::tokens::{Token, TokenKind, tokenize};
 use rustyline::Editor;
-use rustyline::history::FileHistory;
+use rustyline::history::{FileHistory, History as _};
 
 use super::command::ReplCommand;
 use super::completion::namespace_of;
-use super::cursor::{self, CursorContext};
+use super::cursor::{self, CursorContext, Receiver};
 use super::helper::LineHelper;
 use crate::cli::{doc, output};
 use crate::host::Session;
@@ -26,6 +26,8 @@ const MIN_SECRET_LENGTH: usize = 4;
 pub(super) struct History {
     /// `None` without a home directory, and after a write error.
     file: Option<PathBuf>,
+    /// The entries for the file. The editor's own history is never written.
+    stored: FileHistory,
     /// Secrets from the command line.
     secrets: Vec<String>,
 }
@@ -39,40 +41,39 @@ impl History {
     ) -> Self {
         // `/dev/null` turns the history off, and must not get the mode of a history file.
         let file = file.filter(|file| !file.metadata().is_ok_and(|data| data.file_type().is_char_device()));
+        let mut stored = FileHistory::new();
+        let _ = stored.set_max_len(MAX_ENTRIES);
         if let Some(file) = &file {
             // Create the file now, so that parallel sessions append instead of overwriting each other's first entry. An
             // error is reported when the first entry is written.
             let _ = File::options().append(true).create(true).mode(OWNER_ONLY).open(file);
             let _ = editor.load_history(file);
+            let _ = stored.load(file);
         }
 
         let secrets = secrets
             .into_iter()
             .filter(|secret| secret.len() >= MIN_SECRET_LENGTH)
             .collect();
-        Self { file, secrets }
+        Self { file, stored, secrets }
     }
 
     /// Appends an entry immediately, as parallel sessions share the file.
     pub(super) fn add(&mut self, editor: &mut Editor<LineHelper, FileHistory>, session: &Session, entry: &str) {
-        // A variable such as `jwtKey` may hold a secret, although a member of that name is not masked.
-        let lower = entry.to_lowercase();
-        let is_secret = entry
-            .split(|letter: char| !letter.is_alphanumeric())
-            .any(is_secret_name)
-            || ["token", "jwt"].iter().any(|word| lower.contains(word))
-            || mask(entry) != entry
-            || has_password_argument(session, entry)
-            || self.secrets.iter().any(|secret| entry.contains(secret.as_str()));
         let is_exit = ReplCommand::parse(entry).is_some_and(|command| command.is_exit());
-        if is_secret || is_exit || entry.trim().is_empty() {
+        if is_exit || entry.trim().is_empty() {
             return;
         }
 
         // an error in the editor's own history has no consequences
         let _ = editor.add_history_entry(entry.trim_end());
+        if may_have_secret(session, entry) || self.secrets.iter().any(|secret| entry.contains(secret.as_str())) {
+            return;
+        }
+
         let Some(file) = &self.file else { return };
-        let appended = editor.append_history(file).and_then(|()| {
+        let appended = self.stored.add(entry.trim_end()).and_then(|_| {
+            self.stored.append(file)?;
             // an existing file may be readable by others
             Ok(std::fs::set_permissions(file, Permissions::from_mode(OWNER_ONLY))?)
         });
@@ -81,6 +82,16 @@ impl History {
             self.file = None;
         }
     }
+}
+
+/// Returns whether code looks as if it contained a secret.
+pub(super) fn may_have_secret(session: &Session, code: &str) -> bool {
+    // A variable such as `jwtKey` may hold a secret, although a member of that name is not masked.
+    let lower = code.to_lowercase();
+    code.split(|letter: char| !letter.is_alphanumeric()).any(is_secret_name)
+        || ["token", "jwt"].iter().any(|word| lower.contains(word))
+        || mask(code) != code
+        || has_password_argument(session, code)
 }
 
 /// Returns whether an entry calls one of arangosh's functions that take a password as a plain argument.
@@ -120,7 +131,8 @@ fn may_be_users_module(session: &Session, before: &str) -> bool {
     match cursor::context(before) {
         // The entry itself may assign the module to a variable that has another value now.
         _ if before.contains("/users") || before.contains('=') => true,
-        Some((CursorContext::Member { receiver }, _)) => {
+        // The inferred type of a call's result is not certain enough.
+        Some((CursorContext::Member { receiver }, _)) if !matches!(receiver, Receiver::Expression(_)) => {
             namespace_of(session, &receiver).is_none_or(|namespace| namespace == "arangosh/users")
         }
         Some((CursorContext::ModuleItem { module }, _)) => !doc::namespaces().contains(&module),

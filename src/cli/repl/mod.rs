@@ -7,7 +7,7 @@
 //!   cluster has
 //! * `tokens`: highlights the input line; `indentation`: indents continuation lines
 //! * `pause`: opens the REPL at a breakpoint or a failure
-//! * `prompt`, `history`
+//! * `prompt`, `history`; `transcript`: the script of `:save`
 
 mod arguments;
 mod command;
@@ -23,6 +23,7 @@ mod prompt;
 mod runner;
 pub(super) mod show;
 mod tokens;
+mod transcript;
 
 use std::cell::RefCell;
 use std::io::ErrorKind;
@@ -250,6 +251,7 @@ mod tests {
                     assert!(before.is_char_boundary(start));
                 }
                 cursor::unfinished_call(before);
+                cursor::map_argument(before);
                 tokens::highlight(&line, tokens::bracket_pair(&line, cursor), &["fs"]);
                 command::file_argument(before);
                 command::help_argument(before);

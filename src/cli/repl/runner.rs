@@ -9,19 +9,21 @@ use std::time::{Duration, Instant};
 use agencysh_client::{AgencyClient, ClientError, truncated};
 use agencysh_logging::secrets::mask_endpoint;
 use agencysh_natives as natives;
+use agencysh_os::atomic_file;
 use agencysh_runtime::script::translation::is_javascript;
 use rhai::Dynamic;
 
-use super::command::{self, Action, ReplCommand, expand_path, save_entries};
+use super::command::{self, Action, ReplCommand, expand_path};
 use super::language::{self, Language};
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
-use super::{arguments, has_typed_ahead, pager, tokens};
+use super::transcript::Transcript;
+use super::{arguments, completion, has_typed_ahead, history, pager, tokens};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{
     ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, option_hints, output, run, script_commands, session,
 };
-use crate::host::{RunResult, Session, Target, TargetProbe, stdlib};
+use crate::host::{HostError, RunResult, Session, Target, TargetProbe, stdlib};
 
 const HELP: &str = "\
 Enter Rhai code; its value is printed and stored as `_` and `_last`. Unfinished code continues on the next line.
@@ -50,8 +52,7 @@ pub(super) struct EntryRunner<'o> {
     color: bool,
     /// Set while pasted entries are waiting to run. A pager would block them.
     has_more_entries: bool,
-    /// Entries without an error, for `:save`.
-    entries: Vec<String>,
+    transcript: Transcript,
     /// Set by `:continue`.
     pub(super) has_continued: bool,
     /// Exit code of the last entry.
@@ -75,7 +76,7 @@ impl<'o> EntryRunner<'o> {
             target,
             color: options.colors_stdout(),
             has_more_entries: false,
-            entries: Vec::new(),
+            transcript: Transcript::default(),
             has_continued: false,
             code: ExitCode::OK,
             last: Duration::ZERO,
@@ -84,7 +85,7 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs `~/.agencyshrc`; an error in it does not affect the exit code.
     pub(super) fn run_init_file(&mut self, file: &Path) -> ControlFlow<()> {
-        let result = self.session.borrow_mut().run_file(file);
+        let result = self.run_file(file);
         let next = self.finish(result, |_, _| {});
         if next.is_continue() {
             self.code = ExitCode::OK;
@@ -98,7 +99,8 @@ impl<'o> EntryRunner<'o> {
         interrupt::reset();
 
         let begin = Instant::now();
-        let next = match ReplCommand::parse(text) {
+        let help = completion::topic_of_help_call(&self.session.borrow(), text).map(|topic| format!("help {topic}"));
+        let next = match ReplCommand::parse(help.as_deref().unwrap_or(text)) {
             Some(command) => self.command(command),
             None if text.trim().is_empty() => return ControlFlow::Continue(()),
             None => self.run_code(text, Self::show),
@@ -158,7 +160,7 @@ impl<'o> EntryRunner<'o> {
                 let path = self.session.borrow().permitted_path(&expand_path(file));
                 let path =
                     path.map_err(|error| std::io::Error::other(option_hints::append(error.kind(), &error.message())));
-                if let Err(error) = path.and_then(|path| save_entries(&self.entries, &path)) {
+                if let Err(error) = path.and_then(|path| self.save(&path)) {
                     self.fail(&format!("cannot write '{file}': {error}"), None);
                 }
             }
@@ -170,7 +172,10 @@ impl<'o> EntryRunner<'o> {
                 );
             }
             (Action::Target, url) => match self.connect(url) {
-                Ok(()) => self.show_target(),
+                Ok(()) => {
+                    self.transcript.add_command(&format!(":target {}", mask_endpoint(url)));
+                    self.show_target();
+                }
                 Err(error) => self.fail(&error.to_string(), None),
             },
             (Action::Vars, "") => output::write(&self.variables()),
@@ -179,6 +184,39 @@ impl<'o> EntryRunner<'o> {
         }
 
         ControlFlow::Continue(())
+    }
+
+    /// Runs `:save`; fails if the file exists.
+    fn save(&self, path: &Path) -> std::io::Result<()> {
+        let script = self.transcript.script(path);
+        atomic_file::create(path, &script, atomic_file::OWNER_ONLY)?;
+
+        let count = self.transcript.entry_count();
+        output::eprintln(&format!("saved {count} entries to '{}'", path.display()));
+        self.transcript
+            .warnings
+            .iter()
+            .for_each(|warning| output::note(warning));
+        if self.session.borrow().host().is_paused() {
+            output::note("the variables, functions and imports of the paused script are not saved");
+        }
+        if history::may_have_secret(&self.session.borrow(), &script) {
+            output::note("the script may contain a secret; read it before you share it");
+        }
+        Ok(())
+    }
+
+    fn run_file(&mut self, file: &Path) -> RunResult {
+        let mut session = self.session.borrow_mut();
+        let text = session.host().script_text(file)?;
+        let compiles = session.parse_error(&text).is_none() && session.missing_declarations(&text).is_empty();
+
+        let result = session.run_file(file, &text);
+        // The location of an error in JavaScript does not say how much of the translation has run.
+        if result.is_ok() || (compiles && !is_javascript(file)) {
+            self.transcript.add_code(&text, Some(file), &result);
+        }
+        result
     }
 
     /// Runs `:load`. If the name does not tell the language, as with `.arangosh.rc`, the text does.
@@ -190,7 +228,7 @@ impl<'o> EntryRunner<'o> {
             return self.run_javascript(&code, Self::show);
         }
 
-        let result = path.and_then(|path| self.session.borrow_mut().run_file(&path));
+        let result = path.and_then(|path| self.run_file(&path));
         self.finish(result, Self::show)
     }
 
@@ -297,12 +335,24 @@ impl<'o> EntryRunner<'o> {
             if result.is_err() {
                 return self.finish(result, show);
             }
-            self.entries.push(declaration);
+            self.transcript.add_code(&declaration, None, &result);
         }
 
-        let result = self.session.borrow_mut().eval(code);
-        if result.is_ok() {
-            self.entries.push(code.trim().to_owned());
+        let compiles = self.session.borrow().parse_error(code).is_none();
+        let mut result = self.session.borrow_mut().eval(code);
+        if result.is_ok() || compiles {
+            self.transcript.add_code(code, None, &result);
+        }
+
+        if let Err(HostError::Script(error)) = &mut result
+            && ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str())
+            && error
+                .location
+                .as_ref()
+                .is_some_and(|at| (at.line, at.column) == (1, Some(1)))
+            && let Some(command) = command::with_colon(code)
+        {
+            error.hint = Some(format!("did you mean the command `{command}`?"));
         }
         self.finish(result, show)
     }
@@ -425,14 +475,21 @@ impl<'o> EntryRunner<'o> {
     }
 
     /// Runs an agencysh command. `arguments` are separated and quoted as in a shell.
-    fn run_program_command(&self, name: &str, arguments: &str) -> ExitCode {
+    fn run_program_command(&mut self, name: &str, arguments: &str) -> ExitCode {
         let Some(words) = shlex::split(arguments) else {
             self.reporter.message("a quote is not closed", None);
             return ExitCode::USAGE;
         };
 
         if !arguments::is_report(name, &words) {
-            return self.run_words(name, words);
+            let is_trial = words
+                .iter()
+                .any(|word| ["-h", "--help", "--dry-run"].contains(&word.as_str()));
+            let code = self.run_words(name, words);
+            if code == ExitCode::OK && !is_trial {
+                self.transcript.add_command(&format!(":{name} {arguments}"));
+            }
+            return code;
         }
 
         let (code, held) = output::hold(|| self.run_words(name, words));
