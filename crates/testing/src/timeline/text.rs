@@ -112,7 +112,7 @@ impl fmt::Display for TestRequest {
         } = self;
         let repeated = if self.is_repeat { "repeated " } else { "" };
         match &self.effect {
-            Some(effect) if self.is_repeat => write!(formatter, "repeated: {effect}")?,
+            Some(effect) if self.is_repeat => write!(formatter, "on a retry, {effect}")?,
             Some(effect) => formatter.write_str(effect)?,
             None => write!(formatter, "{repeated}{method} {path} to {server}")?,
         }
