@@ -180,7 +180,7 @@ fn the_timeline_file_has_the_write_that_succeeded_in_a_new_term_and_the_names_of
     agencysh_in(&folder, &["test", "--seed", "1"]);
     let text = std::fs::read_to_string(folder.path().join("out/a_test-test_it.timeline.txt")).unwrap();
     for part in [
-        "had meant it for term 1",
+        "it required term 1, but the agency was in term ",
         "changes /arango/x from 1 to 2 (a_test.rhai:6)",
         "elected agent",
     ] {
@@ -204,8 +204,8 @@ fn the_timeline_has_the_values_of_writes_and_failed_preconditions_but_no_secrets
     let expected = [
         r#"3 sets /lock to {"owner":"a","password":"SECRET"}"#,
         r#"4 changes /lock/owner from "a" to "b""#,
-        "5 the write to /x was refused, because a precondition failed: \
-         /lock/owner was \"b\" since the write at a_test.rhai:4, expected \"a\"",
+        "5 the write to /x was refused, because the precondition on /lock/owner failed: \
+         expected \"a\", found \"b\" (written at a_test.rhai:4)",
         "7 removes /lock",
         "8 fails",
     ];
@@ -215,6 +215,34 @@ fn the_timeline_has_the_values_of_writes_and_failed_preconditions_but_no_secrets
         for (entry, start) in entries.iter().zip(expected) {
             assert!(entry.starts_with(start), "{backend}: {entry}");
         }
+    }
+}
+
+#[test]
+fn the_timeline_never_prints_different_values_alike() {
+    let script = r#"fn test_it() {
+            let agency = agency::current();
+            let long = ""; long.pad(100, 'a');
+            agency.set("/a", #{ id: cluster::current().find("dbserver1").id, text: long + "1", password: 1234 });
+            agency.write([[#{ "/x": 1 }, #{ "/a/id": "dbserver1" }]]);
+            agency.write([[#{ "/x": 1 }, #{ "/a/text": long + "2" }]]);
+            agency.write([[#{ "/x": 1 }, #{ "/a/password": #{ oldEmpty: true } }]]);
+            agency.write([[#{ "/x": 1 }, #{ "/a/password": 5678 }]]);
+            agency.set("/a/text", long + "3");
+            throw "no";
+        }
+    "#;
+    let text = own_entries(&results(&format!("{script}{CLUSTER}"), &[])[0]).join("\n");
+
+    let context = "a".repeat(20);
+    for part in [
+        r#"expected "dbserver1", found "PRMR-"#,
+        &format!(r#"expected …{context}2", found …{context}1""#),
+        r#"expected no value, found "SECRET""#,
+        r#"expected "SECRET", found a value that differs in a masked part"#,
+        &format!(r#"from …{context}1" to …{context}3""#),
+    ] {
+        assert!(text.contains(part), "{part}: {text}");
     }
 }
 

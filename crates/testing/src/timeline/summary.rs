@@ -97,7 +97,7 @@ fn merge<'a>(entries: &'a [TimelineEntry], positions: &[usize], similarity: &Sim
     } else {
         (
             last,
-            format!("{}, the last of {count} like it since {since}", entries[last]),
+            format!("{}, the last of {count} similar entries since {since}", entries[last]),
         )
     };
     (

@@ -12,7 +12,7 @@ use agencysh_logging::secrets::mask;
 use agencysh_model::Revision;
 
 use super::names::ServerNames;
-use super::values::{changes_text, differences, listed, value_text};
+use super::values::{NO_VALUE, changes_text, contrasted, differences, listed, value_text};
 use super::{EntryKind, SourceLine};
 
 /// The agency client adds a precondition on this key to every write.
@@ -94,7 +94,7 @@ impl<'a> Explainer<'a> {
         let mut positions: Vec<usize> = range.collect();
         positions.sort_by_key(|position| all[*position].content.index.is_some());
         let effect = listed(positions.into_iter().map(|position| self.effect(position)), "; ");
-        let effect = (!effect.is_empty()).then(|| self.names.in_text(&mask(&effect)));
+        let effect = (!effect.is_empty()).then(|| mask(&effect));
         (paths.map(|path| mask(path)).collect(), effect)
     }
 
@@ -106,8 +106,9 @@ impl<'a> Explainer<'a> {
             changes.sort_by_key(|change| !overlap(&change.path, path));
 
             let effect = changes_text(&changes, self.names);
-            let text = format!("log entry {} of {} {effect}", revision.index, author(revision));
-            let (key, text) = (mask(path), self.names.in_text(&mask(&text)));
+            let author = self.names.in_text(&author(revision));
+            let text = format!("log entry {} of {author} {effect}", revision.index);
+            let (key, text) = (mask(path), mask(&text));
             (revision.time, EntryKind::RivalWrite { key, text })
         });
         entries.collect()
@@ -115,7 +116,7 @@ impl<'a> Explainer<'a> {
 
     fn effect(&mut self, position: usize) -> String {
         let own = &self.transactions[position];
-        let paths = listed(own.content.paths.iter().cloned(), ", ");
+        let paths = listed(own.content.paths.iter().map(|path| self.names.in_text(path)), ", ");
         if own.content.index.is_none() {
             return format!("the write to {paths} was refused{}", self.refusal(position));
         }
@@ -171,6 +172,7 @@ impl<'a> Explainer<'a> {
             .keys()
             .map(ToString::to_string)
             .filter(|path| path != TERM_PATH)
+            .map(|path| self.names.in_text(&path))
             .collect();
         if paths.is_empty() {
             return String::new();
@@ -206,7 +208,7 @@ impl<'a> Explainer<'a> {
     /// Says what a precondition expected, what it found in the revision at `position`, and who had written that.
     fn failed_precondition(&mut self, position: usize, path: &str, condition: Option<&Value>) -> String {
         let mut path = path.to_owned();
-        let mut expected = condition.map(|condition| required_value(condition).unwrap_or(condition).clone());
+        let mut expected = condition.and_then(required_value).cloned();
 
         // Two large objects would look the same when they are cut off, so the first difference stands for them.
         if let Some(old @ Value::Object(_)) = condition.and_then(required_value)
@@ -217,13 +219,18 @@ impl<'a> Explainer<'a> {
             expected = difference.before;
         }
 
-        let actual = value_text(&path, node(&self.revisions[position], &path), self.names);
-        let expected = value_text(&path, expected.as_ref(), self.names);
+        let found = node(&self.revisions[position], &path);
+        let [expected, found] = match condition.filter(|condition| required_value(condition).is_none()) {
+            Some(operators) => [operators_text(&path, operators), value_text(&path, found)],
+            None => contrasted(&path, [expected.as_ref(), found], self.names),
+        };
         if path == TERM_PATH {
-            return format!("the client had meant it for term {expected}, and the agency was in term {actual}");
+            return format!("it required term {expected}, but the agency was in term {found}");
         }
+
         let origin = self.origin(position, &path).unwrap_or_default();
-        format!("a precondition failed: {path} was {actual}{origin}, expected {expected}")
+        let path = self.names.in_text(&path);
+        format!("the precondition on {path} failed: expected {expected}, found {found}{origin}")
     }
 
     /// Names the last write to `path` up to the revision at `position`, if it was made during the test.
@@ -236,22 +243,40 @@ impl<'a> Explainer<'a> {
             + 1;
         self.predecessor(written)?;
 
+        let verb = if value.is_some() { "written" } else { "removed" };
         let index = revisions[written].index;
         let own = self.transactions.iter().find(|own| own.logged_index() == Some(index));
         if let Some(line) = own.and_then(|own| own.line.as_ref()) {
-            return Some(format!(" since the write at {line}"));
+            return Some(format!(" ({verb} at {line})"));
         }
         self.rivals.insert(written, path.to_owned());
-        Some(format!(" since log entry {index}"))
+        Some(format!(" ({verb} by log entry {index})"))
     }
 }
 
-/// The argument of `old`, if a condition has no other operator.
+/// The value that a condition compares with, if it is a plain value or has only the operator `old`.
 fn required_value(condition: &Value) -> Option<&Value> {
+    match condition {
+        Value::Object(_) => sole_argument(condition, "old"),
+        _ => Some(condition),
+    }
+}
+
+/// The argument of `operator`, if a condition has no other operator.
+fn sole_argument<'a>(condition: &'a Value, operator: &str) -> Option<&'a Value> {
     condition
         .as_object()
         .filter(|operators| operators.len() == 1)?
-        .get("old")
+        .get(operator)
+}
+
+/// Says what a condition expects, if that is not one particular value.
+fn operators_text(path: &str, condition: &Value) -> String {
+    match sole_argument(condition, "oldEmpty") {
+        Some(Value::Bool(true)) => NO_VALUE.to_owned(),
+        Some(Value::Bool(false)) => "any value".to_owned(),
+        _ => format!("the condition {} to hold", value_text(path, Some(condition))),
+    }
 }
 
 fn node<'a>(revision: &'a Revision, path: &str) -> Option<&'a Value> {

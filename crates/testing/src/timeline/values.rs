@@ -10,6 +10,12 @@ use super::names::ServerNames;
 /// Longer values are cut off.
 const MAX_VALUE_CHARS: usize = 80;
 
+/// The number of characters before their first difference that remain when the start of two values is cut off.
+const CONTEXT_CHARS: usize = 20;
+
+/// Stands for the value of a key that does not exist.
+pub(super) const NO_VALUE: &str = "no value";
+
 /// The items of a list beyond this number are only counted.
 const MAX_LISTED: usize = 3;
 
@@ -18,16 +24,46 @@ pub(super) fn differences(before: &Value, after: &Value) -> Vec<TreeChange> {
     diff_trees(before, after, &|| ControlFlow::Continue(())).unwrap_or_default()
 }
 
-/// The value at `path` as JSON, or `missing`.
-pub(super) fn value_text(path: &str, value: Option<&Value>, names: &ServerNames) -> String {
-    let Some(value) = value else {
-        return "missing".to_owned();
-    };
-    let text = names.in_text(&mask(&json::to_string(&masked(path, value))));
-    match text.char_indices().nth(MAX_VALUE_CHARS) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text,
+/// The value at `path` as JSON, with the ids of servers as they are stored.
+pub(super) fn value_text(path: &str, value: Option<&Value>) -> String {
+    excerpt(&full_text(path, value), 0)
+}
+
+/// Two values of `path` as JSON. If the values differ, so do the texts.
+pub(super) fn contrasted(path: &str, values: [Option<&Value>; 2], names: &ServerNames) -> [String; 2] {
+    let stored = values.map(|value| full_text(path, value));
+    if stored[0] == stored[1] && values[0] != values[1] {
+        let text = excerpt(&names.in_text(&stored[0]), 0);
+        return [text, "a value that differs in a masked part".to_owned()];
     }
+
+    let named = stored.each_ref().map(|text| names.in_text(text));
+    let texts = if named[0] == named[1] { stored } else { named };
+
+    let pairs = texts[0].chars().zip(texts[1].chars());
+    let common = pairs.take_while(|(left, right)| left == right).count();
+    let start = if common < MAX_VALUE_CHARS {
+        0
+    } else {
+        common - CONTEXT_CHARS
+    };
+    texts.map(|text| excerpt(&text, start))
+}
+
+fn full_text(path: &str, value: Option<&Value>) -> String {
+    value.map_or_else(
+        || NO_VALUE.to_owned(),
+        |value| mask(&json::to_string(&masked(path, value))),
+    )
+}
+
+/// The part of a text that begins at the character `start`, with an ellipsis wherever something is left out.
+fn excerpt(text: &str, start: usize) -> String {
+    let mut rest = text.chars().skip(start);
+    let kept: String = rest.by_ref().take(MAX_VALUE_CHARS).collect();
+    let before = if start > 0 { "…" } else { "" };
+    let after = if rest.next().is_some() { "…" } else { "" };
+    format!("{before}{kept}{after}")
 }
 
 fn masked(name: &str, value: &Value) -> Value {
@@ -50,7 +86,8 @@ fn masked(name: &str, value: &Value) -> Value {
 /// Such as `changes /arango/a from 1 to 2, removes /arango/b`.
 pub(super) fn changes_text(changes: &[TreeChange], names: &ServerNames) -> String {
     let texts = changes.iter().map(|TreeChange { path, before, after }| {
-        let [old, new] = [before, after].map(|value| value_text(path, value.as_ref(), names));
+        let [old, new] = contrasted(path, [before.as_ref(), after.as_ref()], names);
+        let path = names.in_text(path);
         match (before, after) {
             (_, None) => format!("removes {path}"),
             (None, _) => format!("sets {path} to {new}"),
