@@ -38,7 +38,6 @@ impl TestStart {
         let clusters = host.clusters();
         let lost = clusters.iter().flat_map(|cluster| cluster.backend().lost_responses());
         let mut lost: Vec<_> = lost.filter(|(_, response)| response.time > start).collect();
-        let candidacies = host.cluster().and_then(|cluster| cluster.backend().candidacies());
 
         let Recording {
             changes,
@@ -83,8 +82,10 @@ impl TestStart {
         }
         steps.sort_by_key(|(number, _)| *number);
 
+        // An election that was running at the failure may have been won while the log was read.
+        let candidacies = host.cluster().and_then(|cluster| cluster.backend().candidacies());
         let elections = match candidacies {
-            Some(candidacies) => FailedElection::among(candidacies, start),
+            Some(candidacies) => FailedElection::among(candidacies, &(start..=end)),
             None => FailedElection::between(&log.revisions),
         };
         let elections = elections

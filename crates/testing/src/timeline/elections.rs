@@ -14,28 +14,35 @@ pub struct FailedElection {
     pub terms: RangeInclusive<u64>,
     /// The candidates with their votes; empty unless the agents run in this process.
     pub candidacies: Vec<Candidacy>,
+    /// True if no later term has begun, so that a candidate may still win.
+    pub is_running: bool,
 }
 
 impl FailedElection {
-    /// The terms that had candidates since `start` and no winner, each with the time of its first candidacy.
-    pub(super) fn among(candidacies: Vec<Candidacy>, start: SystemTime) -> Vec<(Option<SystemTime>, Self)> {
+    /// The terms that had candidates during `period` and no winner, each with the time of its first candidacy.
+    pub(super) fn among(
+        candidacies: Vec<Candidacy>,
+        period: &RangeInclusive<SystemTime>,
+    ) -> Vec<(Option<SystemTime>, Self)> {
         let mut terms: BTreeMap<u64, Vec<Candidacy>> = BTreeMap::new();
         for candidacy in candidacies {
             terms.entry(candidacy.term).or_default().push(candidacy);
         }
 
+        let latest = terms.keys().next_back().copied();
         let mut failed = Vec::new();
         for (term, candidacies) in terms {
             let time = candidacies
                 .iter()
                 .map(|candidacy| candidacy.time)
-                .find(|time| *time >= start);
+                .find(|time| period.contains(time));
             if time.is_some() && !candidacies.iter().any(|candidacy| candidacy.has_won) {
                 failed.push((
                     time,
                     Self {
                         terms: term..=term,
                         candidacies,
+                        is_running: Some(term) == latest,
                     },
                 ));
             }
@@ -53,6 +60,7 @@ impl FailedElection {
                 Self {
                     terms,
                     candidacies: Vec::new(),
+                    is_running: false,
                 },
             ))
         });
@@ -80,10 +88,15 @@ impl fmt::Display for FailedElection {
             return write!(formatter, "the agency had no working leader in term {first}");
         }
 
+        let outcome = if self.is_running {
+            "has no winner yet"
+        } else {
+            "had no winner"
+        };
         let results: Vec<_> = self.candidacies.iter().map(candidacy_text).collect();
         write!(
             formatter,
-            "the agency's election for term {first} had no winner: {}",
+            "the agency's election for term {first} {outcome}: {}",
             results.join(", and ")
         )
     }
@@ -105,6 +118,22 @@ fn candidacy_text(candidacy: &Candidacy) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_latest_term_may_still_get_a_winner() {
+        let time = SystemTime::UNIX_EPOCH;
+        let candidacies = [2, 3].map(|term| Candidacy {
+            time,
+            term,
+            candidate: "agent1".to_owned(),
+            ballots: BTreeMap::new(),
+            has_won: false,
+        });
+
+        let failed = FailedElection::among(candidacies.to_vec(), &(time..=time));
+        assert!(failed[0].1.to_string().contains("term 2 had no winner:"));
+        assert!(failed[1].1.to_string().contains("term 3 has no winner yet:"));
+    }
 
     #[test]
     fn terms_that_the_log_skips_had_no_leader_unless_entries_are_missing() {
