@@ -178,6 +178,17 @@ fn the_debugger_statement_is_a_breakpoint() {
 }
 
 #[test]
+fn a_final_debugger_statement_pauses_and_keeps_the_value_of_eval() {
+    let script = r#"print(eval("111; debugger") * 3);"#;
+    let mut repl = start("run --simulated=1,0,0 a.js", &[("a.js", script)]);
+    assert_contains(&repl.expect(READY), "paused at a breakpoint");
+
+    repl.enter(":continue");
+    repl.expect("333");
+    assert_eq!(repl.ended().0, 0);
+}
+
+#[test]
 fn timeouts_do_not_count_a_pause_but_apply_after_it() {
     let script = "fn test_a() { breakpoint(); time::sleep(20); print(111 * 3); time::sleep(20); }";
     let mut repl = start_tests("--test-timeout 30", script);

@@ -83,6 +83,7 @@ fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
         return;
     };
     match &last.kind {
+        StmtKind::Debugger => return_after_pause(body, last, edits),
         StmtKind::Block(body) => return_last_value(body, edits),
         StmtKind::If { then, otherwise, .. } => {
             for branch in std::iter::once(then).chain(otherwise) {
@@ -95,6 +96,23 @@ fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
         }
         _ if has_value(last) => edits.push(insertion(last.span.start, "return ".to_owned())),
         _ => {}
+    }
+}
+
+/// Returns the value of the statement before a final `debugger`, which has no value but must still pause.
+fn return_after_pause(body: &[Stmt], debugger: &Stmt, edits: &mut Vec<Edit>) {
+    let mut earlier = body.iter().filter(|stmt| stmt.span.start < debugger.span.start);
+    let Some(last) = earlier.rfind(|stmt| !matches!(stmt.kind, StmtKind::Empty | StmtKind::Debugger)) else {
+        return;
+    };
+
+    let mut returns = Vec::new();
+    return_last_value(std::slice::from_ref(last), &mut returns);
+    if !returns.is_empty() {
+        edits.push(insertion(last.span.start, "try { ".to_owned()));
+        edits.append(&mut returns);
+        edits.push(insertion(last.span.end, " } finally {".to_owned()));
+        edits.push(insertion(debugger.span.end, " }".to_owned()));
     }
 }
 
