@@ -118,6 +118,7 @@ fn tab_completes_results_options_and_topics_without_running_anything() {
         ("cluster.leader().susp", "suspend("),
         ("cluster.leader().short_", "short_name"),
         ("cluster.servers()[0].short_", "short_name"),
+        ("agency.cluster.capa", "capabilities("),
         ("mine::create().leader().cluster.capa", "capabilities("),
         ("db._query(\"RETURN 1\").toAr", "toArray("),
         ("fs::read(\"x\").starts_", "starts_with("),

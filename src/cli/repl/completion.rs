@@ -168,7 +168,7 @@ fn infer<T>(session: &Session, code: &str, query: impl Fn(&Inference<'_>) -> T) 
         .map(|(alias, path)| format!("import {path:?} as {alias};"));
     query(&Inference {
         index: &ScriptIndex::new(imports.chain([code.to_owned()]).collect()),
-        outer_type: &|variable| namespace_of(session, variable),
+        outer_type: &|variable| session_namespace(session, variable),
     })
 }
 
@@ -197,6 +197,21 @@ fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
 
 /// The name under which the reference documents the methods of an expression: a type, or a module.
 pub(super) fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
+    session_namespace(session, receiver).or_else(|| {
+        let code = match receiver {
+            Receiver::Expression(code) => (*code).to_owned(),
+            Receiver::Variable { name, keys } if keys.len() == 1 && is_identifier(keys[0]) => {
+                format!("{name}.{}", keys[0])
+            }
+            _ => return None,
+        };
+        let inferred = infer(session, &code, |types| types.type_before(types.index.code.len()));
+        inferred.map(|name| name.to_lowercase())
+    })
+}
+
+/// The namespace of an expression, as far as the variables of the session tell it without inference.
+fn session_namespace(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
         // Some types have another name in signatures.
         let type_name = match session.type_name(&value) {
@@ -210,19 +225,12 @@ pub(super) fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option
     }
 
     match receiver {
-        Receiver::Expression(code) => {
-            let inferred = infer(session, code, |types| types.type_before(types.index.code.len()));
-            inferred.map(|name| name.to_lowercase())
-        }
         Receiver::Variable { name, keys } if keys.is_empty() => {
             let predefined = Session::predefined_variables().find(|variable| variable.name == *name)?;
             Some(predefined.namespace.to_owned())
         }
         Receiver::Variable { name, keys } if keys.len() == 1 => {
-            let owner = namespace_of(session, &Receiver::Variable { name, keys: Vec::new() })?;
-            if keys[0] == "cluster" && handle::type_named(&owner).is_some() {
-                return Some("cluster".to_owned());
-            }
+            let owner = session_namespace(session, &Receiver::Variable { name, keys: Vec::new() })?;
             (owner == DB).then(|| "arangosh/collection".to_owned())
         }
         _ => None,
