@@ -21,6 +21,7 @@ mod cluster_members;
 mod commands_page;
 #[cfg(feature = "emulator")]
 mod debugging;
+#[cfg(feature = "emulator")]
 mod deployments;
 mod doc;
 mod dump;
