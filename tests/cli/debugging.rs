@@ -248,3 +248,16 @@ fn nothing_pauses_without_a_terminal() {
     assert_in_order(&output.stderr, &["--debug opens no REPL", "1 is not the expected 2"]);
     assert!(!output.stderr.contains("paused at"));
 }
+
+#[test]
+fn every_spelling_of_a_breakpoint_has_the_variables() {
+    let script = "let n = 111; breakpoint(); breakpoint( ); breakpoint(/* here */) ?? 1;
+        breakpoint!(); breakpoint().type_of();";
+    let mut repl = start("run a.rhai", &[("a.rhai", script)]);
+    for _ in 0..5 {
+        repl.expect(READY);
+        assert_contains(&repl.run("n * 3"), "333");
+        repl.enter(":continue");
+    }
+    assert_eq!(repl.ended().0, 0);
+}

@@ -15,7 +15,7 @@ use crate::{NativeContext, lock};
 
 const NAME: &str = "breakpoint";
 
-/// Key of the custom syntax. Scripts cannot write it. The parentheses of the call are its one expression.
+/// Key of the custom syntax. Scripts cannot write it. The parentheses of the call are its inputs.
 pub(crate) const SYNTAX: &str = "breakpoint$";
 
 /// The positions of the calls in the text that is being parsed.
@@ -37,8 +37,7 @@ impl Breakpoints {
         *lock(&self.0) = calls(&ast);
         let parsed = parse();
         lock(&self.0).clear();
-        // Where the syntax does not fit, the call remains one of the function.
-        Ok(parsed.unwrap_or(ast))
+        parsed
     }
 
     /// For `Engine::on_parse_token`.
@@ -76,11 +75,17 @@ pub(super) fn register(engine: &mut Engine, context: &Arc<NativeContext>) {
         let parentheses = inputs.first().ok_or("a breakpoint has no parentheses")?;
         let source = context.global_runtime_state().source();
         pause(&run, source, parentheses.position(), || Locals::of(context));
-        context.eval_expression_tree(parentheses)
+        Ok(Dynamic::UNIT)
     };
     engine.register_custom_syntax_with_state_raw(
         SYNTAX,
-        |symbols, _, _| Ok((symbols.len() == 1).then(|| "$expr$".into())),
+        |symbols, _, _| {
+            // `()` is one token, `( )` are two, and a `!` may precede either.
+            let is_open = symbols
+                .last()
+                .is_some_and(|last| [SYNTAX, "!", "("].contains(&last.as_str()));
+            Ok(is_open.then(|| "$token$".into()))
+        },
         false,
         evaluate,
     );
