@@ -256,6 +256,30 @@ fn save_warns_about_commands_and_secrets() {
 }
 
 #[test]
+fn save_warns_about_a_failed_statement_and_a_secret_from_the_command_line() {
+    let folder = Folder::new();
+    folder.file("key", "hunter2");
+    let mut repl = Repl::start_with(&["--jwt-secret-file", &folder.path_of("key")]);
+    for (entry, warning) in [
+        ("let a = `hunter2`;", "may contain a secret"),
+        ("if true { a = 2; throw 1 }", "statements that failed"),
+    ] {
+        let scripts = Folder::new();
+        assert!(
+            !repl
+                .run(&format!(":save {}", scripts.path_of("before")))
+                .contains(warning)
+        );
+        repl.run(entry);
+        assert!(
+            repl.run(&format!(":save {}", scripts.path_of("after")))
+                .contains(warning)
+        );
+    }
+    leave(repl);
+}
+
+#[test]
 fn entries_can_be_saved_and_loaded() {
     let folder = Folder::new();
     let file = folder.path().join("saved.rhai");

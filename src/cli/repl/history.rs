@@ -51,10 +51,6 @@ impl History {
             let _ = stored.load(file);
         }
 
-        let secrets = secrets
-            .into_iter()
-            .filter(|secret| secret.len() >= MIN_SECRET_LENGTH)
-            .collect();
         Self { file, stored, secrets }
     }
 
@@ -67,7 +63,7 @@ impl History {
 
         // an error in the editor's own history has no consequences
         let _ = editor.add_history_entry(entry.trim_end());
-        if may_have_secret(session, entry) || self.secrets.iter().any(|secret| entry.contains(secret.as_str())) {
+        if may_have_secret(session, entry, &self.secrets) {
             return;
         }
 
@@ -84,12 +80,15 @@ impl History {
     }
 }
 
-/// Returns whether code looks as if it contained a secret.
-pub(super) fn may_have_secret(session: &Session, code: &str) -> bool {
+/// Returns whether code contains one of the `known` secrets, or looks as if it contained another.
+pub(super) fn may_have_secret(session: &Session, code: &str, known: &[String]) -> bool {
     // A variable such as `jwtKey` may hold a secret, although a member of that name is not masked.
     let lower = code.to_lowercase();
     code.split(|letter: char| !letter.is_alphanumeric()).any(is_secret_name)
         || ["token", "jwt"].iter().any(|word| lower.contains(word))
+        || known
+            .iter()
+            .any(|secret| secret.len() >= MIN_SECRET_LENGTH && code.contains(secret.as_str()))
         || mask(code) != code
         || has_password_argument(session, code)
 }

@@ -200,7 +200,7 @@ impl<'o> EntryRunner<'o> {
         if self.session.borrow().host().is_paused() {
             output::note("the variables, functions and imports of the paused script are not saved");
         }
-        if history::may_have_secret(&self.session.borrow(), &script) {
+        if history::may_have_secret(&self.session.borrow(), &script, &self.options.connection.secrets()) {
             output::note("the script may contain a secret; read it before you share it");
         }
         Ok(())

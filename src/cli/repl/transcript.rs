@@ -14,6 +14,8 @@ use agencysh_syntax::index::{Declaration, DeclarationKind, NameUse, ScriptIndex,
 
 use crate::host::{HostError, RunResult, stdlib};
 
+const FAILURE_WARNING: &str = "statements that failed are not saved, so the script lacks any effects that they had";
+
 /// A range of bytes, and the text that replaces it.
 type Edit = (Range<usize>, String);
 
@@ -53,6 +55,9 @@ impl Transcript {
             Ok(_) => index.text.len(),
             Err(error) => start_of_failed_statement(&index, error),
         };
+        if result.is_err() && !self.warnings.iter().any(|warning| warning == FAILURE_WARNING) {
+            self.warnings.push(FAILURE_WARNING.to_owned());
+        }
 
         let removals = index
             .functions()
