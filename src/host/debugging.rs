@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex};
 
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::cluster::activity::Activity;
 use agencysh_os::lock;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
@@ -88,11 +89,14 @@ impl Host {
             let captured = lock(&captured).clone();
 
             let session = Session::with_names(host, names);
-            let next = (debugging.on_pause)(Pause {
+            let pause = Pause {
                 reason,
                 session,
                 captured,
-            });
+            };
+            let next = context
+                .extension::<Activity>()
+                .set_aside(|| (debugging.on_pause)(pause));
 
             context.replace_output(output);
             for feature in unsupported {

@@ -261,3 +261,28 @@ fn every_spelling_of_a_breakpoint_has_the_variables() {
     }
     assert_eq!(repl.ended().0, 0);
 }
+
+#[test]
+fn entries_at_a_breakpoint_are_not_steps_of_the_test() {
+    let script = "fn test_a() { let agent = cluster::current().leader(); breakpoint(); agent.restart(); throw 1; }";
+    let mut repl = start_tests("--seed 5", script);
+    repl.expect(READY);
+    assert!(!repl.run("agent.kill()").contains("error"));
+    repl.enter(":continue");
+    let report = repl.expect("1 failed");
+    assert!(
+        report.contains("restarts agent1") && !report.contains("kills"),
+        "{report}"
+    );
+}
+
+#[test]
+fn the_duration_of_a_test_leaves_out_a_pause() {
+    let mut repl = start_tests("--embedded --report junit=out.xml", "fn test_a() { breakpoint(); }");
+    repl.expect(READY);
+    repl.run("time::sleep(1)");
+    repl.enter(":continue");
+    let report = std::fs::read_to_string(repl.ended().1.path_of("out.xml")).unwrap();
+    let test = report.lines().find(|line| line.contains("<testcase")).unwrap();
+    assert_contains(test, "time=\"0.");
+}

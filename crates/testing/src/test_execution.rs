@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::cluster::activity::Activity;
 use agencysh_natives::test::sequence::{self, Step};
 use agencysh_natives::test::{SKIPPED_KIND, TestSuite};
 use agencysh_natives::{FailureNotes, with_causes};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::random::with_named_stream;
+use agencysh_runtime::script::debugger::Debugger;
 use rhai::{Dynamic, FnPtr};
 
 use crate::file_run::FileHost;
@@ -185,9 +185,7 @@ impl FileHost<'_> {
         let is_simulated = host.context().control.environment().simulation().is_some();
         let failed_after = begin.elapsed(host);
         if is_simulated {
-            host.context()
-                .extension::<Activity>()
-                .set_aside(|| host.pause_at(failure, settings));
+            host.pause_at(failure, settings);
         }
         let has_moved_on = is_simulated && begin.elapsed(host) > failed_after;
 
@@ -253,7 +251,8 @@ impl FileHost<'_> {
     }
 
     fn call(&self, function: &str, arguments: Vec<Dynamic>, phase: Phase) -> (Option<Failure>, Duration) {
-        let begin = Instant::now();
+        let debugger = self.host.context().extension::<Debugger>();
+        let (begin, paused_before) = (Instant::now(), debugger.time_paused());
         let limit = self.settings.time_limit_from_now();
         self.host.context().extension::<CurrentLine>().failed_locals.clear();
 
@@ -273,7 +272,9 @@ impl FileHost<'_> {
             Ok(value) => false_passes::error_of(function, &value),
             Err(error) => Some(*error),
         };
-        let duration = begin.elapsed();
+        let duration = begin
+            .elapsed()
+            .saturating_sub(debugger.time_paused().saturating_sub(paused_before));
 
         let failure = error.map(|mut error| {
             // an error without a location is shown at the declaration of the function

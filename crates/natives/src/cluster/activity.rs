@@ -135,10 +135,11 @@ pub struct Activity(Mutex<Option<Recording>>);
 
 impl Activity {
     /// Runs `work` without recording it.
-    pub fn set_aside(&self, work: impl FnOnce()) {
+    pub fn set_aside<T>(&self, work: impl FnOnce() -> T) -> T {
         let recording = lock(&self.0).take();
-        work();
+        let result = work();
         *lock(&self.0) = recording;
+        result
     }
 
     /// Starts recording the scripts of a run. Line numbers are known only for files that are compiled afterwards.

@@ -2,16 +2,17 @@
 //!
 //! The deadlines, counters and random numbers of the run are set aside, so that it goes on as if it had not paused.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
 
 use super::interpreter::Interpreter;
 use super::runtime_checks::RuntimeChecks;
 use super::{ExitRequest, Location, ScriptError};
-use crate::NativeContext;
 use crate::link::{CurrentLine, Locals, VisibleNames};
 use crate::random::with_named_stream;
+use crate::{NativeContext, lock};
 
 /// Why a run has paused.
 #[derive(Debug, Clone, Copy)]
@@ -40,9 +41,15 @@ pub struct Debugger {
     /// Set by the host.
     pub handler: OnceLock<PauseHandler>,
     pub(super) checks: OnceLock<Arc<RuntimeChecks>>,
+    time_paused: Mutex<Duration>,
 }
 
 impl Debugger {
+    /// The real time that all pauses so far have taken.
+    pub fn time_paused(&self) -> Duration {
+        *lock(&self.time_paused)
+    }
+
     /// Starts an input during a pause. Its operations do not add up with earlier ones to advance a simulation.
     pub fn begin_input(&self) {
         if let Some(checks) = self.checks.get() {
@@ -84,7 +91,9 @@ pub(super) fn pause(run: &NativeContext, reason: PauseReason<'_>, locals: impl F
     let work = || with_named_stream(run, "pause", || handler(interpreter, reason, names));
     let work = || run.extension::<ExitRequest>().set_aside(work);
     let work = || run.extension::<CurrentLine>().failed_locals.set_aside(work);
+    let start = Instant::now();
     let next = run.control.set_aside(work);
+    *lock(&debugger.time_paused) += start.elapsed();
 
     linker.set_paused(false);
     checks.replace_progress(progress);
