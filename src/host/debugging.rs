@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh_natives::cluster::Clusters;
 use agencysh_natives::cluster::activity::Activity;
+use agencysh_natives::test::TestRegistry;
 use agencysh_os::lock;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
@@ -22,6 +23,8 @@ pub(crate) enum PausedFailures {
 pub(crate) struct Pause<'a> {
     pub(crate) reason: PauseReason<'a>,
     pub(crate) session: Session,
+    pub(crate) test: Option<String>,
+    pub(crate) seed: Option<u64>,
     /// What a test has printed so far, which the user has not seen yet.
     pub(crate) captured: String,
 }
@@ -89,7 +92,10 @@ impl Host {
             let captured = lock(&captured).clone();
 
             let session = Session::with_names(host, names);
+            let simulation = context.control.environment().simulation();
             let pause = Pause {
+                test: context.extension::<TestRegistry>().name(),
+                seed: simulation.map(|simulation| simulation.seed()).or(builder.context.seed),
                 reason,
                 session,
                 captured,

@@ -286,3 +286,35 @@ fn the_duration_of_a_test_leaves_out_a_pause() {
     let test = report.lines().find(|line| line.contains("<testcase")).unwrap();
     assert_contains(test, "time=\"0.");
 }
+
+#[test]
+fn a_pause_names_its_test_its_seed_and_the_command_that_ends_it() {
+    let mut repl = start_tests("--debug --seed 5", "fn test_a() { breakpoint(); assert(false); }");
+    assert_contains(&repl.expect(READY), "a_test.rhai:1, in test_a, with seed 5");
+    for entry in ["continue", "c", ":c"] {
+        assert_contains(&repl.run(entry), "did you mean `:continue`?");
+    }
+    repl.run("let c = 111 * 3;");
+    assert_contains(&repl.run("c"), "333");
+    assert_contains(&repl.run(":continue"), "this failure, in test_a, with seed 5");
+}
+
+#[test]
+fn a_pause_says_why_it_has_no_variables() {
+    let mut repl = start(
+        "run --debug a.rhai",
+        &[("a.rhai", "for i in 0..3 { let y = [1]; y[i]; }")],
+    );
+    repl.expect(READY);
+    assert_contains(&repl.run(":vars"), "the failed statement has no call");
+}
+
+#[test]
+fn a_handle_prints_with_its_state_outside_of_a_simulation() {
+    let mut repl = start_tests(
+        "--embedded",
+        "fn test_a() { let agent = cluster::current().leader(); breakpoint(); }",
+    );
+    repl.expect(READY);
+    assert_contains(&repl.run("agent"), "running");
+}

@@ -219,6 +219,7 @@ fn functions_of_the_language_are_documented() {
         ("sort", "array.sort() -> ()"),
         ("language::trim", "string.trim() -> ()"),
         ("replace", "string.replace("),
+        ("breakpoint", "breakpoint() -> ()"),
         ("type_of", "type_of(value: any) -> string"),
     ] {
         let result = agencysh(&["doc", name]);

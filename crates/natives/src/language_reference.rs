@@ -18,6 +18,10 @@ const UNUSED_NUMBER_TYPES: &[&str] = &["f32", "i8", "i16", "i32", "i128", "u8", 
 
 /// Signature and summary of the functions that the engine treats specially and omits from its metadata.
 const FUNCTIONS_WITHOUT_METADATA: &[(&str, &str)] = &[
+    (
+        "breakpoint() -> ()",
+        "Pauses the script and opens the REPL with its variables. Does nothing without a terminal.",
+    ),
     ("f.call(arguments…) -> any", "Calls a function or a closure."),
     (
         "f.curry(arguments…) -> function",

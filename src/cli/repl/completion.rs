@@ -146,7 +146,7 @@ impl CompletionSources<'_> {
             .iter()
             .copied()
             .chain(self.session.modules().map(|(alias, _)| alias));
-        let global_functions = ["print", "sleep", "exit", "type_of"].into_iter();
+        let global_functions = ["print", "sleep", "exit", "type_of", "breakpoint"].into_iter();
         let commands = ["clear", "exit", "help"].into_iter().filter(|_| is_first);
 
         variables

@@ -3,6 +3,7 @@
 use std::io::{IsTerminal, stdin, stdout};
 use std::sync::{Arc, Mutex};
 
+use agencysh_natives::escape_control_characters;
 use agencysh_os::lock;
 use agencysh_runtime::script::debugger::{AfterPause, PauseReason};
 
@@ -59,11 +60,13 @@ fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -
     let Pause {
         reason,
         session,
+        test,
+        seed,
         captured,
     } = pause;
     output::write_data(captured.strip_prefix(&earlier.captured).unwrap_or(&captured));
     earlier.captured = captured;
-    announce(options, reason);
+    announce(options, reason, test, seed);
 
     // The init file could change the cluster.
     let args = ReplArgs {
@@ -88,16 +91,24 @@ fn run(options: &GlobalOptions, pause: Pause<'_>, earlier: &mut EarlierPauses) -
     }
 }
 
-fn announce(options: &GlobalOptions, reason: PauseReason<'_>) {
+fn announce(options: &GlobalOptions, reason: PauseReason<'_>, test: Option<String>, seed: Option<u64>) {
+    let test = test
+        .map(|name| format!(", in {}", escape_control_characters(&name)))
+        .unwrap_or_default();
+    let seed = seed.map(|seed| format!(", with seed {seed}")).unwrap_or_default();
+
     let effect_of_exit = match reason {
         PauseReason::Breakpoint(location) => {
             let place = location.map(|location| format!(" in {}:{}", location.source, location.line));
-            output::note(&format!("paused at a breakpoint{}", place.unwrap_or_default()));
+            output::note(&format!(
+                "paused at a breakpoint{}{test}{seed}",
+                place.unwrap_or_default()
+            ));
             "interrupts the run"
         }
         PauseReason::Failure(error) => {
             options.reporter().script_error(&error.clone().without_secrets());
-            output::note("paused at this failure");
+            output::note(&format!("paused at this failure{test}{seed}"));
             "goes on without further pauses"
         }
     };

@@ -36,6 +36,12 @@ Tab completes names, methods, collections, servers, paths of the agency, and the
 The variables `db`, `arango`, `agencyMgr`, `agency` and `cluster` exist already: db._collections(), cluster.servers()
 ";
 
+/// What `:vars` prints at a pause instead of an empty list.
+const NO_VARIABLES: &str = "\
+No variables are known here. Those of a block are lost after a soft check, or if the failed statement has no call.
+To see them, call breakpoint() before that line.
+";
+
 /// Precedes each line when the Rhai translation of JavaScript is shown.
 pub(super) const TRANSLATION_PROMPT: &str = "rhai> ";
 
@@ -101,6 +107,13 @@ impl<'o> EntryRunner<'o> {
         let begin = Instant::now();
         let help = completion::topic_of_help_call(&self.session.borrow(), text).map(|topic| format!("help {topic}"));
         let next = match ReplCommand::parse(help.as_deref().unwrap_or(text)) {
+            _ if self.is_meant_to_continue(text) => {
+                self.fail(
+                    &format!("unknown REPL command '{}'", text.trim()),
+                    Some("did you mean `:continue`?"),
+                );
+                ControlFlow::Continue(())
+            }
             Some(command) => self.command(command),
             None if text.trim().is_empty() => return ControlFlow::Continue(()),
             None => self.run_code(text, Self::show),
@@ -108,6 +121,12 @@ impl<'o> EntryRunner<'o> {
         self.last = begin.elapsed();
         run::note_unsupported(self.session.borrow().host());
         next
+    }
+
+    /// Returns whether an entry at a pause is what other debuggers have for `:continue`.
+    fn is_meant_to_continue(&self, text: &str) -> bool {
+        let (session, word) = (self.session.borrow(), text.trim().trim_end_matches(';'));
+        session.host().is_paused() && ["continue", "c", ":c"].contains(&word) && session.variable(word).is_none()
     }
 
     fn command(&mut self, command: ReplCommand<'_>) -> ControlFlow<()> {
@@ -454,6 +473,9 @@ impl<'o> EntryRunner<'o> {
             lines.push_str(&format!("{name}: {} = {shown}\n", session.type_name(&value)));
         }
 
+        if lines.is_empty() && session.host().is_paused() {
+            return NO_VARIABLES.to_owned();
+        }
         lines
     }
 

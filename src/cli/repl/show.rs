@@ -139,7 +139,7 @@ fn ask<T: serde::de::DeserializeOwned>(
     argument: &str,
 ) -> Result<Option<T>, HostError> {
     // Looking at a variable must neither advance the simulation of a paused script, nor read from its cursor.
-    if session.host().is_paused() {
+    if session.host().is_paused() && (function == "cursor" || session.probe(false).is_simulated()) {
         return Ok(None);
     }
 
