@@ -43,7 +43,7 @@ fn the_page_about_tests_shows_the_first_test() {
 
     let text = std::fs::read_to_string(folder.path().join("tests/failover_test.rhai")).unwrap();
     let code = &text[text.find("fn ").unwrap()..];
-    assert!(include_str!("../../docs/testing.md").contains(code), "{code}");
+    assert!(include_str!("../../docs/guides/testing.md").contains(code), "{code}");
 }
 
 #[test]

@@ -14,7 +14,7 @@ fn docs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("docs")
 }
 
-/// The texts of all files below a folder, by their relative paths.
+/// The texts of the generated pages below a folder, by their relative paths.
 fn read_pages(folder: &Path) -> BTreeMap<String, String> {
     let mut pages = BTreeMap::new();
     for name in file_names(folder) {
@@ -26,6 +26,7 @@ fn read_pages(folder: &Path) -> BTreeMap<String, String> {
             pages.insert(name, fs::read_to_string(path).unwrap());
         }
     }
+    pages.retain(|_, text| text.starts_with("<!-- Generated"));
     pages
 }
 
@@ -56,7 +57,9 @@ fn the_book_has_the_pages_that_the_program_writes() {
     let reference = docs().join("reference");
     if snapshot::is_overwriting() {
         // the page of a removed module has to go, too
-        fs::remove_dir_all(&reference).unwrap();
+        for page in read_pages(&reference).keys() {
+            fs::remove_file(reference.join(page)).unwrap();
+        }
         generate(&reference);
     }
 

@@ -1,4 +1,4 @@
-//! Runs the examples in `docs/repl.md` in a pseudo-terminal.
+//! Runs the examples in `docs/guides/repl.md` in a pseudo-terminal.
 //!
 //! `SNAPSHOTS=overwrite` updates their output; review the changes before you commit them.
 
@@ -183,7 +183,7 @@ fn with_output(page: &str) -> (String, bool) {
 
 #[test]
 fn examples_in_the_repl_documentation_have_the_shown_output() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/repl.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides/repl.md");
     let page = std::fs::read_to_string(&path).unwrap();
 
     // a single entry cannot be repeated, as later ones count the entries

@@ -1,8 +1,8 @@
-//! Runs the examples in `docs/scripts.md` and `docs/logs_and_jobs.md`.
+//! Runs the examples in `docs/explanation/scripts.md` and `docs/guides/logs_and_jobs.md`.
 
 use crate::support::{Folder, agencysh, agencysh_in};
 
-const SCRIPTS: &str = include_str!("../../docs/scripts.md");
+const SCRIPTS: &str = include_str!("../../docs/explanation/scripts.md");
 
 /// The code blocks of a page in this language.
 fn blocks(page: &'static str, language: &str) -> Vec<&'static str> {
@@ -37,7 +37,7 @@ fn the_error_looks_as_shown() {
 #[test]
 fn the_guide_to_logs_and_jobs_runs() {
     let folder = Folder::new();
-    let page = include_str!("../../docs/logs_and_jobs.md");
+    let page = include_str!("../../docs/guides/logs_and_jobs.md");
     let mut blocks = blocks(page, "rhai");
     let authentication = folder.file("authentication.rhai", blocks.pop().unwrap());
     let script = folder.file("logs.rhai", blocks.concat());

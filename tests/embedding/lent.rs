@@ -73,7 +73,7 @@ fn the_example_of_the_guide_works() {
 
     let example = include_str!("../../examples/own_servers.rs");
     let code = &example[example.find("use std").unwrap()..];
-    assert!(include_str!("../../docs/embedding.md").contains(code));
+    assert!(include_str!("../../docs/guides/embedding.md").contains(code));
 }
 
 #[test]

@@ -136,7 +136,7 @@ fn a_value_without_a_json_representation_is_an_error() {
 
 #[test]
 fn the_javascript_of_the_page_on_embedding_runs_without_permissions() {
-    let page = include_str!("../../docs/embedding.md");
+    let page = include_str!("../../docs/guides/embedding.md");
     let code = page.split("```").find_map(|block| block.strip_prefix("js\n")).unwrap();
     let script = tempfile::NamedTempFile::with_suffix(".js").unwrap();
     std::fs::write(&script, code).unwrap();

@@ -105,7 +105,7 @@ fn programs_fail_as_on_a_plain_engine() {
 #[test]
 fn rhai_still_has_the_faults_that_we_describe() {
     let mut modules = StaticModuleResolver::new();
-    for example in examples(include_str!("../../docs/upstream.md")) {
+    for example in examples(include_str!("../../docs/explanation/upstream.md")) {
         let mut engine = Engine::new();
         let first_line = example.lines().next().unwrap();
         // an example that starts with a file name is a module for the next example
@@ -174,10 +174,10 @@ fn our_workarounds_give_the_expected_results() {
 #[test]
 fn every_example_of_the_pages_prints_the_stated_output() {
     let pages = [
-        include_str!("../../docs/from_rhai.md"),
-        include_str!("../../docs/from_javascript.md"),
-        include_str!("../../docs/documents.md"),
-        include_str!("../../docs/agency_in_five_minutes.md"),
+        include_str!("../../docs/explanation/from_rhai.md"),
+        include_str!("../../docs/explanation/from_javascript.md"),
+        include_str!("../../docs/guides/documents.md"),
+        include_str!("../../docs/explanation/agency_in_five_minutes.md"),
     ];
     for example in pages.into_iter().flat_map(examples) {
         let expected: String = example

@@ -1,12 +1,12 @@
-//! The code in docs/porting.md works, and the functions that the pages about porting name exist.
+//! The code in docs/guides/porting.md works, and the functions that the pages about porting name exist.
 
 use std::collections::BTreeSet;
 
 use agencysh::{Host, LaunchOptions, Permissions};
 use agencysh_natives::reference::reference;
 
-const PAGE: &str = include_str!("../../docs/porting.md");
-const LANGUAGE_PAGE: &str = include_str!("../../docs/from_javascript.md");
+const PAGE: &str = include_str!("../../docs/guides/porting.md");
+const LANGUAGE_PAGE: &str = include_str!("../../docs/explanation/from_javascript.md");
 const MANAGER_PAGE: &str = include_str!("../../stdlib/agency/README.md");
 
 /// Returns all Rhai examples with their first line numbers.
@@ -53,7 +53,7 @@ fn every_example_runs() {
     let examples = examples();
     assert!(examples.len() > 5, "only {} examples", examples.len());
     for (line, text) in examples {
-        let name = format!("docs/porting.md:{line}");
+        let name = format!("docs/guides/porting.md:{line}");
         if let Err(error) = host.run_str(&name, &with_its_tests(&text)) {
             panic!("the example at line {line} fails: {error}");
         }

@@ -43,7 +43,9 @@ fn all_clocks_are_virtual() {
 
 #[test]
 fn the_examples_of_the_page_run() {
-    let blocks = include_str!("../../docs/simulation.md").split("```rhai\n").skip(1);
+    let blocks = include_str!("../../docs/explanation/simulation.md")
+        .split("```rhai\n")
+        .skip(1);
     let examples: Vec<&str> = blocks.filter_map(|block| block.split("```").next()).collect();
 
     assert_eq!(examples.len(), 2);

@@ -1,6 +1,6 @@
 //! `cargo xtask compatibility`: runs python-arango and arangojs from their registries against an emulated cluster.
 //!
-//! The checks are in `tests/compatibility`; `docs/compatibility.md` has the results.
+//! The checks are in `tests/compatibility`; `docs/reference/compatibility.md` has the results.
 
 use std::path::{Path, PathBuf};
 

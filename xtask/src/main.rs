@@ -73,7 +73,7 @@ enum Task {
     ///
     /// Needs mdBook 0.5.
     Book,
-    /// Measure the program, and print the table of docs/performance.md
+    /// Measure the program, and print the table of docs/explanation/performance.md
     ///
     /// Takes about six minutes after the build. The peers are node, Python, curl and etcd, as far as they are
     /// installed.

@@ -60,7 +60,7 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     sh.copy_file("python/pyproject.toml", work)?;
 
     // the examples of these pages are tests
-    sh.copy_file("docs/embedding.md", sh.create_dir(work.join("docs"))?)?;
+    sh.copy_file("docs/guides/embedding.md", sh.create_dir(work.join("docs/guides"))?)?;
     sh.copy_file("README.md", work)?;
 
     let _directory = sh.push_dir(work);

@@ -19,8 +19,8 @@ const EXTENSIONS: [&str; 13] = [
 /// The Rhai files in this directory are snapshots of the translator's output.
 const SNAPSHOT_FOLDER: &str = "tests/port/cases";
 
-/// These pages are generated. The generator wraps paragraphs, but cannot wrap signatures and table rows.
-const GENERATED_FOLDER: &str = "docs/reference";
+/// Generated pages begin with this. The generator wraps paragraphs, but cannot wrap signatures and table rows.
+const GENERATED_MARK: &[u8] = b"<!-- Generated";
 
 pub(crate) fn run() -> Result<()> {
     let mut count = 0;
@@ -47,7 +47,7 @@ fn is_checked(path: &Path, contents: &[u8]) -> bool {
     let is_source = EXTENSIONS.iter().any(|extension| has_extension(path, extension));
     let is_script = has_extension(path, "sh") || contents.starts_with(b"#!");
     let is_snapshot = path.starts_with(SNAPSHOT_FOLDER) && has_extension(path, "rhai");
-    (is_source || is_script) && !is_snapshot && !path.starts_with(GENERATED_FOLDER)
+    (is_source || is_script) && !is_snapshot && !contents.starts_with(GENERATED_MARK)
 }
 
 fn has_extension(path: &Path, extension: &str) -> bool {

@@ -75,7 +75,7 @@ fn check(source: &str, expected: &str) {
 
 #[test]
 fn the_example_in_the_documentation_is_a_translation() {
-    let page = include_str!("../../../docs/porting.md");
+    let page = include_str!("../../../docs/guides/porting.md");
     let block = |language: &str| {
         let (_, rest) = page.split_once(&format!("```{language}\n")).expect("an example");
         rest.split_once("```").expect("the end of the example").0

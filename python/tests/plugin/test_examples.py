@@ -32,12 +32,12 @@ def the_page_of_the_package():
 
 
 def page_of_the_project(name):
-    folder = next(folder for folder in pathlib.Path(__file__).parents if (folder / "docs" / "embedding.md").exists())
+    folder = next(folder for folder in pathlib.Path(__file__).parents if (folder / "docs/guides/embedding.md").exists())
     return (folder / name).read_text(encoding="utf-8")
 
 
 def the_page_on_embedding():
-    return page_of_the_project("docs/embedding.md")
+    return page_of_the_project("docs/guides/embedding.md")
 
 
 def the_first_page():

@@ -13,7 +13,8 @@ use crate::host::stdlib;
 const INTRODUCTION: &str = "\
 What replaces the [globals](#globals), [functions](#functions) and [modules](#modules) of arangosh, and
 [what has no counterpart](#names-without-a-counterpart). `agencysh doc NAME` looks up one name. `agencysh port`
-translates whole scripts: see [porting](../porting.md). For JavaScript's own library and lodash, see [`js`](js.md).
+translates whole scripts: see [porting](../guides/porting.md). For JavaScript's own library and lodash, see
+[`js`](js.md).
 
 The pages of `js` and of the `arangosh/…` modules exist only in the built book, so links to them do not work in the
 repository. `agencysh doc` shows the same text.";

@@ -8,11 +8,11 @@ use crate::cli::{arangod, full_command, help};
 const INTRODUCTION: &str = "\
 `agencysh FILE` runs a script, and `agencysh` alone starts the REPL. `agencysh COMMAND --help` shows the section of a
 command. A command refuses the [shared options](#shared-options) that have no effect on it. All commands have the same
-[exit codes](../exit_codes.md) unless their section says more.";
+[exit codes](exit_codes.md) unless their section says more.";
 
 const SHARED_INTRODUCTION: &str = "\
 These may stand before or after the command. Aliases with a dot are arangosh's spellings. See also
-[connecting](../connecting.md) and [restrictions](../restrictions.md).";
+[connecting](../guides/connecting.md) and [restrictions](../guides/restrictions.md).";
 
 pub(super) fn page() -> Page {
     let mut program = full_command().disable_help_subcommand(true);

@@ -58,7 +58,7 @@ These need no import. A signature with a dot, such as `agency.get(…)`, is that
 const RESTRICTED_INTRODUCTION: &str = "\
 ## Restricted functions
 
-[Restrictions](../../restrictions.md) affect these built-in functions; all others need no permission.
+[Restrictions](../../guides/restrictions.md) affect these built-in functions; all others need no permission.
 `agencysh doc NAME` also shows the limits that apply to a function.";
 
 pub(super) fn pages() -> Vec<Page> {

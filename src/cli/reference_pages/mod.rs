@@ -30,7 +30,7 @@ In examples, `// => VALUE` is the value of the statement before it, and `base_ur
 * [arangosh's names](arangosh.md): what replaces each function and module of arangosh.
 * [Findings](findings.md): what each finding of `agencysh doctor` means, and what to do.
 * [Errors](errors.md): the error map of scripts, and ArangoDB's error numbers.
-* [Exit codes](../exit_codes.md): those that all commands share.";
+* [Exit codes](exit_codes.md): those that all commands share.";
 
 const ERROR_MAP: &str = "\
 ## The error map

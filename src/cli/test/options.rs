@@ -95,7 +95,7 @@ pub(in crate::cli) struct TestArgs {
     /// Succeed even if tests need what the emulator does not support
     #[arg(long)]
     allow_unsupported: bool,
-    /// Skip this check for leftovers of tests; see docs/testing.md
+    /// Skip this check for leftovers of tests; see docs/guides/testing.md
     #[arg(long, value_name = "NAME", value_parser = parse_check)]
     skip_check: Vec<String>,
     /// Do not dump the agency when a test fails

@@ -73,7 +73,7 @@ function sizeOf(value, ancestors) {
 
 const START = new vm.Script('start()');
 
-// These scripts make the guard see the differences that docs/porting.md lists.
+// These scripts make the guard see the differences that docs/guides/porting.md lists.
 const FORBID_FUNCTION_TEXT = new vm.Script('Function.prototype.toString = () => violate();');
 const OBSERVE_MISSING_MEMBERS = new vm.Script(`
   for (const { prototype } of [Boolean, Function, Number, String]) {

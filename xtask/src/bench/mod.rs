@@ -1,4 +1,5 @@
-//! `cargo xtask bench`: compares agencysh with other programs, and prints the table of `docs/performance.md`.
+//! `cargo xtask bench`: compares agencysh with other programs, and prints the table of
+//! `docs/explanation/performance.md`.
 //!
 //! Start with [`BENCHMARKS`]. Each one returns rows of the table; the scripts that they run are in `benches/`.
 //!

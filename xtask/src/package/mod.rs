@@ -1,6 +1,6 @@
 //! `cargo xtask package`: builds the binary packages, and tests each one without a Rust toolchain.
 //!
-//! Each [`Part`] has a module. `docs/install.md` describes the packages for their users.
+//! Each [`Part`] has a module. `docs/guides/install.md` describes the packages for their users.
 
 mod debian;
 mod image;

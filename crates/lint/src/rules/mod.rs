@@ -1,4 +1,4 @@
-//! The rules of `check`, a file for each. `docs/check.md` shows them to users.
+//! The rules of `check`, a file for each. `docs/reference/check.md` shows them to users.
 //!
 //! A new rule is a function `check` in a new file, and a line in `WARNINGS`. `data_race` is a short example.
 
