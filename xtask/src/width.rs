@@ -19,7 +19,7 @@ const EXTENSIONS: [&str; 13] = [
 /// The Rhai files in this directory are snapshots of the translator's output.
 const SNAPSHOT_FOLDER: &str = "tests/port/cases";
 
-/// Generated pages begin with this. The generator wraps paragraphs, but cannot wrap signatures and table rows.
+/// Generated pages begin with this. The generator wraps paragraphs, but cannot wrap signatures.
 const GENERATED_MARK: &[u8] = b"<!-- Generated";
 
 pub(crate) fn run() -> Result<()> {
@@ -32,7 +32,7 @@ pub(crate) fn run() -> Result<()> {
 
         for (index, line) in String::from_utf8_lossy(&bytes).lines().enumerate() {
             let columns = line.chars().count();
-            if columns > MAX_COLUMNS && !(has_extension(path, "md") && is_single_link(line)) {
+            if columns > MAX_COLUMNS && !(has_extension(path, "md") && cannot_be_wrapped(line)) {
                 println!("{}:{}: {columns} columns", path.display(), index + 1);
                 count += 1;
             }
@@ -54,6 +54,12 @@ fn has_extension(path: &Path, extension: &str) -> bool {
     path.extension().is_some_and(|actual| actual == extension)
 }
 
+/// Whether a line of Markdown is a row of a table, or one link.
+fn cannot_be_wrapped(line: &str) -> bool {
+    let is_table_row = line.trim_start().starts_with('|') && line.ends_with('|');
+    is_table_row || is_single_link(line)
+}
+
 /// Whether a line of Markdown is one link or URL, apart from a list marker and punctuation.
 fn is_single_link(line: &str) -> bool {
     let line = line.trim_start_matches([' ', '*', '-', '>', '(']).trim_end();
@@ -71,23 +77,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_link_without_other_words_is_exempt() {
+    fn only_table_rows_and_links_without_other_words_are_exempt() {
         for line in [
             "https://a.org/b",
             "  * <https://a.org/b>,",
             "[two words](b.md#c).",
             "[label]: https://a.org",
+            "| two words | b |",
         ] {
-            assert!(is_single_link(line), "{line}");
+            assert!(cannot_be_wrapped(line), "{line}");
         }
         for line in [
             "see https://a.org",
             "[a](b.md) and more",
-            "| [a](b.md) |",
+            "a | b |",
             "[a](b.md), [c](d.md)",
             "word",
         ] {
-            assert!(!is_single_link(line), "{line}");
+            assert!(!cannot_be_wrapped(line), "{line}");
         }
     }
 
