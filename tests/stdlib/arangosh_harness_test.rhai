@@ -1,4 +1,4 @@
-//! Failure points, `cluster-info` and the helpers of `arangosh` that use documents (arangosh-api.md §7.2, §9).
+//! Failure points, `cluster-info` and the helpers of `arangosh` that use documents.
 
 import "arangosh/cluster_info" as CI;
 import "arangosh/db" as db;

@@ -17,7 +17,6 @@ const PAGES: &[&str] = &[
     "documents.md",
     "agency-manager.md",
     "host-natives.md",
-    "arangosh-api.md",
 ];
 
 /// The directories that contain tests.

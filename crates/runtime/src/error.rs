@@ -1,4 +1,4 @@
-//! Errors of built-in functions, and their conversion to the error map of scripts (host-natives.md §3.2).
+//! Errors of built-in functions, and their conversion to the error map of scripts.
 
 use std::sync::Arc;
 
@@ -71,8 +71,8 @@ struct ErrorFields {
 pub type NativeResult<T> = Result<T, NativeError>;
 
 impl NativeError {
-    /// Creates an `ArangoError` with a stable dotted kind, and an [`ErrorCode`] (host-natives.md §2.5) or the number
-    /// that a server or a script has given.
+    /// Creates an `ArangoError` with a stable dotted kind, and an [`ErrorCode`] or the number that a server or a script
+    /// has given.
     pub fn arango(kind: impl Into<String>, error_num: impl Into<i64>, message: impl Into<String>) -> Self {
         Self(Box::new(ErrorFields {
             kind: kind.into(),

@@ -1,4 +1,4 @@
-//! Formats values for output (host-natives.md §2.14).
+//! Formats values for output.
 
 use std::borrow::{Borrow, Cow};
 use std::cell::RefCell;

@@ -11,7 +11,7 @@ use nix::poll::{PollFd, PollFlags};
 use super::{Children, with_pid};
 use crate::poll_files;
 
-/// As in arangosh's `readPipe` (host-natives.md).
+/// As in arangosh's `readPipe`.
 const DEFAULT_READ_BYTES: INT = 1023;
 const MAX_READ_BYTES: INT = 64 << 20;
 
