@@ -47,8 +47,8 @@ pub enum HostError {
     /// The target has no endpoint.
     #[error("the target has no endpoint")]
     NoEndpoints,
-    /// The thread of a test run cannot be started.
-    #[error("cannot start a thread for the tests")]
+    /// The thread of a test run or of an asynchronous run cannot be started.
+    #[error("cannot start a thread for the run")]
     Thread(#[source] std::io::Error),
     /// The stack for scripts cannot be allocated.
     #[error("cannot allocate a stack for the script")]
