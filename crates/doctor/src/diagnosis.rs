@@ -13,7 +13,7 @@ use crate::finding::Problem;
 use crate::{Change, Finding, Refusal, Step};
 
 /// The meaning of each finding, under its id as a heading.
-pub const FINDINGS_PAGE: &str = include_str!("../findings.md");
+const FINDINGS_PAGE: &str = include_str!("../findings.md");
 
 /// Number of times that [`fix`] looks for further fixes in its own result.
 const MAX_FIX_ROUNDS: usize = 4;

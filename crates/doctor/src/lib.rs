@@ -20,7 +20,7 @@ mod waiting;
 pub mod words;
 
 pub use change::{Change, Edit, Refusal, Step};
-pub use diagnosis::{FINDINGS_PAGE, diagnose, explain, finding_ids, fix};
+pub use diagnosis::{diagnose, explain, finding_ids, fix};
 pub use events::{Event, EventFilter, EventKind, EventRecorder};
 pub use finding::{Finding, Impact, Severity};
 pub use overview::{

@@ -57,14 +57,7 @@ arangosh, the names begin with `ERROR_`.";
 
 /// Writes all pages into a directory; other files in it stay.
 pub(super) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
-    let mut pages = vec![
-        overview(),
-        commands::page(),
-        names::page(),
-        arangosh::page(),
-        findings(),
-        errors(),
-    ];
+    let mut pages = vec![overview(), commands::page(), names::page(), arangosh::page(), errors()];
     pages.extend(functions::pages());
 
     match write_files(&pages, folder) {
@@ -91,12 +84,6 @@ fn overview() -> Page {
     let mut page = Page::new("README.md", "src/cli/reference_pages");
     page.block("# Reference");
     page.block(OVERVIEW);
-    page
-}
-
-fn findings() -> Page {
-    let mut page = Page::new("findings.md", "crates/doctor/findings.md");
-    page.block(agencysh_doctor::FINDINGS_PAGE);
     page
 }
 
