@@ -41,7 +41,8 @@ const TEST_FILTER: &str = "javascript.unit-test-filter";
 /// The parts of a startup or module directory that contain modules, in the order of the search.
 const MODULE_SUBFOLDERS: [&str; 4] = ["client/modules", "common/modules", "node", "node/node_modules"];
 
-// Only an option that changes no result and protects nothing may be ignored. `docs/guides/commands.md` lists them.
+// Only an option that changes no result and protects nothing may be ignored.
+// `docs/reference/command_line.md` lists them.
 const IGNORED_FLAG: ArangoshOption = Flag(None, None);
 const IGNORED_VALUE: ArangoshOption = Value(None);
 
@@ -794,7 +795,8 @@ mod tests {
 
     #[test]
     fn the_documented_list_has_exactly_the_ignored_options() {
-        let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/guides/commands.md")).unwrap();
+        let page =
+            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reference/command_line.md")).unwrap();
         let (_, section) = page.split_once("### Ignored options of arangosh").unwrap();
         let rows = section.lines().filter(|line| line.starts_with('|'));
         let mut documented: Vec<&str> = rows

@@ -1,4 +1,4 @@
-//! Runs the examples of `runbooks.md`. Those of `commands.md` need jq: see `tests/tools`.
+//! Runs the examples of `runbooks.md`. Those of `keys.md` need jq: see `tests/tools`.
 
 use crate::support::{Folder, agencysh, embedded, output_of, program};
 use crate::wait::wait_until;

@@ -122,7 +122,7 @@ agencysh run --simulated=1,2,1 --seed 1 lock.rhai
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn ui() {
+fn inspect() {
     let dumps = r"
 agencysh dump --topology t.json --output before.zip
 agencysh dump --topology t.json --output after.zip
@@ -130,7 +130,7 @@ cp after.zip dump.zip
 ";
 
     // these commands serve until Ctrl-C, so they go to the background once they have printed their address
-    let page = include_str!("../../docs/guides/ui.md");
+    let page = include_str!("../../docs/guides/inspect.md");
     let (_, rest) = page.split_once("```sh\n").unwrap();
     let (block, _) = rest.split_once("```").unwrap();
     let commands = block.lines().map(|line| line.split(" # ").next().unwrap());
@@ -140,7 +140,11 @@ cp after.zip dump.zip
 
     run(
         &page.replace(&format!("sh\n{block}"), &format!("console\n{}", served.concat())),
-        &[("# See a cluster", CLUSTER), ("# See a cluster", dumps)],
+        &[
+            ("# Inspect", CLUSTER),
+            ("# Inspect", "export AGENCYSH_TOPOLOGY=t.json"),
+            ("## See a cluster", dumps),
+        ],
         &[("http://127.0.0.1:8531", "$(cat agent)")],
     );
 }
@@ -235,23 +239,21 @@ cp d/ca.pem ca.pem
             ("http://10.0.0.1:8531", "$(cat agent)"),
             ("http://10.0.0.2:8531", "$(cat agent)"),
             ("https://10.0.0.1:8531", "$(cat secured)"),
-            ("t.json\n```\n\nWhen it has", "t.json &\n```\n\nWhen it has"),
         ],
     );
 }
 
 #[test]
 #[ignore = "run by .ci/run: replays a page"]
-fn agency() {
+fn clusters() {
     let endpoint = r#"$(agencysh eval --topology t.json 'cluster::current().servers("agent")[0].endpoint')"#;
     run(
-        include_str!("../../docs/explanation/agency.md"),
+        include_str!("../../docs/guides/clusters.md"),
         &[],
         &[
-            ("--agents 3 --topology t.json\n", "--agents 3 --topology t.json &\n"),
             ("ssl://127.0.0.1:35087", endpoint),
             // the tests need no other programs
-            ("## With curl\n\n```sh\n", "## With curl\n\n```sh\n# needs curl\n"),
+            ("### Use curl\n\n```sh\n", "### Use curl\n\n```sh\n# needs curl\n"),
             // the single agents go to the background once they lead
             ("127.0.0.1:8531", "127.0.0.1:0"),
             ("sh\nagencysh arangod", "console\n$ agencysh arangod"),
@@ -259,12 +261,6 @@ fn agency() {
             ("false\n```", "false &\n…is the leader…\n```"),
         ],
     );
-}
-
-#[test]
-#[ignore = "run by .ci/run: replays a page"]
-fn cluster() {
-    run(include_str!("../../docs/explanation/cluster.md"), &[], &[]);
 }
 
 #[test]

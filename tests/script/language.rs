@@ -174,7 +174,7 @@ fn our_workarounds_give_the_expected_results() {
 #[test]
 fn every_example_of_the_pages_prints_the_stated_output() {
     let pages = [
-        include_str!("../../docs/explanation/from_rhai.md"),
+        include_str!("../../docs/explanation/scripts.md"),
         include_str!("../../docs/explanation/from_javascript.md"),
         include_str!("../../docs/guides/documents.md"),
         include_str!("../../docs/explanation/agency_in_five_minutes.md"),

@@ -1,4 +1,4 @@
-//! Runs the examples in `docs/guides/commands.md`.
+//! Runs the examples in `docs/guides/keys.md`.
 
 use agencysh::{Cluster, LaunchOptions};
 
@@ -14,7 +14,7 @@ pub(crate) const TESTS: &[Test] = tests! {
 fn examples_in_the_documentation_have_the_shown_output() {
     let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let folder = Folder::new();
-    let page = include_str!("../../docs/guides/commands.md");
+    let page = include_str!("../../docs/guides/keys.md");
     let endpoint = &agency.agent_urls().unwrap()[0];
     run_page(page, &folder, &[("AGENCYSH_ENDPOINT", endpoint.as_str())]);
     agency.shutdown().unwrap();

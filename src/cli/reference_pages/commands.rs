@@ -8,7 +8,7 @@ use crate::cli::{arangod, full_command, help};
 const INTRODUCTION: &str = "\
 `agencysh FILE` runs a script, and `agencysh` alone starts the REPL. `agencysh COMMAND --help` shows the section of a
 command. A command refuses the [shared options](#shared-options) that have no effect on it. All commands have the same
-[exit codes](exit_codes.md) unless their section says more.";
+[exit codes](command_line.md#exit-codes) unless their section says more.";
 
 const SHARED_INTRODUCTION: &str = "\
 These may stand before or after the command. Aliases with a dot are arangosh's spellings. See also

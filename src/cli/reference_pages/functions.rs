@@ -49,6 +49,8 @@ const INDEX_INTRODUCTION: &str = "\
 `agencysh doc NAME` shows a function or a namespace in a terminal. `agencysh doc language` lists Rhai's own functions
 for strings, arrays and maps.
 
+In examples, `// => VALUE` is the value of the statement before it, and `base_url` stands for the URL of an HTTP server.
+
 Translated scripts also use [`js`](../js.md) and the [modules of arangosh](../arangosh.md#modules).
 
 ## Built-in namespaces

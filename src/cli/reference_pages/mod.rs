@@ -17,21 +17,6 @@ use page::{Page, escape_plain};
 
 use super::{ExitCode, GlobalOptions, output};
 
-const OVERVIEW: &str = "\
-These pages are generated from the program. In a terminal, `agencysh COMMAND --help` and `agencysh doc NAME` show the
-same.
-
-In examples, `// => VALUE` is the value of the statement before it, and `base_url` stands for the URL of an HTTP server.
-
-* [Commands](commands.md): usage, options and examples of each command.
-* [Functions](functions/README.md): built-in functions, methods and the standard library, by namespace.
-* [All names](names.md): the commands and functions in one list.
-* [`js`](js.md): JavaScript's values and operators, for translated scripts.
-* [arangosh's names](arangosh.md): what replaces each function and module of arangosh.
-* [Findings](findings.md): what each finding of `agencysh doctor` means, and what to do.
-* [Errors](errors.md): the error map of scripts, and ArangoDB's error numbers.
-* [Exit codes](exit_codes.md): those that all commands share.";
-
 const ERROR_MAP: &str = "\
 ## The error map
 
@@ -57,7 +42,7 @@ arangosh, the names begin with `ERROR_`.";
 
 /// Writes all pages into a directory; other files in it stay.
 pub(super) fn write(options: &GlobalOptions, folder: &Path) -> ExitCode {
-    let mut pages = vec![overview(), commands::page(), names::page(), arangosh::page(), errors()];
+    let mut pages = vec![commands::page(), names::page(), arangosh::page(), errors()];
     pages.extend(functions::pages());
 
     match write_files(&pages, folder) {
@@ -78,13 +63,6 @@ fn write_files(pages: &[Page], folder: &Path) -> io::Result<()> {
         atomic_file::replace(&atomic_file::path_below(folder, page.path.as_ref())?, &page.text)?;
     }
     Ok(())
-}
-
-fn overview() -> Page {
-    let mut page = Page::new("README.md", "src/cli/reference_pages");
-    page.block("# Reference");
-    page.block(OVERVIEW);
-    page
 }
 
 fn errors() -> Page {
