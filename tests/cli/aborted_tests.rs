@@ -1,4 +1,4 @@
-//! `agencysh test`: deadline, Ctrl-C and cleanup, skipped files, TAP, and another program for servers.
+//! `agencysh test`: deadline, Ctrl-C and cleanup, skipped files, and another program for servers.
 
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
 
-    let reports = ["--no-dump", "--legacy-reports", "r", "--report", "tap=t.tap"];
+    let reports = ["--no-dump", "--legacy-reports", "r"];
     let result = with_enough_time(
         1.0,
         |limit| test(&folder, &[&["--deadline", limit][..], &reports[..]].concat()),
@@ -42,9 +42,6 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
     let tree = std::fs::read(folder.path().join("r/UNITTEST_RESULT.json")).unwrap();
     let tree: serde_json::Value = serde_json::from_slice(&tree).unwrap();
     assert_eq!(tree["agencysh"]["a_test.rhai"]["test_a"]["timeout"], true, "{tree}");
-
-    let tap = std::fs::read_to_string(folder.path().join("t.tap")).unwrap();
-    assert!(tap.ends_with("1..1\nBail out! ended early\n"), "{tap}");
 }
 
 #[test]
@@ -161,49 +158,6 @@ fn m88_a_server_that_stays_suspended_is_a_leftover() {
     let left = "left behind: the server dbserver1, which is suspended (since test_a)";
     assert_contains(&result.stdout, left);
     assert_contains(&result.stdout, "2 tests: 2 passed, 1 failed outside of tests");
-}
-
-#[test]
-fn tap_has_a_line_and_diagnostics_per_test() {
-    let folder = Folder::new();
-    let script = "
-        fn set_up_all() { if fs::exists(\"broken\") { throw \"too early\"; } }
-        fn test_a() {}
-        fn test_b() { throw \"no # sign\"; }
-        fn test_c() { test::skip(\"not\\nnow\"); }
-    ";
-    folder.file("a#1_test.rhai", format!("{AGENT}{script}"));
-    folder.file("b_test.rhai", "fn test_d( {");
-    let result = test(&folder, &["--no-dump", "--report", "tap"]);
-    assert_eq!(result.code, Some(1));
-
-    let lines: Vec<&str> = result.stdout.lines().collect();
-    let mut points = lines.clone();
-    points.retain(|line| line.starts_with("ok") || line.starts_with("not ok"));
-    assert_eq!(lines[0], "TAP version 14");
-    assert_eq!(
-        points,
-        [
-            "ok 1 - a\\#1_test.rhai::test_a",
-            "not ok 2 - a\\#1_test.rhai::test_b",
-            "ok 3 - a\\#1_test.rhai::test_c # SKIP not now",
-            "not ok 4 - b_test.rhai (load)",
-        ]
-    );
-    assert_eq!(lines.last(), Some(&"1..4"), "{}", result.stdout);
-
-    // diagnostics are YAML between --- and ...
-    let at = lines.iter().position(|line| line.starts_with("not ok 2")).unwrap();
-    assert_eq!(
-        lines[at + 1..at + 4],
-        ["  ---", "  message: \"no # sign\"", "  severity: \"fail\""]
-    );
-    assert!(
-        lines[at + 4].starts_with("  failures: [{\"phase\":\"test\""),
-        "{}",
-        result.stdout
-    );
-    assert_eq!(lines[at + 5], "  ...");
 }
 
 #[test]

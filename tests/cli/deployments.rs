@@ -84,22 +84,11 @@ fn a_file_that_cannot_have_its_options_is_skipped_in_the_reports() {
         jsunity.run(() => ({ testIt() {} }));",
     );
 
-    let result = test(
-        &folder,
-        &[
-            "--endpoint",
-            &server.url,
-            "--report=junit=junit",
-            "--report=tap=tap",
-            "a.js",
-        ],
-    );
+    let result = test(&folder, &["--endpoint", &server.url, "--report=junit=junit", "a.js"]);
     assert_eq!(result.code, Some(7), "{result:?}");
     assert_contains(&result.stdout, "no test has run: 1 file skipped");
-    for name in ["junit", "tap"] {
-        let report = std::fs::read_to_string(folder.path().join(name)).unwrap();
-        assert_contains(&report, "its getOptions sets query.tracking");
-    }
+    let report = std::fs::read_to_string(folder.path().join("junit")).unwrap();
+    assert_contains(&report, "its getOptions sets query.tracking");
 }
 
 #[test]

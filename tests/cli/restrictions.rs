@@ -52,7 +52,7 @@ fn every_test_report_names_the_option() {
         r#"env::get("PATH"); fn test_it() {}"#,
     ] {
         folder.file("env_test.rhai", code);
-        for format in ["junit", "tap", "jsonl", "github"] {
+        for format in ["junit", "jsonl", "github"] {
             let args = ["test", "--env=HOME", "--no-dump", "--report", format];
             let result = output_of(program().current_dir(folder.path()).args(args));
             assert_contains(&result.stdout, "name the variable with --env");

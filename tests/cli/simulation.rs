@@ -154,7 +154,6 @@ fn every_report_names_the_seed() {
     folder.file("a_test.rhai", format!("{AGENT}fn test_a() {{ throw 1; }}"));
     for (format, part) in [
         ("junit", r#"<property name="seed" value="71"/>"#),
-        ("tap", "# seed: 71\n"),
         ("github", "%0Aseed: 71\n"),
         ("jsonl", r#""failed_seeds":[71]"#),
     ] {

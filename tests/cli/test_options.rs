@@ -218,7 +218,7 @@ fn a_report_that_is_not_written_fails_the_run() {
 
     for report in [
         "--report=jsonl=/dev/full",
-        "--report=tap=/dev/full",
+        "--report=junit=/dev/full",
         "--legacy-reports=r",
     ] {
         let result = test(&folder, &["--endpoint", "none", report]);

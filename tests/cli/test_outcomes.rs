@@ -26,7 +26,7 @@ fn an_unsupported_test_is_no_success_in_any_report_unless_it_is_allowed() {
         fn test_c() {}"#,
     );
     let args = "--no-dump --fail-fast --retries=1 --legacy-reports=. \
-                --report=junit=junit --report=tap=tap --report=jsonl=jsonl --report=github=github";
+                --report=junit=junit --report=jsonl=jsonl --report=github=github";
     let args: Vec<&str> = args.split(' ').collect();
     let reports = [
         (
@@ -34,7 +34,6 @@ fn an_unsupported_test_is_no_success_in_any_report_unless_it_is_allowed() {
             "<error message=\"unsupported: ",
             "<skipped message=\"unsupported: ",
         ),
-        ("tap", "not ok 1", "test_a # SKIP unsupported: "),
         ("jsonl", "\"success\":false", "\"verdict\":\"unsupported\""),
         ("github", "::error ", "test_a::unsupported: "),
         ("UNITTEST_RESULT.json", "\"unsupported\": [", "\"skipped\": true"),
@@ -293,17 +292,13 @@ describe('hook', () => { before((done) => {}); it('waits', () => {}); });",
 #[test]
 fn reports_are_valid_for_any_text() {
     let folder = folder_with(
-        r#"fn text() { "a\uffff\x01\x7f\rok 7\nok 8" }
+        r#"fn text() { "a\uffff\x01\x7f\r\n" }
         test::add_suite("", [["test_" + text(), || { print(text()); throw text(); }]], #{});
         fn test_skip() { test::skip(text()); }"#,
     );
-    let result = test(&folder, &["--no-dump", "--report=junit=junit", "--report=tap=tap"]);
+    let result = test(&folder, &["--no-dump", "--report=junit=junit"]);
     assert_contains(&result.stdout, "1 failed, 1 skipped");
 
-    let (junit, tap) = (read(&folder, "junit"), read(&folder, "tap"));
+    let junit = read(&folder, "junit");
     assert!(!junit.contains(['\u{ffff}', '\x01']), "{junit}");
-    assert!(
-        !tap.contains(['\u{ffff}', '\x01', '\x7f', '\r']) && !tap.contains("\nok 8"),
-        "{tap}"
-    );
 }

@@ -296,9 +296,6 @@ fn files_can_be_repeated_and_sharded() {
         "{}",
         result.stdout
     );
-
-    let result = test(&folder, &["--buckets", "2/1"]);
-    assert_eq!(lines(&result.stdout, "ok").len(), 1, "{}", result.stdout);
 }
 
 #[test]

@@ -75,9 +75,6 @@ pub enum ParseShardError {
     /// The number of the shard is out of range.
     #[error("there is no shard {number} of {count}: they are counted from 1")]
     NoSuchShard { number: usize, count: usize },
-    /// The index of the bucket is out of range.
-    #[error("there is no bucket {index} of {count}: they are counted from 0")]
-    NoSuchBucket { index: usize, count: usize },
 }
 
 impl TestShard {
@@ -92,18 +89,6 @@ impl TestShard {
         }
 
         let index = number - 1;
-        Ok(Self { index, count })
-    }
-
-    /// Parses `r/s` like `testBuckets` in arangosh: every r-th file from index s on.
-    ///
-    /// # Errors
-    /// The text has another form, or there is no such part.
-    pub fn parse_buckets(text: &str) -> Result<Self, ParseShardError> {
-        let (count, index) = parse_pair(text)?;
-        if index >= count {
-            return Err(ParseShardError::NoSuchBucket { index, count });
-        }
         Ok(Self { index, count })
     }
 
@@ -276,23 +261,14 @@ mod tests {
     }
 
     #[test]
-    fn m89_buckets_and_shards_partition_the_sorted_files() {
-        let files = 0..10;
-        for shards in [
-            ["3/0", "3/1", "3/2"].map(TestShard::parse_buckets),
-            ["1/3", "2/3", "3/3"].map(TestShard::parse),
-        ] {
-            let shards: Vec<TestShard> = shards.into_iter().map(Result::unwrap).collect();
-            for file in files.clone() {
-                let holding = shards.iter().filter(|shard| shard.contains(file)).count();
-                assert_eq!(holding, 1, "{file}");
-            }
-            assert!(shards[0].contains(0) && shards[1].contains(1) && shards[0].contains(3));
+    fn m89_shards_partition_the_sorted_files() {
+        for (text, files) in [("1/3", [0, 3]), ("2/3", [1, 4]), ("3/3", [2, 5])] {
+            let shard = TestShard::parse(text).unwrap();
+            assert!((0..6).filter(|file| shard.contains(*file)).eq(files), "{text}");
         }
 
-        for wrong in ["3/3", "0/0", "3", "a/b", "-1/2"] {
-            assert!(TestShard::parse_buckets(wrong).is_err(), "{wrong}");
+        for wrong in ["0/3", "4/3", "0/0", "3", "a/b", "-1/2"] {
+            assert!(TestShard::parse(wrong).is_err(), "{wrong}");
         }
-        assert!(TestShard::parse("0/3").is_err() && TestShard::parse("4/3").is_err());
     }
 }

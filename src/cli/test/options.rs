@@ -46,13 +46,8 @@ pub(in crate::cli) struct TestArgs {
     #[arg(long, help_heading = SELECTION)]
     pub(super) failed: bool,
     /// Split the files into M parts, and run only the N-th
-    #[arg(long, value_name = "N/M", value_parser = TestShard::parse, conflicts_with = "buckets")]
-    #[arg(help_heading = SELECTION)]
+    #[arg(long, value_name = "N/M", value_parser = TestShard::parse, help_heading = SELECTION)]
     shard: Option<TestShard>,
-    /// Only every R-th file from index S on, like `testBuckets` in arangosh
-    #[arg(long, value_name = "R/S", value_parser = TestShard::parse_buckets, alias = "testBuckets")]
-    #[arg(help_heading = SELECTION)]
-    buckets: Option<TestShard>,
     /// Skip files with this tag in their names, as in failover-slow_test.rhai
     #[arg(long, value_name = "TAG", help_heading = SELECTION)]
     skip: Vec<String>,
@@ -60,7 +55,7 @@ pub(in crate::cli) struct TestArgs {
     #[arg(long, value_name = "TAG", help_heading = SELECTION)]
     only: Vec<String>,
     /// Run files again when they or their modules change, until Ctrl-C
-    #[arg(long, conflicts_with_all = ["shard", "buckets"])]
+    #[arg(long, conflicts_with = "shard")]
     pub(super) watch: bool,
     /// Stop at the first failure
     #[arg(long)]
@@ -107,7 +102,7 @@ pub(in crate::cli) struct TestArgs {
     /// Show the output of passed tests, too
     #[arg(long, help_heading = REPORTS)]
     pub(super) show_output: bool,
-    /// Report as junit, tap, jsonl or github, to stdout or FILE
+    /// Report as junit, jsonl or github, to stdout or FILE
     #[arg(long, value_name = "FORMAT[=FILE]", help_heading = REPORTS)]
     pub(super) report: Vec<ReportOption>,
     /// Write reports like arangosh's test framework to this directory
@@ -227,7 +222,7 @@ impl TestArgs {
 
     /// Returns whether options may exclude a test that the arguments name.
     pub(super) fn has_selecting_options(&self) -> bool {
-        self.failed || !self.filter.is_empty() || self.shard.or(self.buckets).is_some()
+        self.failed || !self.filter.is_empty() || self.shard.is_some()
     }
 
     /// The tests to run in `files`; `failed` is [`Self::last_failed`].
@@ -251,7 +246,7 @@ impl TestArgs {
         Selection {
             filters,
             only,
-            shard: self.shard.or(self.buckets),
+            shard: self.shard,
             file_tags,
             named,
         }

@@ -4,7 +4,7 @@ use super::TestArgs;
 use crate::host::testing::{FileResult, TestRun, Verdict};
 
 /// Options with a value that select files or seeds. They are dropped, as each repeat command sets its own.
-const SELECTING_OPTIONS: [&str; 5] = ["--seed", "--seeds", "--shard", "--buckets", "--testBuckets"];
+const SELECTING_OPTIONS: [&str; 3] = ["--seed", "--seeds", "--shard"];
 
 /// Options whose value may be identical to one of the test paths.
 const PATH_LIKE_OPTIONS: [&str; 7] = [

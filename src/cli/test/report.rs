@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use agencysh_natives::NativeContext;
 use agencysh_os::atomic_file;
-use agencysh_testing::reports::{github, junit, legacy, tap};
+use agencysh_testing::reports::{github, junit, legacy};
 use clap::ValueEnum;
 
 use super::write_limit::WriteLimit;
@@ -18,8 +18,6 @@ use crate::host::testing::TestRun;
 pub(super) enum ReportFormat {
     /// JUnit XML.
     Junit,
-    /// Test Anything Protocol, version 14.
-    Tap,
     /// JSON lines, written during the run.
     Jsonl,
     /// GitHub workflow commands.
@@ -39,7 +37,7 @@ pub(super) struct ReportOption {
 pub(super) enum ParseReportError {
     #[error("expected a file name after =")]
     NoFile,
-    #[error("'{0}' is not junit, tap, jsonl or github")]
+    #[error("'{0}' is not junit, jsonl or github")]
     UnknownFormat(String),
 }
 
@@ -77,7 +75,6 @@ impl ReportOption {
     ) -> Result<(), ReportError> {
         let text = match self.format {
             ReportFormat::Junit => junit::report(run, render)?,
-            ReportFormat::Tap => tap::report(run, render),
             ReportFormat::Github => github::report(run, render_annotation),
             ReportFormat::Jsonl => return Ok(()),
         };

@@ -1,12 +1,11 @@
 //! Reports for other programs, as text. The caller decides where they go.
 //!
-//! There is a file for each format: `junit`, `tap`, `jsonl`, `github`, and `legacy` for arangosh's formats.
+//! There is a file for each format: `junit`, `jsonl`, `github`, and `legacy` for arangosh's formats.
 
 pub mod github;
 pub mod jsonl;
 pub mod junit;
 pub mod legacy;
-pub mod tap;
 
 use agencysh_runtime::script::ScriptError;
 
@@ -15,18 +14,13 @@ use crate::{Failure, TestResult};
 /// Turns an error into text without colours, such as [`ScriptError::report`].
 pub type RenderError = fn(&ScriptError) -> String;
 
-/// The error of a failure with its sections.
-fn error_text(failure: &Failure, render: RenderError) -> String {
-    let mut text = render(&failure.error);
+/// Phase, error and sections of a failure.
+fn failure_text(failure: &Failure, render: RenderError) -> String {
+    let mut text = format!("in {}: {}", failure.phase, render(&failure.error));
     for section in &failure.sections {
         text = format!("{}\n{section}", text.trim_end());
     }
     text
-}
-
-/// Phase, error and sections of a failure.
-fn failure_text(failure: &Failure, render: RenderError) -> String {
-    format!("in {}: {}", failure.phase, error_text(failure, render))
 }
 
 fn failures_text<'a>(failures: impl IntoIterator<Item = &'a Failure>, render: RenderError) -> String {
