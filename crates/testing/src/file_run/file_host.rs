@@ -1,0 +1,132 @@
+//! The host in which a file runs.
+
+use std::collections::{BTreeMap, HashSet};
+use std::path::Path;
+
+use agencysh_cluster::{IncidentKind, IncidentMonitor};
+use agencysh_natives::test::{SuiteCounts, TestSuite};
+use agencysh_runtime::script::sources::Sources;
+use serde_json::Value;
+
+use crate::discovery::newer_original;
+use crate::isolation::StateSnapshot;
+use crate::script::TestScript;
+use crate::test_host::TestHost;
+use crate::{Failure, Phase, TestSettings, cluster_checks, crash_analysis};
+
+/// A host of a file, and the state of its cluster.
+pub(crate) struct FileHost<'a> {
+    pub(crate) host: TestHost,
+    pub(crate) path: &'a Path,
+    pub(crate) script: &'a TestScript,
+    /// Suites that the file has added.
+    pub(super) suites: Vec<TestSuite>,
+    /// The names of their tests.
+    pub(super) added_names: HashSet<String>,
+    /// Index of the suite that runs; `None` for the functions of the file.
+    pub(super) suite: Option<usize>,
+    /// Set after a timeout or a crash.
+    pub(super) is_unusable: bool,
+    pub(crate) settings: &'a TestSettings,
+    /// State before the file was loaded.
+    pub(super) before: Option<StateSnapshot>,
+    /// The agency before the file was loaded, if the cluster may stay up.
+    pub(super) tree_before: Option<Value>,
+    /// State after the last test.
+    pub(crate) last: Option<StateSnapshot>,
+    /// The test after which each new object was found.
+    pub(super) first_seen: BTreeMap<String, String>,
+    /// Tracks which crashes and sanitizer errors have been reported.
+    pub(super) monitor: IncidentMonitor,
+    /// Set once a crash has been reported.
+    pub(super) has_crashed: bool,
+}
+
+impl FileHost<'_> {
+    /// Runs the file's statements. Whenever they wait for a suite, adds that suite and calls `run_suite`.
+    pub(super) fn load(
+        &mut self,
+        mut run_suite: impl FnMut(&mut Self) -> Option<SuiteCounts>,
+    ) -> Result<(), Box<Failure>> {
+        let host = self.host.clone();
+        let loaded = host.load(None, self.path, self.script, self.settings, |suite| {
+            self.add_suite(suite);
+            run_suite(self)
+        });
+
+        let (_, added) = loaded
+            .map_err(|error| host.failure(Phase::Load, *error, self.settings))
+            .inspect_err(|failure| host.pause_at(Some(failure), self.settings))?;
+        for suite in added {
+            self.add_suite(suite);
+        }
+        Ok(())
+    }
+
+    /// A test whose name is taken gets the name of its suite appended, or a number if that is not enough.
+    fn add_suite(&mut self, mut suite: TestSuite) {
+        for (name, _) in &mut suite.tests {
+            if self.has_test(name) && !suite.name.is_empty() {
+                *name = format!("{name}_{}", suite.name);
+            }
+
+            let base = name.clone();
+            let mut number = 1;
+            while self.has_test(name) {
+                number += 1;
+                *name = format!("{base}_{number}");
+            }
+            self.added_names.insert(name.clone());
+        }
+        self.suites.push(suite);
+    }
+
+    /// Returns whether a test is in a suite, or is a function that the runner calls by itself.
+    pub(super) fn has_test(&self, name: &str) -> bool {
+        let is_function = !self.script.runs_own_tests && self.script.tests.iter().any(|test| test == name);
+        is_function || self.added_names.contains(name)
+    }
+
+    /// Notes for the scripts in use, modules included, whose JavaScript has changed since their translation.
+    pub(super) fn outdated_translations(&self) -> Vec<String> {
+        let names = self.host.context().extension::<Sources>().names();
+        let notes = names.iter().filter_map(|name| {
+            let original = newer_original(Path::new(name))?;
+            let original = original.display();
+            Some(format!(
+                "'{name}' is older than '{original}'; `agencysh port --force {original}` replaces it"
+            ))
+        });
+        notes.collect()
+    }
+
+    /// The suite that contains a test; `None` if the test is a function of the file.
+    pub(super) fn suite_of(&self, test: &str) -> Option<usize> {
+        self.suites
+            .iter()
+            .position(|suite| suite.tests.iter().any(|(name, _)| name == test))
+    }
+
+    pub(crate) fn current_suite(&self) -> Option<&TestSuite> {
+        self.suites.get(self.suite?)
+    }
+
+    /// Returns a failure for each crash and sanitizer error since the last call.
+    pub(crate) fn new_incidents(&mut self) -> Vec<Failure> {
+        let interrupted = || self.host.is_cancelled() || self.settings.has_ended();
+        let incidents = self.monitor.new_incidents(&self.host.clusters(), &interrupted);
+        self.has_crashed |= incidents.iter().any(|incident| incident.kind == IncidentKind::Crash);
+        incidents.into_iter().map(crash_analysis::failure).collect()
+    }
+
+    /// Notes the objects that have appeared during a test, so that a failure can name that test.
+    pub(super) fn record_new_objects(&mut self, test: &str) {
+        let now = cluster_checks::take_snapshot(&self.host);
+        if let (Some(last), Some(now)) = (&self.last, &now) {
+            for object in now.added_since(last).objects() {
+                self.first_seen.entry(object.clone()).or_insert_with(|| test.to_owned());
+            }
+        }
+        self.last = now;
+    }
+}

@@ -1,0 +1,108 @@
+//! Checks what a file has left behind, and keeps, passes on or stops its servers.
+
+use agencysh_natives::kill_children;
+
+use super::{FileHost, FileRun};
+use crate::isolation::StateSnapshot;
+use crate::test_host::TestHost;
+use crate::{Failure, cluster_checks, crash_analysis};
+
+/// Why the remaining tests are skipped after a failure if [`TestSettings::keep`] is set.
+pub(super) const CLUSTER_KEPT: &str = "the cluster is kept as it was at the failure";
+
+impl FileRun<'_> {
+    /// Reports what the tests have left behind, and then keeps, passes on or stops the cluster.
+    pub(super) fn finish_host(&mut self, host: &mut FileHost<'_>) {
+        self.result.failures.extend(host.new_incidents());
+        let left_behind = self.left_behind(host);
+        self.result.failures.extend(left_behind);
+        self.result.output += &host.host.take_output();
+
+        if !self.result.failures.is_empty() {
+            self.keep_cluster(&host.host);
+        }
+        if self.runner.hosts.shares_servers() {
+            self.runner.mark_broken_cluster(&self.name, &self.result.failures);
+        }
+
+        let mut is_needed = self.runner.hosts.shares_servers();
+        // a cluster that the file has left unchanged can be reused for the next file
+        if host.tree_before.is_some()
+            && !host.is_unusable
+            && !self.is_kept
+            && host.tree_before == cluster_checks::agency_tree(&host.host)
+        {
+            host.host.offer_cluster();
+            is_needed = true;
+        }
+        self.stop_servers(host, is_needed);
+    }
+
+    /// Stops the server processes of a file, and reports their leaks and crashes. `is_needed` says that other files
+    /// still need the target's cluster.
+    fn stop_servers(&mut self, host: &mut FileHost<'_>, is_needed: bool) {
+        if self.is_kept || self.runner.interruption().is_some() {
+            return;
+        }
+
+        let needed = host.host.cluster().filter(|_| is_needed);
+        for cluster in &host.host.clusters() {
+            if needed.as_ref() != Some(cluster) {
+                let notes = crash_analysis::stop_servers(cluster, !host.is_unusable);
+                self.result.notes.extend(notes);
+            }
+        }
+
+        // sanitizers report leaks only when a server has stopped
+        self.result.failures.extend(host.new_incidents());
+    }
+
+    /// Ends the file and leaves its servers as they are, if the settings ask for it.
+    pub(super) fn keep_cluster(&mut self, host: &TestHost) {
+        if !self.runner.settings.keep || self.is_kept || self.runner.interruption().is_some() {
+            return;
+        }
+
+        self.is_kept = true;
+        if self.runner.hosts.shares_servers() {
+            self.runner.give_up_cluster(CLUSTER_KEPT.to_owned());
+        } else {
+            self.result.kept = host.keep_cluster();
+        }
+    }
+
+    /// Failures for what the file has left behind. A cluster that is thrown away is checked only in a strict run.
+    fn left_behind(&mut self, host: &FileHost<'_>) -> Vec<Failure> {
+        let skipped_checks = [
+            host.settings.skipped_checks.as_slice(),
+            host.script.skipped_checks.as_slice(),
+        ];
+        let checks_cluster = host.settings.strict || self.runner.hosts.shares_servers();
+
+        if checks_cluster && host.before.is_none() {
+            let note = "leftovers on the servers are not checked, because their state could not be read";
+            self.result.notes.push(note.to_owned());
+        }
+
+        // crashed servers leave objects behind, but have been reported already
+        let can_compare = !host.has_crashed && !self.is_kept && self.runner.interruption().is_none();
+        let mut remaining = match &host.before {
+            Some(before) if checks_cluster && can_compare => {
+                cluster_checks::remaining_objects(&host.host, before, &skipped_checks)
+            }
+            _ => StateSnapshot::default(),
+        };
+
+        // child processes are not stopped with the cluster
+        for child in kill_children(host.host.context()) {
+            remaining.add("processes", format!("the child {child}"));
+        }
+
+        let remaining = remaining.without_checks(&skipped_checks);
+        let (failures, notes) = remaining.incomplete_checks();
+        self.result.failures.extend(failures);
+        self.result.notes.extend(notes);
+
+        remaining.failures(&host.first_seen)
+    }
+}

@@ -1,0 +1,271 @@
+//! Runs the tests of one file.
+//!
+//! This file loads the script, in as many hosts as it takes. The other steps of a [`FileRun`] are:
+//!
+//! * `start`: creates a host with its servers; `file_host`: that host, and the suites that the file has added to it
+//! * `suites`: runs hooks and tests
+//! * `finish`: checks what is left behind, and keeps or stops the servers
+//! * `verdicts`: records results, also for tests that are skipped or unsupported
+
+mod file_host;
+mod finish;
+mod start;
+mod suites;
+mod verdicts;
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use agencysh_natives::kill_children;
+use agencysh_natives::test::{SuiteCounts, TestSuite};
+use agencysh_runtime::script::ScriptError;
+
+use crate::protocols::{self, FileOptions};
+use crate::runner::{Runner, TestFile};
+use crate::script::TestScript;
+use crate::test_execution::skip_reason;
+use crate::test_host::TestHost;
+use crate::{Failure, FileResult, Observer, Phase};
+use finish::CLUSTER_KEPT;
+
+pub(crate) use file_host::FileHost;
+pub(crate) use verdicts::{panicked_file, skipped_file};
+
+/// Skip reason of tests that [`Observer::should_run`] rejects.
+const NOT_REQUESTED: &str = "not requested";
+
+/// Why an arangosh file is skipped if it ends without running any tests.
+const NO_SUITE: &str = "the file runs no suite here";
+
+/// Skip reason of tests whose `jsunity.run` is not reached.
+const SUITE_NOT_RUN: &str = "the file ends without running their suite";
+
+pub(crate) struct FileRun<'a> {
+    runner: &'a Runner<'a>,
+    file: &'a TestFile,
+    name: String,
+    observer: &'a dyn Observer,
+    result: FileResult,
+    /// Set once the servers have to stay as they are.
+    is_kept: bool,
+    /// The unsupported features used by the file's statements so far, and by `set_up_all` of the running suite.
+    unsupported: BTreeSet<String>,
+    /// The result of the phase `getOptions`.
+    options: FileOptions,
+    /// The host that ran `getOptions`. It is kept because the options may name its temporary files.
+    options_host: Option<TestHost>,
+    /// The number of suites whose tests are known, until a host has loaded the whole file.
+    known_suites: Option<usize>,
+}
+
+impl<'a> FileRun<'a> {
+    pub(crate) fn new(runner: &'a Runner<'a>, file: &'a TestFile, seed: u64, observer: &'a dyn Observer) -> Self {
+        let name = file.path.to_string_lossy().into_owned();
+        let result = FileResult {
+            allows_unsupported: runner.settings.allow_unsupported || runner.hosts.allows_unsupported(&file.path),
+            ..runner.empty_result(file, seed)
+        };
+        Self {
+            runner,
+            file,
+            name,
+            observer,
+            result,
+            is_kept: false,
+            unsupported: BTreeSet::new(),
+            options: FileOptions::default(),
+            options_host: None,
+            known_suites: Some(0),
+        }
+    }
+
+    pub(crate) fn run(mut self) -> FileResult {
+        let begin = Instant::now();
+        match &self.file.script {
+            Ok(script) => {
+                let requirements = &script.requirements;
+                self.result.has_members = requirements.dbservers() + requirements.coordinators() > 0;
+                if self.result.has_other_seeds
+                    && let Some(seed) = requirements.seed()
+                {
+                    self.result.notes.push(format!(
+                        "the seed {seed} in the options of its cluster takes precedence"
+                    ));
+                }
+
+                let mut remaining = self.file.tests.clone();
+                while !remaining.is_empty() || self.known_suites.is_some() {
+                    if let Some(reason) = self.skip_reason() {
+                        self.skip_all(&remaining, &reason);
+                        break;
+                    }
+                    // after a timeout the next test gets a new host
+                    remaining = self.run_in_host(script, remaining);
+                }
+            }
+            Err(error) => {
+                let failure = Failure::new(Phase::Load, (**error).clone());
+                self.result.failures.push(failure);
+            }
+        }
+
+        self.result.duration = begin.elapsed();
+        self.result
+    }
+
+    /// The selected tests, all as skipped. The file is loaded only if it may add suites; no hook runs.
+    pub(crate) fn list(mut self) -> FileResult {
+        let mut tests = self.file.tests.clone();
+        match &self.file.script {
+            Ok(script) if !script.adds_suites => {}
+            Ok(script) => match self.list_added_tests(script) {
+                Ok(added) => tests.extend(added),
+                Err(failure) => match skip_reason(&failure) {
+                    Some(reason) => self.result.skip_reason = Some(reason),
+                    None => self.result.failures.push(*failure),
+                },
+            },
+            Err(error) => self.result.failures.push(Failure::new(Phase::Load, (**error).clone())),
+        }
+
+        self.skip_all(&tests, NOT_REQUESTED);
+        self.result
+    }
+
+    /// Loads the file, and returns the selected tests of its suites.
+    fn list_added_tests(&mut self, script: &'a TestScript) -> Result<Vec<String>, Box<Failure>> {
+        let mut host = self.create_host(script)?;
+        let loaded = host.load(|_| Some(SuiteCounts::default()));
+        kill_children(host.host.context());
+        loaded?;
+        Ok(self.added_tests(script, &host.suites))
+    }
+
+    /// The selected tests in these suites, except tests that are functions of the file.
+    fn added_tests(&self, script: &TestScript, suites: &[TestSuite]) -> Vec<String> {
+        let names = suites.iter().flat_map(|suite| &suite.tests).map(|(name, _)| name);
+        let added = names.filter(|name| !script.tests.contains(name));
+        added.filter(|name| self.file.selects(name)).cloned().collect()
+    }
+
+    /// Runs tests until the host can no longer be used. Returns the remaining ones.
+    ///
+    /// It also runs the selected tests of the suites that no earlier host has reached.
+    fn run_in_host(&mut self, script: &'a TestScript, mut tests: Vec<String>) -> Vec<String> {
+        let known_suites = self.known_suites.take();
+        let begin = Instant::now();
+        self.unsupported.clear();
+        let mut host = match self.create_host(script).and_then(|host| self.run_setup(host)) {
+            Ok(host) => host,
+            Err(failure) => {
+                self.result.skip_reason = skip_reason(&failure);
+                self.end_all(&tests, &failure);
+                return Vec::new();
+            }
+        };
+
+        let mut suites_duration = Duration::ZERO;
+        let mut awaited = 0;
+        let loaded = host.load(|host| {
+            let begin = Instant::now();
+            if known_suites.is_some_and(|known| awaited >= known) {
+                tests.extend(self.added_tests(script, &host.suites[awaited..]));
+            }
+            let counts = self.run_awaited_suite(host, awaited, &mut tests);
+            awaited += 1;
+            suites_duration += begin.elapsed();
+
+            // the rest of the file would change a kept cluster
+            (!self.is_kept && self.runner.interruption().is_none()).then_some(counts)
+        });
+        self.result.start += begin.elapsed().saturating_sub(suites_duration);
+        self.note_unsupported(&host.host, loaded.as_ref().err().map(Box::as_ref));
+
+        // The failed test may be the cause, for example if it has left the host logged in as a removed user.
+        if let Err(failure) = &loaded
+            && host.is_unusable
+            && self.skip_reason().is_none()
+        {
+            let note = format!(
+                "the file is loaded again, because it could not go on after a failed test: {}",
+                failure.error
+            );
+            self.result.notes.push(note);
+            self.known_suites = known_suites.map(|known| known.max(awaited));
+            self.finish_host(&mut host);
+            return tests;
+        }
+
+        if known_suites.is_some() {
+            tests.extend(self.added_tests(script, &host.suites[awaited..]));
+            self.result.notes.extend(host.outdated_translations());
+        }
+        match loaded {
+            Ok(()) => self.skip_missing_tests(&host, &mut tests),
+            Err(failure) => {
+                self.end_after_load(&host, &std::mem::take(&mut tests), &failure);
+                if awaited == 0 {
+                    return Vec::new();
+                }
+            }
+        }
+
+        let remaining = self.run_suites(&mut host, &tests);
+        // a file may have been loaded only to find out that it has none of the selected tests
+        if remaining.is_empty() && !(self.file.is_filtered() && self.result.tests.is_empty()) {
+            self.report_remaining_unsupported(Phase::Load, &BTreeSet::new());
+        }
+        self.finish_host(&mut host);
+        remaining.to_vec()
+    }
+
+    /// Skips and removes the `tests` whose suite the file has not run. Also reports a file that has no tests at all.
+    fn skip_missing_tests(&mut self, host: &FileHost<'_>, tests: &mut Vec<String>) {
+        let script = host.script;
+        let missing: Vec<String> = tests.extract_if(.., |test| !host.has_test(test)).collect();
+        self.skip_all(
+            &missing,
+            &self.skip_reason().unwrap_or_else(|| SUITE_NOT_RUN.to_owned()),
+        );
+
+        if !script.tests.is_empty() || !host.added_names.is_empty() || self.file.is_filtered() {
+            return;
+        }
+        if !script.is_ported {
+            self.result.failures.push(no_tests());
+        } else if let Err(error) = protocols::check_entry_point(script) {
+            self.result.failures.push(Failure::new(Phase::Load, *error));
+        } else {
+            self.result.skip_reason = Some(NO_SUITE.to_owned());
+        }
+    }
+
+    /// Ends the remaining tests after a top-level statement has failed or has skipped the file.
+    fn end_after_load(&mut self, host: &FileHost<'_>, tests: &[String], failure: &Failure) {
+        match skip_reason(failure) {
+            Some(reason) if self.result.tests.is_empty() => self.result.skip_reason = Some(reason),
+            Some(reason) => self
+                .result
+                .notes
+                .push(format!("the rest of the file is skipped: {reason}")),
+            None => self.keep_cluster(&host.host),
+        }
+        self.end_all(tests, failure);
+    }
+
+    /// The reason why no further test of this file may start, if there is one.
+    fn skip_reason(&self) -> Option<String> {
+        if self.is_kept {
+            return Some(CLUSTER_KEPT.to_owned());
+        }
+        self.runner.skip_reason()
+    }
+}
+
+/// The failure for a `*_test.rhai` file without tests, whose function names are probably misspelt.
+fn no_tests() -> Failure {
+    let error = ScriptError::new("test.no_tests", "the file has no tests").with_hint(
+        "tests are functions whose names begin with test_; `test::skip(\"why\");` outside of functions skips the file",
+    );
+    Failure::new(Phase::Load, error)
+}

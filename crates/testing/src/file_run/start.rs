@@ -1,0 +1,172 @@
+//! Creates the host of a file with its servers, and runs the phases `getOptions` and `runSetup`.
+
+use std::collections::{BTreeMap, HashSet};
+
+use agencysh_cluster::IncidentMonitor;
+use agencysh_natives::cluster::activity::Activity;
+use agencysh_natives::test::{LoadPhase, SKIPPED_KIND};
+use agencysh_runtime::random::seed_generator;
+use agencysh_runtime::script::ScriptError;
+
+use super::{FileHost, FileRun};
+use crate::host::ServerRequest;
+use crate::protocols::{self, FileOptions};
+use crate::script::TestScript;
+use crate::test_host::TestHost;
+use crate::{ClusterRequirements, Failure, Phase, cluster_checks, crash_analysis};
+
+impl<'a> FileRun<'a> {
+    /// Creates a host with its servers. Fails with the kind [`SKIPPED_KIND`] if requirements are not met.
+    pub(super) fn create_host(&mut self, script: &'a TestScript) -> Result<FileHost<'a>, Box<Failure>> {
+        self.read_options(script)?;
+        let requirements = &self.options.requirements(script);
+        let host = self.new_host(requirements)?;
+        self.check_phases(script, &host)?;
+
+        let settings = self.runner.settings;
+        let limit = settings.time_limit_from_now();
+        self.result.is_simulated = host.cluster().is_some_and(|cluster| cluster.seed().is_some());
+        host.connect(limit.for_host(&host.context().control))
+            .map_err(|error| cluster_failure(*error))?;
+        if self.runner.hosts.shares_servers()
+            && let Some(reason) =
+                cluster_checks::unmet_requirement(&host, requirements).map_err(|error| cluster_failure(*error))?
+        {
+            return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
+        }
+
+        let before = cluster_checks::take_snapshot(&host);
+        let keeps_clusters = self.runner.hosts.reuses_clusters();
+        let tree_before = if keeps_clusters {
+            cluster_checks::agency_tree(&host)
+        } else {
+            None
+        };
+
+        let mut monitor = IncidentMonitor::new(settings.output_directory.clone());
+        if keeps_clusters || self.runner.hosts.shares_servers() {
+            monitor.ignore_past(&host.clusters());
+        }
+
+        Ok(FileHost {
+            host,
+            path: &self.file.path,
+            script,
+            suites: Vec::new(),
+            added_names: HashSet::new(),
+            suite: None,
+            is_unusable: false,
+            settings,
+            before,
+            tree_before,
+            last: None,
+            first_seen: BTreeMap::new(),
+            monitor,
+            has_crashed: false,
+        })
+    }
+
+    /// A host whose servers start when they are used.
+    fn new_host(&mut self, requirements: &ClusterRequirements) -> Result<TestHost, Box<Failure>> {
+        let request = ServerRequest {
+            requirements,
+            seed: self.result.seed,
+            needs_network: self.runner.settings.keep,
+        };
+        match self.runner.hosts.create(&self.file.path, Some(request)) {
+            Ok(host) => {
+                seed_generator(host.context(), requirements.seed().unwrap_or(self.result.seed));
+                Activity::enable(host.context());
+                Ok(TestHost(host.into()))
+            }
+            Err(error) if error.kind == SKIPPED_KIND && !self.options.names.is_empty() => {
+                Err(self.options_not_applied(&error.message))
+            }
+            Err(error) => Err(cluster_failure(*error)),
+        }
+    }
+
+    /// Runs the phase `getOptions` if the file has it, once for all its hosts.
+    fn read_options(&mut self, script: &TestScript) -> Result<(), Box<Failure>> {
+        if !script.phases.contains(&LoadPhase::GetOptions) || self.options_host.is_some() {
+            return Ok(());
+        }
+
+        let host = self.new_host(&script.requirements)?;
+        let result = host.run_phase(LoadPhase::GetOptions, &self.file.path, script, self.runner.settings);
+        let options = result.and_then(|value| FileOptions::read(&value));
+        self.options = options.map_err(|error| Failure::new(Phase::Load, *error))?;
+
+        // the statements before the options may have asked a server, for example for its edition
+        if !self.runner.hosts.shares_servers() {
+            for cluster in &host.clusters() {
+                self.result.notes.extend(crash_analysis::stop_servers(cluster, true));
+            }
+        }
+        self.options_host = Some(host);
+        Ok(())
+    }
+
+    /// Ends the file, because its tests are meaningless on servers without its options. They count as unsupported if
+    /// the emulator's backend is the cause, and as skipped otherwise.
+    fn options_not_applied(&mut self, cause: &str) -> Box<Failure> {
+        if self.options_host.as_ref().is_some_and(TestHost::has_servers_in_process) {
+            let feature = "server options from getOptions on simulated or embedded servers";
+            self.unsupported.insert(feature.to_owned());
+        }
+
+        let reason = format!("its getOptions sets {}, but {cause}", self.options.names.join(", "));
+        cluster_failure(ScriptError::new(SKIPPED_KIND, reason))
+    }
+
+    /// Skips the file if its phases cannot run on the servers of this host.
+    fn check_phases(&mut self, script: &TestScript, host: &TestHost) -> Result<(), Box<Failure>> {
+        if self.runner.hosts.shares_servers() {
+            let cause =
+                "running servers are left as they are; a run that starts arangod itself gives each file its own";
+            if !self.options.names.is_empty() {
+                return Err(self.options_not_applied(cause));
+            }
+            if script.phases.contains(&LoadPhase::RunSetup) {
+                let reason = format!("its runSetup needs a restart, but {cause}");
+                return Err(cluster_failure(ScriptError::new(SKIPPED_KIND, reason)));
+            }
+        }
+
+        if host.has_servers_in_process() && self.options.needs_processes() {
+            return Err(self.options_not_applied("servers inside this process have no command line"));
+        }
+        Ok(())
+    }
+
+    /// If the file has the phase `runSetup`, runs it and performs the restart that follows it.
+    pub(super) fn run_setup(&mut self, mut host: FileHost<'a>) -> Result<FileHost<'a>, Box<Failure>> {
+        if !host.script.phases.contains(&LoadPhase::RunSetup) {
+            return Ok(host);
+        }
+
+        let result = protocols::run_setup(&host.host, host.path, host.script, &self.options, host.settings);
+        let failure = result
+            .err()
+            .map(|error| host.host.failure(Phase::Load, *error, host.settings));
+        self.note_unsupported(&host.host, failure.as_ref());
+        self.result.output += &host.host.take_output();
+        if let Some(failure) = failure {
+            if failure.error.kind != SKIPPED_KIND {
+                self.keep_cluster(&host.host);
+            }
+            return Err(failure.into());
+        }
+
+        // the data written in this phase is meant to stay, and the phase may end with a crash
+        host.before = cluster_checks::take_snapshot(&host.host);
+        host.tree_before = None;
+        host.monitor.ignore_past(&host.host.clusters());
+        Ok(host)
+    }
+}
+
+/// The failure of a file that does not get its servers.
+fn cluster_failure(error: ScriptError) -> Box<Failure> {
+    Box::new(Failure::new(Phase::Cluster, error))
+}

@@ -1,0 +1,119 @@
+//! Records the results of tests, including those that are skipped or unsupported.
+
+use std::collections::BTreeSet;
+
+use agencysh_natives::FailureNotes;
+use agencysh_natives::cluster::Clusters;
+use agencysh_runtime::script::ScriptError;
+
+use super::FileRun;
+use crate::runner::TestFile;
+use crate::test_execution::{skip_reason, unsupported_after_failure};
+use crate::test_host::TestHost;
+use crate::{Event, Failure, FileResult, Phase, TestResult, Verdict};
+
+impl FileRun<'_> {
+    /// Skips all tests if the script has requested it, and fails them otherwise. If the emulator may have caused the
+    /// skip or failure, the tests count as unsupported instead.
+    pub(super) fn end_all(&mut self, tests: &[String], failure: &Failure) {
+        if !self.unsupported.is_empty() {
+            for name in tests {
+                self.report(self.unsupported_result(name, Some(failure)));
+            }
+            if tests.is_empty() {
+                self.report_unsupported_phase(failure.phase, Some(failure));
+            }
+            self.result.skip_reason = None;
+        } else if let Some(reason) = skip_reason(failure) {
+            self.skip_all(tests, &reason);
+        } else {
+            self.result.failures.push(failure.clone());
+            for name in tests {
+                self.report(TestResult::failed(name, failure));
+            }
+        }
+    }
+
+    /// Records the unsupported features that were requested since the last test or hook, unless they came after the
+    /// `failure` with which that code has ended. A failure also gets the notes that the code has added.
+    pub(super) fn note_unsupported(&mut self, host: &TestHost, failure: Option<&Failure>) {
+        if failure.is_some() {
+            self.result.notes.extend(FailureNotes::take(host.context()));
+        }
+
+        let features = Clusters::take_unsupported(host.context());
+        if failure.is_some_and(|failure| failure.came_first) {
+            self.result.notes.extend(unsupported_after_failure(features));
+        } else {
+            self.unsupported.extend(features);
+        }
+    }
+
+    /// Reports a phase as unsupported if it needed a feature that is neither in any result nor in `earlier`.
+    pub(super) fn report_remaining_unsupported(&mut self, phase: Phase, earlier: &BTreeSet<String>) {
+        let is_reported = |feature| self.result.results().any(|result| result.unsupported.contains(feature));
+        if !self.unsupported.difference(earlier).all(is_reported) {
+            self.report_unsupported_phase(phase, None);
+        }
+    }
+
+    pub(super) fn report_unsupported_phase(&mut self, phase: Phase, failure: Option<&Failure>) {
+        let result = self.unsupported_result(phase.name(), failure);
+        self.result.unsupported_phases.push(result);
+    }
+
+    fn unsupported_result(&self, name: &str, failure: Option<&Failure>) -> TestResult {
+        let mut result = TestResult::new(name, Verdict::Unsupported);
+        result.unsupported.extend(self.unsupported.iter().cloned());
+        match failure.and_then(skip_reason) {
+            Some(reason) => result.notes.push(format!("it was skipped: {reason}")),
+            None => result.failures.extend(failure.cloned()),
+        }
+        result
+    }
+
+    pub(super) fn skip_all(&mut self, tests: &[String], reason: &str) {
+        for name in tests {
+            self.report(TestResult::skipped(name, reason));
+        }
+    }
+
+    pub(super) fn report(&mut self, result: TestResult) {
+        if result.verdict == Verdict::Failed {
+            self.runner.note_failure();
+        }
+        self.observer.on_event(Event::TestEnded {
+            file: &self.name,
+            seed: self.result.seed,
+            result: &result,
+        });
+        self.result.tests.push(result);
+    }
+}
+
+/// Result of a file that does not run.
+pub(crate) fn skipped_file(file: &TestFile, empty: FileResult, reason: &str) -> FileResult {
+    FileResult {
+        skip_reason: Some(reason.to_owned()),
+        tests: file
+            .tests
+            .iter()
+            .map(|name| TestResult::skipped(name, reason))
+            .collect(),
+        ..empty
+    }
+}
+
+/// Result of a file after a panic in the test runner.
+pub(crate) fn panicked_file(file: &TestFile, empty: FileResult, error: ScriptError) -> FileResult {
+    let failure = Failure::new(Phase::Load, error);
+    FileResult {
+        tests: file
+            .tests
+            .iter()
+            .map(|name| TestResult::failed(name, &failure))
+            .collect(),
+        failures: vec![failure],
+        ..empty
+    }
+}
