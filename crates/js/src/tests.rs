@@ -592,7 +592,7 @@ fn methods_of_an_object_hide_the_functions_of_rhai() {
         "contains(1)",
         "to_string()",
         "to_debug()",
-        "query(`.`)",
+        "join(`.`)",
         "sleep(0)",
         "exit(0)",
         "tag()",

@@ -191,7 +191,7 @@ pub(super) mod natives {
     /// assert::equal(json::query(#{ a: [1, 2, 3] }, ".a | map(. * 2) | add"), [12]);
     /// ```
     fn query(run: &Run, value: Dynamic, program: &str) -> Result<Array> {
-        agencysh_runtime::query(run, &value, program)
+        crate::query::query(run, &value, program)
     }
 
     /// Serializes a value as JSON.

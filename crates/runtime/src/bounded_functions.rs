@@ -20,7 +20,7 @@ const MAX_VALUE_BYTES: usize = 1 << 30;
 const CHUNK_LENGTH: usize = 1 << 16;
 
 /// Returns the `limit.size` error.
-pub(crate) fn too_large(subject: &str, limit: usize) -> NativeError {
+pub fn too_large(subject: &str, limit: usize) -> NativeError {
     let message = format!("{subject} would be larger than the limit of {limit}");
     NativeError::without_number("limit.size", ErrorName::Error, message)
 }

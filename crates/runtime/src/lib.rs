@@ -10,7 +10,7 @@
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
 //! | `callbacks` | faster calls of closures by `map`, `filter` and similar functions |
 //! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
-//! | [`handle`], `data_handle`, `query` | opaque values, such as servers; values that refer to shared data; jq |
+//! | [`handle`], `data_handle` | opaque values, such as servers; values that refer to shared data |
 //!
 //! Start with [`script`]. The context of a run, its errors and its permissions refer to each other: the context holds
 //! the permissions and the importer, a check of a permission returns an error, and an error takes its trace from the
@@ -65,7 +65,6 @@ mod options;
 mod permissions;
 pub mod prelude;
 pub mod printing;
-mod query;
 pub mod random;
 pub mod script;
 mod sorting;
@@ -78,11 +77,11 @@ use std::sync::{Arc, LazyLock};
 use rhai::{Dynamic, Engine, Module, Shared};
 
 use argument::type_with_article;
-use bounded_functions::too_large;
 
 pub use agencysh_agency::ErrorCode;
 pub use agencysh_os::lock;
 pub use agencysh_os::{causes, with_causes};
+pub use bounded_functions::too_large;
 pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, stop_error};
 pub use convert::{from_json, to_json};
 pub use data_handle::{DataHandle, HandleContent, SharedData, into_plain, to_plain};
@@ -97,7 +96,6 @@ pub use permissions::{
     resolve_no_follow, temp_directory,
 };
 pub use printing::{compact, pretty};
-pub use query::query;
 pub use sorting::merge_sort;
 pub use suggestion::{did_you_mean, nearest};
 

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use agencysh_agency::{Object, Value, equal};
 use rhai::{EvalAltResult, FuncRegistration, Module, Position};
 
+use crate::call;
 use crate::dispatch::add_function;
 use crate::large_integer::from_unsigned;
 use crate::prelude::*;
-use crate::{call, query};
 
 /// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
 const READERS: [(&str, &[usize]); 22] = [
@@ -105,7 +105,7 @@ pub fn open_tree(value: Dynamic) -> Dynamic {
 }
 
 /// Converts JSON to maps and arrays. `check` is called for each map and array, and can stop the conversion.
-pub(crate) fn expand<E>(value: &Value, check: &mut impl FnMut() -> Result<(), E>) -> Result<Dynamic, E> {
+pub fn expand<E>(value: &Value, check: &mut impl FnMut() -> Result<(), E>) -> Result<Dynamic, E> {
     if matches!(value, Value::Array(_) | Value::Object(_)) {
         check()?;
     }
@@ -293,10 +293,6 @@ fn add_method(
 fn add_common_functions(module: &mut Module, tree: TypeId, copy: &'static str) {
     add_method(module, tree, copy, 0, move |ctx, value, _| {
         call(ctx, copy, |run| script_value(run, &value))
-    });
-    add_method(module, tree, "query", 1, |ctx, value, program| {
-        let program = crate::argument::string(program[0], "the program");
-        call(ctx, "query", |run| query(run, &to_tree(&value), &program?)).map(Dynamic::from)
     });
 
     for (name, counts) in READERS {

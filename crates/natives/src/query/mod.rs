@@ -9,21 +9,21 @@
 //!
 //! * `value`: the value type, its order and its serialization; `arithmetic`, `access`: its other operations
 //! * `filters`: filters that jaq lacks or that need limits
-//! * `program`: parses, compiles and runs programs
+//! * `program`: parses, compiles and runs programs; `methods`: `value.query(program)`
 //! * `budget`: deadline, stack and size limits
 
 mod access;
 mod arithmetic;
 mod budget;
 mod filters;
+pub(crate) mod methods;
 mod program;
 #[cfg(test)]
 mod tests;
 mod value;
 
+use agencysh_runtime::{ErrorCode, NativeContext, NativeError, NativeResult};
 use rhai::{Array, Dynamic};
-
-use crate::{ErrorCode, NativeContext, NativeError, NativeResult};
 
 /// Stack size of the query thread; deeper recursion is an error.
 const STACK_BYTES: usize = 128 << 20;
@@ -37,7 +37,7 @@ fn failed(reason: impl Into<String>) -> NativeError {
 ///
 /// # Errors
 /// Fails with `query.syntax`, `query.failed` or `limit.size`. Also fails if the run is stopped or a deadline passes.
-pub fn query(run: &NativeContext, value: &Dynamic, program: &str) -> NativeResult<Array> {
+pub(crate) fn query(run: &NativeContext, value: &Dynamic, program: &str) -> NativeResult<Array> {
     // Run the query on its own thread, because only there do we know how much stack is left.
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new()

@@ -5,10 +5,9 @@
 use std::cell::RefCell;
 
 use agencysh_control::RunControl;
+use agencysh_runtime::{Limits, NativeError, NativeResult, too_large};
 
 use super::{STACK_BYTES, failed};
-use crate::limits::Limits;
-use crate::{NativeError, NativeResult, too_large};
 
 /// Steps between two deadline checks.
 const STEPS_BETWEEN_CHECKS: u64 = 16;

@@ -1,6 +1,8 @@
 //! Parses, compiles and runs programs.
 
 use agencysh_agency::Value as Json;
+use agencysh_runtime::tree::{expand, of_tree, to_tree};
+use agencysh_runtime::{ErrorCode, NativeError, NativeResult, too_large};
 use jaq_core::data::JustLut;
 use jaq_core::load::lex::{StrPart, Tok, Token};
 use jaq_core::load::parse::{BinaryOp, Def, Term};
@@ -11,8 +13,6 @@ use rhai::{Array, Dynamic};
 use super::filters::{self, CHECK_FILTER};
 use super::value::{JqValue, input_json};
 use super::{budget, failed};
-use crate::tree::{expand, of_tree, to_tree};
-use crate::{ErrorCode, NativeError, NativeResult, too_large};
 
 /// Maximum program size: the compiler is recursive.
 pub(super) const MAX_PROGRAM_BYTES: usize = 8 << 10;

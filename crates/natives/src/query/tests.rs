@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use agencysh_control::RunControl;
+use agencysh_runtime::{JsonParser, to_json};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::{JsonParser, to_json};
 
 fn parsed(text: &str) -> Dynamic {
     let control = RunControl::default();

@@ -5,13 +5,13 @@ use std::fmt;
 use std::sync::Arc;
 
 use agencysh_agency::{Object, Value as Json};
+use agencysh_runtime::to_json;
+use agencysh_runtime::tree::of_tree;
 use jaq_core::box_iter::BoxIter;
 use rhai::{Array, Dynamic, ImmutableString, Map};
 use serde::ser::{Serialize, Serializer};
 
 use super::{budget, failed};
-use crate::to_json;
-use crate::tree::of_tree;
 
 /// Maximum nesting depth of values that a program creates.
 const MAX_DEPTH: usize = 400;
