@@ -12,9 +12,9 @@ use agencysh_os::lock;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
 use agencysh_runtime::script::translation::{Form, is_javascript};
-use agencysh_runtime::script::{read_script, strip_bom_and_shebang};
+use agencysh_runtime::script::{CallState, read_script, strip_bom_and_shebang};
 use agencysh_syntax::tokens::tokenize;
-use rhai::{AST, CallFnOptions, Dynamic, EvalAltResult, FnPtr, GlobalRuntimeState, NativeCallContext, Position, Scope};
+use rhai::{AST, CallFnOptions, Dynamic, EvalAltResult, FnPtr, Position, Scope};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -529,16 +529,14 @@ impl Host {
         &self,
         function: FnPtr,
         arguments: Vec<Dynamic>,
-        state: GlobalRuntimeState,
+        state: CallState,
         timeout: Option<Duration>,
     ) -> RunResult {
         self.reset_limits(timeout);
 
-        let name = state.source().unwrap_or_default().to_owned();
-        let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
-            let call = NativeCallContext::new_with_all_fields(engine, "", None, &state, Position::NONE);
-            function.call_within_context(&call, arguments)
-        })?;
+        let name = state.source().to_owned();
+        let result =
+            self.run_on_script_stack(move |Interpreter { engine, .. }| state.call(engine, &function, arguments))?;
         self.to_outcome(&name, result)
     }
 

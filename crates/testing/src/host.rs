@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_natives::NativeContext;
-use agencysh_runtime::script::ScriptError;
-use rhai::{AST, Dynamic, EvalAltResult, FnPtr, GlobalRuntimeState};
+use agencysh_runtime::script::{CallState, ScriptError};
+use rhai::{AST, Dynamic, EvalAltResult, FnPtr};
 use serde_json::{Map, Value};
 
 use crate::ClusterRequirements;
@@ -63,7 +63,7 @@ pub enum Code<'a> {
     /// Statements that the runner supplies.
     Text(&'a str),
     /// A function of the suite that the file waits for, with arguments and the state of the file.
-    Awaited(FnPtr, Vec<Dynamic>, &'a GlobalRuntimeState),
+    Awaited(FnPtr, Vec<Dynamic>, &'a CallState),
     /// A function of the last file, with arguments.
     Function(&'a str, Vec<Dynamic>),
     /// A closure that the last file has created, with arguments.

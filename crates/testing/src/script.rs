@@ -4,11 +4,12 @@ use std::path::Path;
 
 use agencysh_natives::test::{LoadPhase, TEST_HOOKS};
 use agencysh_runtime::random::seed_generator;
+use agencysh_runtime::script::interpreter::public_functions;
 use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::script::translation::is_javascript;
 use agencysh_runtime::script::{Location, ScriptError, stdlib};
 use agencysh_syntax::index::ScriptIndex;
-use rhai::{AST, FnAccess};
+use rhai::AST;
 
 use crate::host::{Code, HostFactory, HostResult, ScriptHost};
 use crate::test_host::TestHost;
@@ -184,19 +185,13 @@ fn imports_own_module(index: &ScriptIndex) -> bool {
 
 /// Public functions in their order, without closures.
 fn functions_of(ast: &AST, locate: impl Fn(usize) -> Location) -> Vec<TestFunction> {
-    let all = ast.shared_lib().iter_script_fn_info();
-    // Rhai names closures `anon$…`
-    let public = all.filter(|(_, access, name, ..)| *access == FnAccess::Public && !name.contains('$'));
-    let mut functions: Vec<_> = public
-        .map(|(_, _, name, parameters, definition)| (definition.body.start_position(), name.to_owned(), parameters))
-        .collect();
-    functions.sort_by_key(|(start, ..)| (start.line(), start.position()));
-
-    let functions = functions.into_iter().map(|(start, name, parameters)| TestFunction {
-        name,
-        parameters,
-        location: locate(start.line().unwrap_or(1)),
-    });
+    let functions = public_functions(ast)
+        .into_iter()
+        .map(|(start, name, parameters)| TestFunction {
+            name,
+            parameters,
+            location: locate(start.line().unwrap_or(1)),
+        });
     functions.collect()
 }
 

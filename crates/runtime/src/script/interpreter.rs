@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock, Weak};
 
-use rhai::{AST, ASTFlags, Engine, EvalAltResult, Expr, ParseError, Scope, Stmt};
+use rhai::{AST, ASTFlags, Engine, EvalAltResult, Expr, FnAccess, ParseError, Position, Scope, Stmt};
 
 use super::engine::{self, ReplInput};
 use super::resolver::{ModuleSearch, Resolver};
@@ -142,4 +142,16 @@ fn kept_statement(statement: &Stmt, scope: &Scope<'_>) -> Option<Stmt> {
         Stmt::Share(_) => Some(statement.clone()),
         _ => link::is_link_statement(statement).then(|| statement.clone()),
     }
+}
+
+/// Returns the position, name and number of parameters of each public function, in their order and without closures.
+pub fn public_functions(ast: &AST) -> Vec<(Position, String, usize)> {
+    let all = ast.shared_lib().iter_script_fn_info();
+    // Rhai names closures `anon$…`
+    let public = all.filter(|(_, access, name, ..)| *access == FnAccess::Public && !name.contains('$'));
+    let mut functions: Vec<_> = public
+        .map(|(_, _, name, parameters, definition)| (definition.body.start_position(), name.to_owned(), parameters))
+        .collect();
+    functions.sort_by_key(|(start, ..)| (start.line(), start.position()));
+    functions
 }

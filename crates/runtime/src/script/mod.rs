@@ -10,9 +10,11 @@
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
 //! | [`operands`] | the values that the condition of an assertion has compared |
 //! | [`key_order`] | the order in which the keys of a `js::object` are written |
+//! | `call_state` | calls into a script that waits in a built-in function |
 //! | [`debugger`], `breakpoints` | pauses at failures and at `breakpoint()` |
 
 pub(crate) mod breakpoints;
+mod call_state;
 pub mod debugger;
 pub mod engine;
 mod error;
@@ -30,6 +32,7 @@ pub mod stdlib;
 mod timeout_trace;
 pub mod translation;
 
+pub use call_state::CallState;
 pub use error::{Cause, FoldedFrame, Frame, Location, ScriptError, split_causes};
 pub use exit::{ExitRequest, abort, exit};
 pub use script_text::{
