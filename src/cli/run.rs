@@ -22,7 +22,7 @@ use super::{
 };
 use crate::host::testing::{LaunchOverrides, find_files};
 use crate::host::{
-    Host, HostBuilder, HostError, RunResult, ScriptError, ScriptOutcome, Session, Target, read_script_from,
+    Host, HostBuilder, HostError, RunResult, ScriptError, ScriptKind, ScriptOutcome, Session, Target, read_script_from,
 };
 
 const STDIN: &str = "<stdin>";
@@ -234,7 +234,7 @@ pub(super) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> Comman
         if options.is_javascript(Path::new("-")) {
             host.run_javascript(STDIN, text, arguments)
         } else {
-            host.run_str_with_args(STDIN, text, arguments)
+            host.run_text(STDIN, text, ScriptKind::Program, arguments)
         }
     });
     let has_failed_tests = host.has_failed_suites();
@@ -401,7 +401,7 @@ fn print_result(
 fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
     let host = options.script_host()?;
     let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
-        host.run_str_with_args("<eval>", code, args)
+        host.run_text("<eval>", code, ScriptKind::Snippet, args)
     });
     note_unsupported(&host);
     print_failure_notes(&host, &result);
@@ -422,7 +422,7 @@ fn run_code_on_dump(
         options.reporter(),
         || {
             use_dump_as_agency(&host, source)?;
-            host.run_str_with_args("<eval>", code, args)
+            host.run_text("<eval>", code, ScriptKind::Snippet, args)
         },
     ))
 }

@@ -8,7 +8,7 @@ use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
 use agencysh_runtime::script::lookup::{CheckedFiles, Files, Lookup, Search, absolute_file, shortest_path};
 use agencysh_runtime::script::translation::{Form, TranslatedScript};
 
-use super::{ErrorName, Host, HostError, RunResult, ScriptError};
+use super::{ErrorName, Host, HostError, RunResult, ScriptError, ScriptKind};
 
 /// The translation of an input of a session.
 pub(crate) struct TranslatedEntry {
@@ -64,7 +64,7 @@ impl Host {
     pub(crate) fn run_javascript(&self, name: &str, text: &str, arguments: &[String]) -> RunResult {
         let script = self.interpreter.resolver.translate(name, text, &Form::Entry);
         let script = script.map_err(ScriptError::from)?;
-        self.run_str_with_args(name, &script.text, arguments)
+        self.run_text(name, &script.text, ScriptKind::Program, arguments)
     }
 
     /// Where the translator finds the modules of this host's scripts.

@@ -63,8 +63,8 @@ use interrupt::TestRunCancelHandle;
 #[cfg(feature = "cli")]
 pub(crate) use javascript::TranslatedEntry;
 pub(crate) use probe::TargetProbe;
-pub(crate) use run::RunResult;
 pub use run::ScriptOutcome;
+pub(crate) use run::{RunResult, ScriptKind};
 #[cfg(feature = "cli")]
 pub(crate) use session::Session;
 pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings};

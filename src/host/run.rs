@@ -30,6 +30,19 @@ pub struct ScriptOutcome {
     pub exit_code: Option<i64>,
 }
 
+/// What kind of text is run. This decides what is checked before it starts.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum ScriptKind<'a> {
+    /// A file gets warnings, and does not start if it is certain to fail.
+    File(&'a Path),
+    /// A whole program without a file, for example from stdin, is checked like a file.
+    Program,
+    /// The text of [`Host::run_str`] only gets warnings.
+    Text,
+    /// Code to evaluate is not checked.
+    Snippet,
+}
+
 /// Converts objects of the `js` library to arrays and maps, because they do not outlive the host.
 fn without_objects(value: Dynamic) -> Dynamic {
     into_plain(value.flatten())
@@ -159,7 +172,7 @@ impl Host {
     /// The script fails.
     pub(crate) fn run_script(&self, path: impl AsRef<Path>, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
         let path = path.as_ref();
-        self.run(&path.to_string_lossy(), text, Some(path), arguments)
+        self.run(&path.to_string_lossy(), text, ScriptKind::File(path), arguments)
     }
 
     /// Runs the text of a script. Errors refer to it as `name`. Arguments are as for [`Self::run_file`].
@@ -180,8 +193,18 @@ impl Host {
         text: &str,
         arguments: &[impl AsRef<str>],
     ) -> Result<ScriptOutcome, HostError> {
-        let text = strip_bom_and_shebang(text.to_owned());
-        self.run(name, &text, None, arguments)
+        self.run_text(name, text, ScriptKind::Text, arguments)
+    }
+
+    /// As [`Self::run_str_with_args`], with the checks for this kind of text.
+    pub(crate) fn run_text(
+        &self,
+        name: &str,
+        text: &str,
+        kind: ScriptKind<'_>,
+        arguments: &[impl AsRef<str>],
+    ) -> RunResult {
+        self.run(name, &strip_bom_and_shebang(text.to_owned()), kind, arguments)
     }
 
     /// Evaluates code. Its variables and functions are unknown to later calls.
@@ -195,7 +218,7 @@ impl Host {
     /// # Errors
     /// The code fails.
     pub fn eval(&self, code: &str) -> Result<ScriptOutcome, HostError> {
-        self.run_str("<eval>", code)
+        self.run_text("<eval>", code, ScriptKind::Snippet, &self.builder.arguments)
     }
 
     /// As [`Self::eval`], but converts the value to a Rust type.
@@ -540,23 +563,28 @@ impl Host {
         self.to_outcome(&name, result)
     }
 
-    fn run(&self, name: &str, text: &str, script: Option<&Path>, arguments: &[impl AsRef<str>]) -> RunResult {
+    fn run(&self, name: &str, text: &str, kind: ScriptKind<'_>, arguments: &[impl AsRef<str>]) -> RunResult {
         let arguments = match arguments {
             [] => self.builder.arguments.clone(),
             words => words.iter().map(|word| word.as_ref().to_owned()).collect(),
         };
-        self.run_with_timeout(name, text, script, arguments, self.timeout, || ())
+        self.run_with_timeout(name, text, kind, arguments, self.timeout, || ())
     }
 
     pub(super) fn run_with_timeout(
         &self,
         name: &str,
         text: &str,
-        script: Option<&Path>,
+        kind: ScriptKind<'_>,
         arguments: Vec<String>,
         timeout: Option<Duration>,
         on_pause: impl FnMut(),
     ) -> RunResult {
+        let script = match kind {
+            ScriptKind::File(path) => Some(path),
+            _ => None,
+        };
+
         let _running = self.lock_run()?;
         self.context.set_invocation(Invocation {
             script: script.map(Path::to_owned),
@@ -568,11 +596,10 @@ impl Host {
             Ok(ast) => ast,
             Err(error) => return self.to_outcome(name, Err(error)),
         };
-        if name != "<eval>" {
+        if kind != ScriptKind::Snippet {
             self.report_warnings(name, text)?;
         }
-
-        if script.is_some() || self.interpreter.sources.is_translated(name) || name == "<stdin>" {
+        if matches!(kind, ScriptKind::File(_) | ScriptKind::Program) {
             self.refuse_certain_error(name, text)?;
         }
 

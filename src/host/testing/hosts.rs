@@ -17,7 +17,7 @@ use serde_json::{Map, Value};
 
 use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
-use crate::host::{Host, HostBuilder, HostError, ScriptError, Target, TargetProbe, script_stack};
+use crate::host::{Host, HostBuilder, HostError, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 
 impl Host {
     /// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
@@ -137,9 +137,11 @@ impl ScriptHost for RecordingHost {
                 };
                 let name = path.to_string_lossy();
                 let on_pause = || host.reset_limits(Some(on_pause()));
-                text.and_then(|text| host.run_with_timeout(&name, &text, Some(path), Vec::new(), timeout, on_pause))
+                text.and_then(|text| {
+                    host.run_with_timeout(&name, &text, ScriptKind::File(path), Vec::new(), timeout, on_pause)
+                })
             }
-            Code::Text(text) => host.run_with_timeout("<eval>", text, None, Vec::new(), timeout, || ()),
+            Code::Text(text) => host.run_with_timeout("<eval>", text, ScriptKind::Snippet, Vec::new(), timeout, || ()),
             Code::Awaited(function, arguments, state) => {
                 host.call_during_pause(function, arguments, state.clone(), timeout)
             }
