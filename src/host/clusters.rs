@@ -212,7 +212,7 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
     Ok(())
 }
 
-/// Fails with number 11 if the run may not connect to one of the servers.
+/// Fails with `permission.network` if the run may not connect to one of the servers.
 fn check_servers(run: &NativeContext, urls: &[String]) -> NativeResult<()> {
     let hosts = run.hosts()?;
     for url in urls {

@@ -192,7 +192,7 @@ impl Host {
         self.exit.clear();
         self.context.reset_output_count();
         self.context.control.start_run(timeout);
-        // a test run is marked as cancelled before its hosts are interrupted, so one of the two takes effect
+        // `start_run` clears interrupts. Repeat one that came just before it.
         if self.cancel.is_set() || future::is_dropped() {
             self.context.control.interrupt();
         }

@@ -603,7 +603,7 @@ impl Host {
             self.refuse_certain_error(name, text)?;
         }
 
-        // in case the run panics
+        // Store the functions now, so that `call` finds them even after a panic.
         *lock(&self.last_script) = ast
             .has_functions()
             .then(|| Arc::new(without_top_level_code(&ast, &Scope::new())));

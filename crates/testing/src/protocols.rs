@@ -108,7 +108,7 @@ impl FileOptions {
             Value::Null => Map::new(),
             other => return Err(invalid_options(&format!("expected an object, not {other}"))),
         };
-        // the file has this phase if it asks for it
+        // `runSetup` is not a server option; that phase is detected in the code of the file.
         given.remove(LoadPhase::RunSetup.name());
 
         let mut options = Self::default();

@@ -256,7 +256,7 @@ impl Permissions {
 }
 
 impl NativeContext {
-    /// Fails with number 11 unless the run has some permission of this kind.
+    /// Fails with a permission error unless the run has some permission of this kind.
     pub fn require(&self, permission: Permission) -> Result<()> {
         if self.permissions.includes(permission) {
             Ok(())
@@ -341,7 +341,7 @@ impl NativeContext {
             .with_context("path", path.into_owned()))
     }
 
-    /// Fails with number 11 for `/proc/PID/environ` if access to the environment is restricted.
+    /// Fails with `permission.environment` for `/proc/PID/environ` if access to the environment is restricted.
     fn check_environ_access(&self, path: &Path, last: FinalSymlink) -> Result<()> {
         let is_restricted = self.require(Permission::Environment).is_err() || self.permissions.environment.is_some();
         if !is_restricted || !resolve_symlinks(path, last).is_ok_and(|real| is_environ(&real)) {
@@ -357,13 +357,13 @@ impl NativeContext {
     /// Returns the allowed servers; `None` means all.
     ///
     /// # Errors
-    /// Number 11 without network access.
+    /// `permission.network` without network access.
     #[doc(hidden)]
     pub fn hosts(&self) -> Result<Option<Arc<AllowedHosts>>> {
         self.require(Permission::Network).map(|()| self.permissions.hosts())
     }
 
-    /// Fails with number 11 if the run may not connect to `host` at `port`.
+    /// Fails with `permission.network` if the run may not connect to `host` at `port`.
     pub fn check_connect(&self, host: &str, port: u16) -> Result<()> {
         match self.hosts()? {
             Some(hosts) if !hosts.contains(host, port) => {
@@ -373,7 +373,7 @@ impl NativeContext {
         }
     }
 
-    /// Fails with number 11 if a request to an ArangoDB API needs a missing permission: to write, or to stop a server.
+    /// Fails if a request to an ArangoDB API needs a missing permission: to write, or to stop a server.
     pub fn check_send(&self, method: &str, url: &str) -> Result<()> {
         if ARANGODB_APIS.iter().any(|api| may_match_path(url, &[api])) {
             self.check_send_to_arangodb(method, url)
@@ -400,7 +400,7 @@ impl NativeContext {
             || (self.permissions.includes(Permission::Processes) && self.permissions.includes(Permission::AgencyWrites))
     }
 
-    /// Fails with number 11 if the run may not access this environment variable.
+    /// Fails with `permission.environment` if the run may not access this environment variable.
     pub fn check_env_variable(&self, name: &str) -> Result<()> {
         if self.can_read_variable(name) {
             Ok(())
