@@ -270,7 +270,9 @@ impl Cluster {
         if servers.iter().any(is_down)
             && let Some(tree) = self.look_up(&[paths::PLAN_DB_SERVERS, paths::PLAN_COORDINATORS])
         {
-            let planned = MemberRole::ALL.into_iter().flat_map(|role| tree.planned_servers(role));
+            let planned = MemberRole::IN_CLUSTER
+                .into_iter()
+                .flat_map(|role| tree.planned_servers(role));
             let ids: Vec<&str> = planned.map(|server| server.id).collect();
             servers.retain(|server| !is_down(server) || server.id.as_deref().is_none_or(|id| ids.contains(&id)));
         }

@@ -87,7 +87,7 @@ pub fn server_with_state(snapshot: &Snapshot, id: &str) -> String {
     let state = match (server.status(), since) {
         _ if server.is_removed(server.role().unwrap_or(Role::DbServer)) => "not in the cluster".to_owned(),
         _ if server.has_shut_down() && !server.is_failed() => "shut down".to_owned(),
-        _ if server.silence().is_some() => "not responding".to_owned(),
+        _ if server.probe_failure().is_some() => "not responding".to_owned(),
         (None, _) => "no health record".to_owned(),
         (Some(status), Some(since)) if status != HealthStatus::Good => {
             format!("{status} for {}", duration(since))

@@ -60,7 +60,7 @@ impl Server<'_> {
     pub fn is_down(&self) -> bool {
         self.is_failed()
             || self.is_removed(self.role().unwrap_or(Role::DbServer))
-            || self.silence().is_some()
+            || self.probe_failure().is_some()
             || self.has_shut_down()
     }
 
@@ -73,14 +73,14 @@ impl Server<'_> {
         tree.is_whole()
             && !registration.exists()
             && self.entry(paths::KNOWN_SERVERS).exists()
-            && !Role::ALL.into_iter().any(is_listed)
+            && !Role::IN_CLUSTER.into_iter().any(is_listed)
     }
 
     /// Returns whether leaders keep waiting for this server although it is down. They give up on a follower only once
     /// it has lost its registration or is in `Target/FailedServers`, and neither happens if it dies during maintenance.
     pub fn blocks_writes(&self) -> bool {
         // A server that returns from an orderly shutdown registers before its health record changes.
-        if self.health().at("SyncStatus").string() == Some(STATUS_SHUTDOWN) && self.silence().is_none() {
+        if self.health().at("SyncStatus").string() == Some(STATUS_SHUTDOWN) && self.probe_failure().is_none() {
             return false;
         }
 

@@ -45,7 +45,7 @@ pub enum Role {
 
 impl Role {
     /// The roles in a cluster.
-    pub const ALL: [Self; 2] = [Self::DbServer, Self::Coordinator];
+    pub const IN_CLUSTER: [Self; 2] = [Self::DbServer, Self::Coordinator];
 
     /// The key below `Plan` and `Current` that lists the servers of this role.
     pub fn key(self) -> &'static str {
@@ -92,7 +92,7 @@ impl Tree {
     /// The servers that are planned, are registered or have a health record: first DB-servers, then coordinators.
     pub fn known_servers(&self) -> Vec<Server<'_>> {
         let mut servers = Vec::new();
-        for role in Role::ALL {
+        for role in Role::IN_CLUSTER {
             let mut ids = self.node(paths::HEALTH).unrecorded().keys();
             ids.retain(|id| Role::of_id(id) == Some(role));
             for section in ["Plan", "Current"] {
@@ -161,7 +161,7 @@ impl<'a> Server<'a> {
 
     /// The server's role according to the Plan or, failing that, the prefix of its id.
     pub fn role(&self) -> Option<Role> {
-        let planned = Role::ALL
+        let planned = Role::IN_CLUSTER
             .into_iter()
             .find(|role| self.plan_entry(*role).unrecorded().exists());
         planned.or_else(|| Role::of_id(self.id))
@@ -174,7 +174,7 @@ impl<'a> Server<'a> {
 
     /// The evidence from a live check that the server is down, if any. The server's health record shows a crash only
     /// after a few seconds, and not at all while the supervision is not running.
-    pub fn silence(&self) -> Option<&'a str> {
+    pub fn probe_failure(&self) -> Option<&'a str> {
         self.tree.liveness().silent.get(self.id).map(String::as_str)
     }
 
@@ -190,10 +190,10 @@ impl<'a> Server<'a> {
         Some(self.tree.server(id))
     }
 
-    /// The persisted health status, except that a [silent](Self::silence) server is `BAD` instead of `GOOD`.
+    /// The persisted health status, except that a [silent](Self::probe_failure) server is `BAD` instead of `GOOD`.
     pub fn status(&self) -> Option<HealthStatus> {
         match self.health().at("Status").string()? {
-            "GOOD" if self.silence().is_some() => Some(HealthStatus::Bad),
+            "GOOD" if self.probe_failure().is_some() => Some(HealthStatus::Bad),
             "GOOD" => Some(HealthStatus::Good),
             "BAD" => Some(HealthStatus::Bad),
             "FAILED" => Some(HealthStatus::Failed),

@@ -114,7 +114,7 @@ fn known_names(snapshot: &Snapshot) -> Vec<&str> {
 /// Decides from the snapshot alone. If it may be stale, no restart is allowed.
 fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> Verdict {
     // The server has only just died, so its failover has not happened yet.
-    if let Some(id) = ids.iter().find(|id| snapshot.tree.server(id).silence().is_some()) {
+    if let Some(id) = ids.iter().find(|id| snapshot.tree.server(id).probe_failure().is_some()) {
         return Verdict::Unknown(format!("{} itself is down", names(snapshot, [*id])));
     }
 

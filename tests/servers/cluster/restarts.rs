@@ -187,7 +187,10 @@ fn a_death_during_maintenance_is_found_and_a_server_out_of_reach_is_not_taken_fo
         snapshot.agents.is_indirect = is_forwarded;
         assert!(client.check_servers(&mut snapshot).unwrap().is_empty());
 
-        let found: Vec<_> = servers.iter().map(|id| snapshot.tree.server(id).silence()).collect();
+        let found: Vec<_> = servers
+            .iter()
+            .map(|id| snapshot.tree.server(id).probe_failure())
+            .collect();
         assert_eq!(found, [Some(evidence), None, None]);
         assert_eq!(overview(&snapshot, &[]).impact, Some(Impact::Unavailable));
     }

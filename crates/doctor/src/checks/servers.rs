@@ -55,7 +55,7 @@ const MAX_CLOCK_SKEW: Duration = Duration::from_secs(60);
 const CLOCK_CONSEQUENCE: &str = "documents, tokens and locks may expire at the wrong time";
 
 fn all_planned(tree: &Tree) -> impl Iterator<Item = Server<'_>> {
-    Role::ALL.into_iter().flat_map(|role| tree.planned_servers(role))
+    Role::IN_CLUSTER.into_iter().flat_map(|role| tree.planned_servers(role))
 }
 
 fn failed(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
@@ -113,7 +113,7 @@ fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         return None;
     }
 
-    let cause = match server.silence() {
+    let cause = match server.probe_failure() {
         Some(evidence) => format!("{} {evidence}", server.name()),
         None => format!(
             "the heartbeats of {} are overdue",

@@ -87,7 +87,7 @@ impl Servers {
     }
 
     fn membership(&mut self, before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
-        if !Role::ALL.into_iter().any(|role| after.plan_entry(role).exists()) {
+        if !Role::IN_CLUSTER.into_iter().any(|role| after.plan_entry(role).exists()) {
             if !self.members.remove(after.id) {
                 return None;
             }

@@ -75,7 +75,7 @@ fn replica_counts<'a>(
 }
 
 fn notes(server: &Server<'_>, snapshot: &Snapshot) -> Vec<String> {
-    let mut notes = Vec::from_iter(server.silence().map(str::to_owned));
+    let mut notes = Vec::from_iter(server.probe_failure().map(str::to_owned));
     if server.is_failed()
         && let Some(replacement) = server.replacement()
     {

@@ -223,7 +223,7 @@ impl Observation<'_> {
     pub(super) fn check_cluster(&self) -> Verdict {
         self.check_agents(None)?;
 
-        for server in MemberRole::ALL
+        for server in MemberRole::IN_CLUSTER
             .into_iter()
             .flat_map(|role| self.tree.planned_servers(role))
         {
