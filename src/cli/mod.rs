@@ -6,13 +6,14 @@
 //! * `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
 //! * `option_scope`: which shared options each command honours
 //! * `output`, `report`, `option_hints`, `exit`: stdout and stderr, errors, the options that help with them, exit codes
-//! * `session`: the cluster of `inspect` and `admin`; it also runs their commands for the REPL, and so knows both
+//! * `command_context`: the cluster of `inspect` and `admin`; it also runs their commands, and so knows both
 //! * `interrupt`: Ctrl-C
 
 mod admin;
 mod arangod;
 mod argv;
 mod cluster;
+mod command_context;
 mod completions;
 mod config_file;
 mod connection;
@@ -41,7 +42,6 @@ mod script_commands;
 mod script_files;
 mod seconds;
 mod secrets;
-mod session;
 mod test;
 mod ui;
 mod usage;
@@ -186,7 +186,7 @@ enum Command {
     ]))]
     Ui(ui::UiArgs),
     #[command(flatten)]
-    Session(session::SessionCommand),
+    Agency(command_context::AgencyCommand),
     /// Start a cluster of processes; kill, suspend and restart its servers
     #[command(subcommand)]
     #[command(after_help = examples(&[
@@ -468,7 +468,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         Some(Command::Dump(dump)) => dump::run(&options, &dump),
         Some(Command::Replay(replay)) => Ok(replay::run(&options, &replay)),
         Some(Command::Ui(ui)) => ui::run(&options, &ui),
-        Some(Command::Session(command)) => session::run(&options, name, &command),
+        Some(Command::Agency(command)) => command_context::run(&options, name, &command),
         Some(Command::Cluster(command)) => Ok(cluster::run(&options, &command)),
         Some(Command::Arangod) => {
             let message = "`arangod` comes first on the command line, before all options";

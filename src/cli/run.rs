@@ -22,7 +22,8 @@ use super::{
 };
 use crate::host::testing::{LaunchOverrides, find_files};
 use crate::host::{
-    Host, HostBuilder, HostError, RunResult, ScriptError, ScriptKind, ScriptOutcome, Session, Target, read_script_from,
+    Host, HostBuilder, HostError, ReplSession, RunResult, ScriptError, ScriptKind, ScriptOutcome, Target,
+    read_script_from,
 };
 
 const STDIN: &str = "<stdin>";
@@ -254,7 +255,7 @@ pub(super) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResul
     let run = |text: &str| host.run_javascript(STDIN, without_exit_command(text), &[]);
     let result = read_and_run(options, &host, read_stdin, run);
     let has_failed_tests = host.has_failed_suites();
-    let result = result.and_then(|outcome| print_handles(&mut Session::new(host), outcome));
+    let result = result.and_then(|outcome| print_handles(&mut ReplSession::new(host), outcome));
 
     Ok(print_result(options, &result, |outcome| {
         exit_code_of_script(outcome, has_failed_tests)

@@ -14,7 +14,7 @@ use agencysh_os::atomic_file;
 use agencysh_ui::{Feed, Model, Server, standalone_page};
 use clap::Args;
 
-use super::session::Session;
+use super::command_context::CommandContext;
 use super::{CommandResult, ExitCode, Failure, GlobalOptions, interrupt, option_hints, output};
 use crate::host::{Host, Permission};
 
@@ -59,12 +59,12 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     });
 
     let opened = host.run_native(|run| {
-        let session = Session {
+        let context = CommandContext {
             run,
             format: options.format,
         };
-        let (source, model) = read(&session, &args.dumps, &control)?;
-        let code = session.report_gaps(model.gaps(), ExitCode::OK);
+        let (source, model) = read(&context, &args.dumps, &control)?;
+        let code = context.report_gaps(model.gaps(), ExitCode::OK);
         Ok((source, model, code, run.require(Permission::Processes).is_ok()))
     });
     let (source, model, code, may_start_browser) = opened.map_err(|error| {
@@ -103,25 +103,25 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
 }
 
 /// Reads the running agency, or the last dump. With two dumps, the history starts where the first one ends.
-fn read(session: &Session<'_>, dumps: &[PathBuf], control: &RunControl) -> NativeResult<(Source, Model)> {
+fn read(context: &CommandContext<'_>, dumps: &[PathBuf], control: &RunControl) -> NativeResult<(Source, Model)> {
     let Some((last, earlier)) = dumps.split_last() else {
         // The page outlives the run that has opened it.
-        let client = session.client()?.with_control(control.clone());
+        let client = context.client()?.with_control(control.clone());
         let name = client.endpoints().join(", ");
         let source = Source::Live(client);
         let model = Model::read(name, &source).map_err(source_error)?;
         return Ok((source, model));
     };
 
-    let (source, mut model) = read_dump(session, last)?;
+    let (source, mut model) = read_dump(context, last)?;
     if let [before] = earlier {
-        model = model.since(&read_dump(session, before)?.1);
+        model = model.since(&read_dump(context, before)?.1);
     }
     Ok((source, model))
 }
 
-fn read_dump(session: &Session<'_>, path: &Path) -> NativeResult<(Source, Model)> {
-    let source = natives::open_source(session.run, Some(&path.to_string_lossy()), None)?;
+fn read_dump(context: &CommandContext<'_>, path: &Path) -> NativeResult<(Source, Model)> {
+    let source = natives::open_source(context.run, Some(&path.to_string_lossy()), None)?;
     let name = path
         .file_name()
         .unwrap_or(path.as_os_str())

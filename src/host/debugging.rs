@@ -1,4 +1,4 @@
-//! Opens a [`Session`] in a run that has paused at a breakpoint or a failure.
+//! Opens a [`ReplSession`] in a run that has paused at a breakpoint or a failure.
 
 use std::sync::{Arc, Mutex};
 
@@ -9,7 +9,7 @@ use agencysh_os::lock;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::debugger::{self, AfterPause, Debugger, PauseHandler, PauseReason};
 
-use super::{Host, HostBuilder, HostError, InterruptHandle, Session, Target};
+use super::{Host, HostBuilder, HostError, InterruptHandle, ReplSession, Target};
 
 /// The failures at which a host pauses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub(crate) enum PausedFailures {
 /// A run that waits for the user.
 pub(crate) struct Pause<'a> {
     pub(crate) reason: PauseReason<'a>,
-    pub(crate) session: Session,
+    pub(crate) session: ReplSession,
     pub(crate) test: Option<String>,
     pub(crate) seed: Option<u64>,
     /// What a test has printed so far, which the user has not seen yet.
@@ -91,7 +91,7 @@ impl Host {
             let output = context.replace_output(Arc::new(debugging.output));
             let captured = lock(&captured).clone();
 
-            let session = Session::with_names(host, names);
+            let session = ReplSession::with_names(host, names);
             let simulation = context.control.environment().simulation();
             let pause = Pause {
                 test: context.extension::<TestRegistry>().name(),

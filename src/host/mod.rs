@@ -66,7 +66,7 @@ pub(crate) use probe::TargetProbe;
 pub use run::ScriptOutcome;
 pub(crate) use run::{RunResult, ScriptKind};
 #[cfg(feature = "cli")]
-pub(crate) use session::Session;
+pub(crate) use session::ReplSession;
 pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings};
 pub use target::Target;
 

@@ -50,7 +50,7 @@ const PREDEFINED_VARIABLES: [(&str, &str); 5] = [
 ];
 
 /// A REPL session.
-pub(crate) struct Session {
+pub(crate) struct ReplSession {
     host: Host,
     scope: Arc<Mutex<Scope<'static>>>,
     functions: AST,
@@ -72,7 +72,7 @@ pub(crate) struct FunctionSignature {
     pub(crate) parameters: Vec<String>,
 }
 
-impl Session {
+impl ReplSession {
     /// Creates an empty session.
     pub(crate) fn new(host: Host) -> Self {
         Self::with_names(host, VisibleNames::default())
@@ -397,7 +397,7 @@ fn undeclared_global(error: &ParseError) -> Option<&'static str> {
     let ParseErrorType::VariableUndefined(name) = error.err_type() else {
         return None;
     };
-    let mut names = Session::predefined_variables().map(|variable| variable.name);
+    let mut names = ReplSession::predefined_variables().map(|variable| variable.name);
     names.find(|global| global == name)
 }
 
@@ -448,7 +448,7 @@ mod tests {
             .module_source("pool", pool)
             .module_source("other", r#"fn name() { "other" }"#)
             .module_source("mine", r#"fn name() { "mine" }"#);
-        let mut session = Session::new(builder.build().unwrap());
+        let mut session = ReplSession::new(builder.build().unwrap());
         for input in [
             r#"import "pool" as pool; import "mine" as util; const LIMIT = "mine";
                fn mine() { `${global::LIMIT} ${util::name()}` }"#,
@@ -468,7 +468,7 @@ mod tests {
     fn the_state_of_modules_belongs_to_the_host_and_lasts_for_a_session() {
         let module = "let globals = js::globals(); globals.loads = (globals.loads ?? 0) + 1;";
         for _ in 0..2 {
-            let mut session = Session::new(Host::builder().module_source("shapes", module).build().unwrap());
+            let mut session = ReplSession::new(Host::builder().module_source("shapes", module).build().unwrap());
             session
                 .eval(r#"let shapes = js::require("shapes"); let own = js::current_module();"#)
                 .unwrap();

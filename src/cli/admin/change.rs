@@ -14,7 +14,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::progress::{self, JobEnd};
-use super::{ExitCode, Session, refusal_error, usage_error};
+use super::{CommandContext, ExitCode, refusal_error, usage_error};
 
 /// Number of steps, and of changed paths, that a preview lists.
 const MAX_PREVIEW_LINES: usize = 30;
@@ -80,7 +80,7 @@ impl ChangeOutcome {
     }
 }
 
-impl Session<'_> {
+impl CommandContext<'_> {
     /// Makes a single-step change, waits for its job if it has one, and reports the result. `confirm` waits for any
     /// other effect, and returns whether the step counts as done.
     pub(in crate::cli) fn change(

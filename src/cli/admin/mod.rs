@@ -15,7 +15,7 @@ use agencysh_natives::{self as natives, NativeError, NativeResult};
 use clap::Subcommand;
 
 use super::ExitCode;
-use super::session::{Session, usage_error};
+use super::command_context::{CommandContext, usage_error};
 
 #[derive(Clone, Debug, Subcommand)]
 pub(super) enum AdminCommand {
@@ -58,17 +58,17 @@ impl AdminCommand {
         }
     }
 
-    pub(super) fn execute(&self, session: &Session<'_>) -> NativeResult<ExitCode> {
+    pub(super) fn execute(&self, context: &CommandContext<'_>) -> NativeResult<ExitCode> {
         let mut command = self.clone();
         for name in command.servers_mut() {
-            *name = session.agency_name(name);
+            *name = context.agency_name(name);
         }
 
         match &command {
-            Self::Shard(command) => shard::run(session, command),
-            Self::Server(command) => server::run(session, command),
-            Self::Collection(settings::CollectionCommand::Set(args)) => settings::set_collections(session, args),
-            Self::Maintenance(command) => settings::maintenance(session, command),
+            Self::Shard(command) => shard::run(context, command),
+            Self::Server(command) => server::run(context, command),
+            Self::Collection(settings::CollectionCommand::Set(args)) => settings::set_collections(context, args),
+            Self::Maintenance(command) => settings::maintenance(context, command),
         }
     }
 }

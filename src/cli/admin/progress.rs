@@ -6,7 +6,7 @@ use agencysh_client::{AgencyClient, ChangeSubscription};
 use agencysh_model::{Job, JobState, Tree};
 use agencysh_natives::NativeResult;
 
-use super::Session;
+use super::CommandContext;
 
 /// Maximum time between two polls of the jobs. A change in the agency ends the wait earlier.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -66,24 +66,24 @@ pub(super) fn has_supervision(client: &AgencyClient) -> NativeResult<bool> {
 }
 
 /// Tells the user what an interrupt or an error leaves behind.
-pub(super) fn note_if_stopped<T>(session: &Session<'_>, result: NativeResult<T>) -> NativeResult<T> {
-    result.inspect_err(|_| session.note("stopped; jobs that exist continue, and the same command resumes"))
+pub(super) fn note_if_stopped<T>(context: &CommandContext<'_>, result: NativeResult<T>) -> NativeResult<T> {
+    result.inspect_err(|_| context.note("stopped; jobs that exist continue, and the same command resumes"))
 }
 
 /// Shows the progress of a job and its parts until it ends.
-pub(super) fn follow(session: &Session<'_>, client: &AgencyClient, id: &str) -> NativeResult<JobEnd> {
+pub(super) fn follow(context: &CommandContext<'_>, client: &AgencyClient, id: &str) -> NativeResult<JobEnd> {
     if !has_supervision(client)? {
-        session.note(&format!(
+        context.note(&format!(
             "job {id} does not run: the supervision of this agency is disabled"
         ));
         return Ok(JobEnd::NotRun);
     }
 
-    note_if_stopped(session, wait_for_end(session, client, id))
+    note_if_stopped(context, wait_for_end(context, client, id))
 }
 
 /// Waits until a job ends, and prints its state whenever that changes.
-fn wait_for_end(session: &Session<'_>, client: &AgencyClient, id: &str) -> NativeResult<JobEnd> {
+fn wait_for_end(context: &CommandContext<'_>, client: &AgencyClient, id: &str) -> NativeResult<JobEnd> {
     let mut watch = JobWatch::new(client);
     let mut last_line = String::new();
     loop {
@@ -94,7 +94,7 @@ fn wait_for_end(session: &Session<'_>, client: &AgencyClient, id: &str) -> Nativ
 
         let line = describe(&jobs, id);
         if line != last_line {
-            session.note(&line);
+            context.note(&line);
             last_line = line;
         }
         watch.wait()?;

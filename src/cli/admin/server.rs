@@ -16,7 +16,7 @@ use serde_json::json;
 use super::change::{ChangeOptions, ChangeOutcome, after_help};
 use super::progress::{self, JobEnd};
 use super::settings::wait_for_supervision;
-use super::{ExitCode, Session, refusal_error};
+use super::{CommandContext, ExitCode, refusal_error};
 use crate::cli::parse_seconds;
 
 #[derive(Clone, Debug, Subcommand)]
@@ -81,46 +81,46 @@ pub(in crate::cli) enum Switch {
     Off,
 }
 
-pub(super) fn run(session: &Session<'_>, command: &ServerCommand) -> NativeResult<ExitCode> {
+pub(super) fn run(context: &CommandContext<'_>, command: &ServerCommand) -> NativeResult<ExitCode> {
     match command {
         ServerCommand::CleanOut {
             abort: Some(job),
             change,
             ..
-        } => abort(session, job, change),
+        } => abort(context, job, change),
         ServerCommand::CleanOut {
             server: Some(name),
             change,
             ..
-        } => session.change(
+        } => context.change(
             change,
             |snapshot| server::clean_out(snapshot, name),
-            |client| has_none_left(session, client, name, Replicas::All),
+            |client| has_none_left(context, client, name, Replicas::All),
         ),
-        ServerCommand::CleanOut { .. } => list(session, "no DB-server can be cleaned out", |server| {
+        ServerCommand::CleanOut { .. } => list(context, "no DB-server can be cleaned out", |server| {
             server.role() == Some(Role::DbServer) && server.is_good() && !server.is_cleaned()
         }),
-        ServerCommand::Resign { server: name, change } => session.change(
+        ServerCommand::Resign { server: name, change } => context.change(
             change,
             |snapshot| server::resign(snapshot, name),
-            |client| has_none_left(session, client, name, Replicas::Leaders),
+            |client| has_none_left(context, client, name, Replicas::Leaders),
         ),
         ServerCommand::Remove {
             server: Some(name),
             change,
-        } => session.change(change, |snapshot| server::remove(snapshot, name), |_| Ok(true)),
-        ServerCommand::Remove { .. } => list(session, "no server is FAILED", |server| server.is_failed()),
+        } => context.change(change, |snapshot| server::remove(snapshot, name), |_| Ok(true)),
+        ServerCommand::Remove { .. } => list(context, "no server is FAILED", |server| server.is_failed()),
         ServerCommand::Maintenance {
             server: name,
             mode,
             duration,
             change,
-        } => set_maintenance(session, name, *mode, *duration, change),
+        } => set_maintenance(context, name, *mode, *duration, change),
     }
 }
 
 fn set_maintenance(
-    session: &Session<'_>,
+    context: &CommandContext<'_>,
     name: &str,
     mode: Switch,
     duration: Duration,
@@ -136,7 +136,7 @@ fn set_maintenance(
 
     // If the supervision itself is in maintenance, it acts only later (the preview says so). Do not wait for it.
     let is_delayed = Cell::new(false);
-    session.change(
+    context.change(
         options,
         |snapshot| {
             is_delayed.set(snapshot.tree.without_recording().maintenance(snapshot.now).is_active());
@@ -149,7 +149,7 @@ fn set_maintenance(
             if is_delayed.get() {
                 return Ok(true);
             }
-            wait_for_supervision(session, client, &watched, |tree| is_in_mode(tree, name, mode))
+            wait_for_supervision(context, client, &watched, |tree| is_in_mode(tree, name, mode))
         },
     )
 }
@@ -163,7 +163,12 @@ fn is_in_mode(tree: &Tree, name: &str, mode: Switch) -> bool {
 /// Returns whether a server has no replicas (or leaderships) left, and lists any that remain.
 ///
 /// A job also counts as finished if it had to leave some shards or logs where they are.
-fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, which: Replicas) -> NativeResult<bool> {
+fn has_none_left(
+    context: &CommandContext<'_>,
+    client: &AgencyClient,
+    name: &str,
+    which: Replicas,
+) -> NativeResult<bool> {
     let tree = client.snapshot_of_tree()?.tree;
     let Some(server) = tree.find_server(name) else {
         return Ok(true);
@@ -172,7 +177,7 @@ fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, which
     let left = server::replicas_on(&tree, server.id, which);
     if !left.is_empty() {
         let verb = if which == Replicas::Leaders { "leads" } else { "has" };
-        session.note(&format!(
+        context.note(&format!(
             "the job has ended, but {} still {verb} {}",
             server.name(),
             listed(&left)
@@ -183,35 +188,39 @@ fn has_none_left(session: &Session<'_>, client: &AgencyClient, name: &str, which
 }
 
 /// Aborts a job and waits for its end. An aborted job ends as failed, which is success here.
-pub(super) fn abort(session: &Session<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
-    let client = session.client()?;
+pub(super) fn abort(context: &CommandContext<'_>, id: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
+    let client = context.client()?;
     let change = Change::of(&client.snapshot_of_tree()?, |snapshot| job::abort(snapshot, id)).map_err(refusal_error)?;
-    match session.apply(&client, &change, options)? {
+    match context.apply(&client, &change, options)? {
         ChangeOutcome::Applied => {}
         ChangeOutcome::Unneeded if !options.dry_run => {}
         outcome => return Ok(outcome.exit_code()),
     }
 
-    match progress::follow(session, &client, id)? {
-        JobEnd::Failed(_) => session.report_done(&change),
-        JobEnd::Finished => session.say(&format!("job {id} has finished before it could be aborted")),
+    match progress::follow(context, &client, id)? {
+        JobEnd::Failed(_) => context.report_done(&change),
+        JobEnd::Finished => context.say(&format!("job {id} has finished before it could be aborted")),
         JobEnd::NotRun => return Ok(ExitCode::FAILED),
     }
     Ok(ExitCode::OK)
 }
 
 /// Lists the matching servers, or prints `if_empty`.
-fn list(session: &Session<'_>, if_empty: &str, is_listed: impl Fn(&Server<'_>) -> bool) -> NativeResult<ExitCode> {
-    let snapshot = session.client()?.snapshot_of_tree()?;
+fn list(
+    context: &CommandContext<'_>,
+    if_empty: &str,
+    is_listed: impl Fn(&Server<'_>) -> bool,
+) -> NativeResult<ExitCode> {
+    let snapshot = context.client()?.snapshot_of_tree()?;
     let mut ids = Vec::new();
     for server in snapshot.tree.known_servers().into_iter().filter(is_listed) {
-        session.say(&format!("{} {}", server.id, server_with_state(&snapshot, server.id)));
+        context.say(&format!("{} {}", server.id, server_with_state(&snapshot, server.id)));
         ids.push(server.id);
     }
 
     if ids.is_empty() {
-        session.say(if_empty);
+        context.say(if_empty);
     }
-    session.emit(json!(ids))?;
+    context.emit(json!(ids))?;
     Ok(ExitCode::OK)
 }

@@ -11,7 +11,7 @@ use clap::{ArgGroup, Args, Subcommand};
 
 use super::change::{ChangeOptions, after_help};
 use super::progress::has_supervision;
-use super::{ExitCode, Session};
+use super::{CommandContext, ExitCode};
 use crate::cli::parse_seconds;
 
 #[derive(Clone, Debug, Subcommand)]
@@ -72,44 +72,44 @@ pub(in crate::cli) enum MaintenanceCommand {
     },
 }
 
-pub(super) fn set_collections(session: &Session<'_>, args: &SetArgs) -> NativeResult<ExitCode> {
+pub(super) fn set_collections(context: &CommandContext<'_>, args: &SetArgs) -> NativeResult<ExitCode> {
     let settings = Settings {
         collections: args.collection.clone(),
         write_concern: args.write_concern,
         wait_for_sync: args.wait_for_sync,
         sharding_strategy: args.sharding_strategy.clone(),
     };
-    session.change(
+    context.change(
         &args.change,
         |snapshot| collection::set(snapshot, &args.database_name, &settings),
         |_| Ok(true),
     )
 }
 
-pub(super) fn maintenance(session: &Session<'_>, command: &MaintenanceCommand) -> NativeResult<ExitCode> {
+pub(super) fn maintenance(context: &CommandContext<'_>, command: &MaintenanceCommand) -> NativeResult<ExitCode> {
     match command {
-        MaintenanceCommand::On { duration, change } => session.change(
+        MaintenanceCommand::On { duration, change } => context.change(
             change,
             |snapshot| maintenance::start(snapshot, *duration),
-            |client| wait_for_mode(session, client, "Maintenance"),
+            |client| wait_for_mode(context, client, "Maintenance"),
         ),
-        MaintenanceCommand::Off { force, change } => session.change(
+        MaintenanceCommand::Off { force, change } => context.change(
             change,
             |snapshot| maintenance::stop(snapshot, *force),
-            |client| wait_for_mode(session, client, "Normal"),
+            |client| wait_for_mode(context, client, "Normal"),
         ),
     }
 }
 
-fn wait_for_mode(session: &Session<'_>, client: &AgencyClient, mode: &str) -> NativeResult<bool> {
-    wait_for_supervision(session, client, &[paths::SUPERVISION_STATE], |tree| {
+fn wait_for_mode(context: &CommandContext<'_>, client: &AgencyClient, mode: &str) -> NativeResult<bool> {
+    wait_for_supervision(context, client, &[paths::SUPERVISION_STATE], |tree| {
         tree.string(paths::SUPERVISION_MODE) == Some(mode)
     })
 }
 
 /// Waits until the supervision has acted on a request, for at most the timeout of an operation; returns whether it has.
 pub(super) fn wait_for_supervision(
-    session: &Session<'_>,
+    context: &CommandContext<'_>,
     client: &AgencyClient,
     paths: &[&str],
     is_in_effect: impl Fn(&Tree) -> bool,
@@ -123,7 +123,7 @@ pub(super) fn wait_for_supervision(
     let start = environment.now();
     while !is_in_effect(&Tree::from(client.read(paths)?)) {
         let Some(remaining) = client.timeout().checked_sub(environment.since(start)) else {
-            session.note("the request is written, but the supervision has not acted on it; see `agencysh doctor`");
+            context.note("the request is written, but the supervision has not acted on it; see `agencysh doctor`");
             return Ok(false);
         };
         changes.wait(remaining)?;

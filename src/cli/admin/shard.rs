@@ -17,7 +17,7 @@ use serde_json::json;
 
 use super::change::{self, ChangeOptions, after_help};
 use super::progress::{JobEnd, JobWatch, has_supervision, job_end, note_if_stopped};
-use super::{ExitCode, Session, usage_error};
+use super::{CommandContext, ExitCode, usage_error};
 
 /// Maximum number of attempts to plan moves. The cluster often changes under a rebalancing, which forces a new plan.
 const MAX_ATTEMPTS: usize = 20;
@@ -106,13 +106,13 @@ pub(in crate::cli) struct RebalanceArgs {
     change: ChangeOptions,
 }
 
-pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult<ExitCode> {
+pub(super) fn run(context: &CommandContext<'_>, command: &ShardCommand) -> NativeResult<ExitCode> {
     match command {
         ShardCommand::Move {
             abort: Some(job),
             change,
             ..
-        } => super::server::abort(session, job, change),
+        } => super::server::abort(context, job, change),
         ShardCommand::Move {
             shard,
             from,
@@ -122,34 +122,39 @@ pub(super) fn run(session: &Session<'_>, command: &ShardCommand) -> NativeResult
         } => {
             // without --abort, all three are required
             let [shard, from, to] = [shard, from, to].map(|name| name.as_deref().unwrap_or_default());
-            session.change(
+            context.change(
                 change,
                 |snapshot| shard::move_replica(snapshot, shard, from, to),
                 |_| Ok(true),
             )
         }
-        ShardCommand::Rebalance(args) => run_rebalance(session, args),
+        ShardCommand::Rebalance(args) => run_rebalance(context, args),
         ShardCommand::Resync {
             shard: Some(shard),
             server: Some(server),
             change,
-        } => run_resync(session, shard, server, change),
-        ShardCommand::Resync { .. } => list(session, "no follower lacks writes", describe_stale_followers),
+        } => run_resync(context, shard, server, change),
+        ShardCommand::Resync { .. } => list(context, "no follower lacks writes", describe_stale_followers),
         ShardCommand::Failover {
             shard: Some(shard),
             server,
             change,
-        } => session.change(
+        } => context.change(
             change,
             |snapshot| shard::failover(snapshot, shard, server.as_deref()),
             |_| Ok(true),
         ),
-        ShardCommand::Failover { .. } => list(session, "no shard has lost its leader", describe_lost_leader),
+        ShardCommand::Failover { .. } => list(context, "no shard has lost its leader", describe_lost_leader),
     }
 }
 
-fn run_resync(session: &Session<'_>, name: &str, server: &str, options: &ChangeOptions) -> NativeResult<ExitCode> {
-    let client = session.client()?;
+fn run_resync(
+    context: &CommandContext<'_>,
+    name: &str,
+    server: &str,
+    options: &ChangeOptions,
+) -> NativeResult<ExitCode> {
+    let client = context.client()?;
     let tree = client.snapshot_of_tree()?.tree;
     let id = tree.find_server(server).map_or(server, |server| server.id);
     let in_sync = tree.find_shard(name).map(|shard| shard.in_sync()).unwrap_or_default();
@@ -159,11 +164,11 @@ fn run_resync(session: &Session<'_>, name: &str, server: &str, options: &ChangeO
         Comparison::default()
     };
 
-    session.change(
+    context.change(
         options,
         |snapshot| shard::resync(snapshot, name, server, &comparison),
         |client| match comparison.difference(id) {
-            Some(_) => check_replacement(session, client, name, id, in_sync.len()),
+            Some(_) => check_replacement(context, client, name, id, in_sync.len()),
             None => Ok(true),
         },
     )
@@ -176,7 +181,7 @@ fn compare(client: &AgencyClient, shard: &str) -> NativeResult<Comparison> {
 /// Waits until a shard has its former number of `replicas` in sync, and compares them. Returns false if the `removed`
 /// follower is back and still differs.
 fn check_replacement(
-    session: &Session<'_>,
+    context: &CommandContext<'_>,
     client: &AgencyClient,
     name: &str,
     removed: &str,
@@ -184,7 +189,7 @@ fn check_replacement(
 ) -> NativeResult<bool> {
     let clock = client.control().environment();
     let began = clock.now();
-    session.note("waiting for a new follower; Ctrl-C ends only the wait");
+    context.note("waiting for a new follower; Ctrl-C ends only the wait");
     loop {
         let Snapshot { tree, now, .. } = client.snapshot_of_tree()?;
         if tree
@@ -194,14 +199,14 @@ fn check_replacement(
             break;
         }
         if tree.maintenance(now).is_active() || clock.since(began) >= REPLACEMENT_TIMEOUT {
-            session.note("no new follower is in sync yet; check later with `agencysh shards --checksums`");
+            context.note("no new follower is in sync yet; check later with `agencysh shards --checksums`");
             return Ok(true);
         }
         client.control().sleep(POLL_INTERVAL)?;
     }
 
     let comparison = compare(client, name)?;
-    session.note(&match &comparison.obstacle {
+    context.note(&match &comparison.obstacle {
         _ if !comparison.diverged.is_empty() => {
             format!("a follower of {name} still differs; see `agencysh shards --checksums`")
         }
@@ -228,18 +233,18 @@ fn describe_lost_leader(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String
 
 /// Lists the shards for which `describe` returns a text, or prints `if_empty`.
 fn list(
-    session: &Session<'_>,
+    context: &CommandContext<'_>,
     if_empty: &str,
     describe: impl Fn(&Snapshot, &Shard<'_>) -> Option<String>,
 ) -> NativeResult<ExitCode> {
-    let snapshot = session.client()?.snapshot_of_tree()?;
+    let snapshot = context.client()?.snapshot_of_tree()?;
     let mut rows = Vec::new();
     for shard in snapshot.tree.shards() {
         let Some(state) = describe(&snapshot, &shard) else {
             continue;
         };
         let collection = shard.collection.full_name();
-        session.say(&format!("{} of {collection}: {state}", shard.name));
+        context.say(&format!("{} of {collection}: {state}", shard.name));
         rows.push(json!({
             "shard": shard.name, "collection": collection, "planned": shard.planned(),
             "complete_copies": shard.complete_copies(),
@@ -247,18 +252,18 @@ fn list(
     }
 
     if rows.is_empty() {
-        session.say(if_empty);
+        context.say(if_empty);
     }
-    session.emit(rows.into())?;
+    context.emit(rows.into())?;
     Ok(ExitCode::OK)
 }
 
-fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
+fn run_rebalance(context: &CommandContext<'_>, args: &RebalanceArgs) -> NativeResult<ExitCode> {
     let snapshot = match &args.dump {
-        Some(dump) => natives::open_source(session.run, Some(&dump.to_string_lossy()), None)?
+        Some(dump) => natives::open_source(context.run, Some(&dump.to_string_lossy()), None)?
             .snapshot()
             .map_err(source_error)?,
-        None => session.client()?.snapshot_of_tree()?,
+        None => context.client()?.snapshot_of_tree()?,
     };
     if !snapshot.tree.is_whole() {
         return Err(usage_error(
@@ -274,28 +279,28 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
     } = rebalance::plan(&snapshot, args.max.get());
 
     for (id, number) in &replicas {
-        session.say(&format!(
+        context.say(&format!(
             "{} has {}",
             names(&snapshot, [&**id]),
             count(*number, "replica")
         ));
     }
     if !running.is_empty() {
-        session.say(&format!(
+        context.say(&format!(
             "under way since an earlier run, and counted as done: {}",
             count(running.len(), "move")
         ));
     }
     for planned in &moves {
-        session.say(&args.change.announce(&planned.action));
+        context.say(&args.change.announce(&planned.action));
     }
-    session.emit(json!({ "replicas": replicas, "running": running, "moves": moves }))?;
+    context.emit(json!({ "replicas": replicas, "running": running, "moves": moves }))?;
 
     if moves.is_empty() {
-        session.say("no move that is possible now improves the balance");
+        context.say("no move that is possible now improves the balance");
     } else if args.dump.is_none() {
-        session.say("this cannot be undone: the supervision starts each job at once");
-        if let Some(outcome) = session.ask(&args.change)? {
+        context.say("this cannot be undone: the supervision starts each job at once");
+        if let Some(outcome) = context.ask(&args.change)? {
             return Ok(outcome.exit_code());
         }
     }
@@ -304,10 +309,10 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
         return Ok(ExitCode::OK);
     }
 
-    let client = session.client()?;
+    let client = context.client()?;
     let cluster_id = snapshot.tree.string(paths::CLUSTER_ID).map(str::to_owned);
     let mut queue = MoveQueue {
-        session,
+        context,
         client: &client,
         cluster_id,
         waiting: moves.into(),
@@ -315,18 +320,18 @@ fn run_rebalance(session: &Session<'_>, args: &RebalanceArgs) -> NativeResult<Ex
         moved: 0,
         failed: 0,
     };
-    let code = note_if_stopped(session, queue.carry_out(args.parallel.get()))?;
+    let code = note_if_stopped(context, queue.carry_out(args.parallel.get()))?;
 
     // A new replica can take over a leadership only once its move has ended.
     if code == ExitCode::OK && !rebalance::plan(&client.snapshot_of_tree()?, 1).moves.is_empty() {
-        session.note("further moves can improve the balance now: run the command again");
+        context.note("further moves can improve the balance now: run the command again");
     }
     Ok(code)
 }
 
 /// The moves of a rebalancing. Each is checked again when its turn comes, as a separate change.
 struct MoveQueue<'a> {
-    session: &'a Session<'a>,
+    context: &'a CommandContext<'a>,
     client: &'a AgencyClient,
     /// The cluster that the user has agreed to change.
     cluster_id: Option<String>,
@@ -340,7 +345,7 @@ struct MoveQueue<'a> {
 impl MoveQueue<'_> {
     fn carry_out(&mut self, parallel: usize) -> NativeResult<ExitCode> {
         if !has_supervision(self.client)? {
-            self.session
+            self.context
                 .note("nothing is moved: the supervision of this agency is disabled");
             return Ok(ExitCode::FAILED);
         }
@@ -359,10 +364,10 @@ impl MoveQueue<'_> {
 
         let done = count(self.moved, "move");
         if self.failed == 0 {
-            self.session.say(&format!("{done} done"));
+            self.context.say(&format!("{done} done"));
             Ok(ExitCode::OK)
         } else {
-            self.session.say(&format!("{done} done, {} not", self.failed));
+            self.context.say(&format!("{done} done, {} not", self.failed));
             Ok(ExitCode::FAILED)
         }
     }
@@ -393,12 +398,12 @@ impl MoveQueue<'_> {
                 .extend(change.steps().iter().filter_map(|step| step.job.clone()));
             self.failed += refusals.len();
             for refusal in &refusals {
-                self.session.note(refusal);
+                self.context.note(refusal);
             }
             return Ok(());
         }
 
-        self.session.note(&format!(
+        self.context.note(&format!(
             "{} left out: the cluster keeps changing",
             count(batch.len(), "move")
         ));
@@ -415,7 +420,7 @@ impl MoveQueue<'_> {
                 None | Some(JobEnd::NotRun) => self.running.push(id),
                 Some(JobEnd::Finished) => self.moved += 1,
                 Some(JobEnd::Failed(reason)) => {
-                    self.session.note(&format!("job {id} has failed: {reason}"));
+                    self.context.note(&format!("job {id} has failed: {reason}"));
                     self.failed += 1;
                 }
             }
@@ -423,7 +428,7 @@ impl MoveQueue<'_> {
 
         let (running, waiting) = (self.running.len(), self.waiting.len());
         if running < before {
-            self.session.note(&format!(
+            self.context.note(&format!(
                 "{} moved, {} failed, {running} running, {waiting} waiting",
                 self.moved, self.failed
             ));

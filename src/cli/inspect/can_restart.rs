@@ -11,7 +11,7 @@ use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::json;
 
-use super::{ExitCode, Session, SourceOptions, usage_error};
+use super::{CommandContext, ExitCode, SourceOptions, usage_error};
 
 /// Time in which a supervision with the default settings notices that a server has died.
 const DEFAULT_DETECTION_TIME: Duration = Duration::from_secs(7);
@@ -38,14 +38,14 @@ pub(in crate::cli) struct CanRestartArgs {
     source: SourceOptions,
 }
 
-pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<ExitCode> {
+pub(super) fn run(context: &CommandContext<'_>, args: &CanRestartArgs) -> NativeResult<ExitCode> {
     let (source, given) = args.source.split(&args.servers);
-    let given: &[String] = &given.iter().map(|name| session.agency_name(name)).collect::<Vec<_>>();
+    let given: &[String] = &given.iter().map(|name| context.agency_name(name)).collect::<Vec<_>>();
     if given.is_empty() {
         return Err(usage_error("arguments", "name at least one server"));
     }
 
-    let source = session.source(&source)?;
+    let source = context.source(&source)?;
     let mut snapshot = source.snapshot().map_err(source_error)?;
     let unchecked = match &source {
         Source::Live(client) => client.check_servers(&mut snapshot)?,
@@ -56,28 +56,28 @@ pub(super) fn run(session: &Session<'_>, args: &CanRestartArgs) -> NativeResult<
     for name in given {
         let Some(id) = find_id(&snapshot, name) else {
             let known = known_names(&snapshot).join(", ");
-            session.note(&format!("unknown server '{name}', expected one of {known}"));
+            context.note(&format!("unknown server '{name}', expected one of {known}"));
             return Ok(ExitCode::FAILED);
         };
         ids.push(id);
     }
 
     for (id, evidence) in &snapshot.tree.liveness().silent {
-        session.note(&format!("{} {evidence}", snapshot.tree.server(id).name()));
+        context.note(&format!("{} {evidence}", snapshot.tree.server(id).name()));
     }
 
     let verdict = match &source {
         Source::Dump(_) => recorded_verdict(&snapshot, &ids),
-        Source::Live(client) => live_verdict(session, client, &snapshot, &ids, &unchecked)?,
+        Source::Live(client) => live_verdict(context, client, &snapshot, &ids, &unchecked)?,
     };
-    report(session, &listed(given), &ids, &verdict)?;
+    report(context, &listed(given), &ids, &verdict)?;
 
     let code = if verdict == Verdict::Yes {
         ExitCode::OK
     } else {
         ExitCode::FINDINGS
     };
-    Ok(session.report_gaps(&snapshot.gaps, code))
+    Ok(context.report_gaps(&snapshot.gaps, code))
 }
 
 /// The id of an agent or another server.
@@ -126,7 +126,7 @@ fn recorded_verdict(snapshot: &Snapshot, ids: &[&str]) -> Verdict {
 
 /// Also considers the `unchecked` servers: a health record stays `GOOD` for some seconds after its server has died.
 fn live_verdict(
-    session: &Session<'_>,
+    context: &CommandContext<'_>,
     client: &AgencyClient,
     snapshot: &Snapshot,
     ids: &[&str],
@@ -157,7 +157,7 @@ fn live_verdict(
 
     let silent = &snapshot.tree.liveness().silent;
     if agents.is_indirect && silent.is_empty() && !snapshot.tree.maintenance(snapshot.now).is_active() {
-        return verdict_of_supervision(session, client, snapshot, ids);
+        return verdict_of_supervision(context, client, snapshot, ids);
     }
     Ok(Verdict::Unknown(format!(
         "{} cannot be asked from here, and no heartbeats can be read; try again at the leading agent",
@@ -167,13 +167,13 @@ fn live_verdict(
 
 /// If neither the servers nor their heartbeats can be reached, waits until the supervision would have noticed a crash.
 fn verdict_of_supervision(
-    session: &Session<'_>,
+    context: &CommandContext<'_>,
     client: &AgencyClient,
     snapshot: &Snapshot,
     ids: &[&str],
 ) -> NativeResult<Verdict> {
     let wait = detection_time(snapshot).unwrap_or(DEFAULT_DETECTION_TIME);
-    session.note(&format!(
+    context.note(&format!(
         "not all servers can be asked from here; waiting {:.0} s for the supervision to check them",
         wait.as_secs_f64()
     ));
@@ -201,13 +201,13 @@ fn supervision_setting(snapshot: &Snapshot, key: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(seconds).ok()
 }
 
-fn report(session: &Session<'_>, subject: &str, ids: &[&str], verdict: &Verdict) -> NativeResult<()> {
+fn report(context: &CommandContext<'_>, subject: &str, ids: &[&str], verdict: &Verdict) -> NativeResult<()> {
     let mut result = json!({ "servers": ids, "can_restart": *verdict == Verdict::Yes, "losses": [], "unknown": null });
     match verdict {
-        Verdict::Yes => session.say(&format!("{subject} can restart")),
+        Verdict::Yes => context.say(&format!("{subject} can restart")),
         Verdict::No(obstacles) => {
-            session.say(&format!("{subject} cannot restart without an outage:"));
-            session.say_some(
+            context.say(&format!("{subject} cannot restart without an outage:"));
+            context.say_some(
                 obstacles.iter().map(|obstacle| format!("  {}", obstacle.explanation)),
                 "obstacles",
             );
@@ -215,10 +215,10 @@ fn report(session: &Session<'_>, subject: &str, ids: &[&str], verdict: &Verdict)
         }
 
         Verdict::Unknown(reason) => {
-            session.say_wrapped(&format!("no verdict about a restart of {subject}: {reason}"), 4);
+            context.say_wrapped(&format!("no verdict about a restart of {subject}: {reason}"), 4);
             result["unknown"] = json!(reason);
         }
     }
 
-    session.emit(result)
+    context.emit(result)
 }

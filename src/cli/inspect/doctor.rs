@@ -9,7 +9,7 @@ use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
-use super::{ExitCode, Session, SourceArgs, usage_error};
+use super::{CommandContext, ExitCode, SourceArgs, usage_error};
 use crate::cli::admin::change::{ChangeOptions, ChangeOutcome};
 
 const AFTER_HELP: &str = "Examples:
@@ -74,12 +74,12 @@ fn as_strs(ids: &[String]) -> Vec<&str> {
     ids.iter().map(String::as_str).collect()
 }
 
-pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<ExitCode> {
+pub(super) fn run(context: &CommandContext<'_>, args: &DoctorArgs) -> NativeResult<ExitCode> {
     if !args.fix.is_empty() {
         if args.source.dump().is_some() || args.source.options.at.is_some() {
             return Err(usage_error("fix", DUMP_IS_READ_ONLY));
         }
-        return run_fix(session, &as_strs(&args.fix), &args.change);
+        return run_fix(context, &as_strs(&args.fix), &args.change);
     }
     if args.change.yes || args.change.undo.is_some() {
         return Err(usage_error(
@@ -88,19 +88,19 @@ pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<Exit
         ));
     }
 
-    let snapshot = session.source(&args.source)?.checked_snapshot().map_err(source_error)?;
+    let snapshot = context.source(&args.source)?.checked_snapshot().map_err(source_error)?;
     let mut findings = diagnose(&snapshot, &as_strs(&args.only));
     findings.retain(|finding| finding.severity <= args.severity.into());
 
     // A filter must not make an incompletely read tree look healthy.
     let is_judged = snapshot.tree.is_whole();
     if !is_judged && findings.iter().all(|finding| finding.id != "tree-incomplete") {
-        session.note("only a part of the tree could be read; `agencysh doctor --only tree-incomplete` says which");
+        context.note("only a part of the tree could be read; `agencysh doctor --only tree-incomplete` says which");
     }
-    if session.is_text() {
-        show(session, &findings);
+    if context.is_text() {
+        show(context, &findings);
     } else {
-        session.emit(json!(findings))?;
+        context.emit(json!(findings))?;
     }
 
     let code = if findings.is_empty() {
@@ -108,14 +108,14 @@ pub(super) fn run(session: &Session<'_>, args: &DoctorArgs) -> NativeResult<Exit
     } else {
         ExitCode::FINDINGS
     };
-    Ok(session.report_gaps(&snapshot.gaps, code))
+    Ok(context.report_gaps(&snapshot.gaps, code))
 }
 
-fn show(session: &Session<'_>, findings: &[Finding]) {
+fn show(context: &CommandContext<'_>, findings: &[Finding]) {
     let mut by_impact = BTreeMap::new();
     for finding in findings {
-        show_finding(session, finding);
-        session.say("");
+        show_finding(context, finding);
+        context.say("");
         *by_impact.entry(finding.impact).or_insert(0) += 1;
     }
 
@@ -124,12 +124,12 @@ fn show(session: &Session<'_>, findings: &[Finding]) {
         .map(|(impact, number)| format!("{number} {}", impact.label()))
         .collect();
     match findings.len() {
-        0 => session.say("no problems found"),
-        total => session.say_wrapped(&format!("{}: {}", count(total, "finding"), impacts.join(", ")), 4),
+        0 => context.say("no problems found"),
+        total => context.say_wrapped(&format!("{}: {}", count(total, "finding"), impacts.join(", ")), 4),
     }
 }
 
-fn show_finding(session: &Session<'_>, finding: &Finding) {
+fn show_finding(context: &CommandContext<'_>, finding: &Finding) {
     let others = match finding.paths.len() - 1 {
         0 => String::new(),
         others => format!(" and {others} more"),
@@ -137,10 +137,10 @@ fn show_finding(session: &Session<'_>, finding: &Finding) {
 
     // Indent wrapped lines further than the details, or a long name could be mistaken for a detail.
     let label = format!("{}: ", finding.severity.label());
-    session.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
-    session.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
-    session.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
-    session.say_wrapped(
+    context.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
+    context.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
+    context.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
+    context.say_wrapped(
         &format!(
             "    [{}] {}, at {}{others}",
             finding.id,
@@ -151,8 +151,8 @@ fn show_finding(session: &Session<'_>, finding: &Finding) {
     );
 }
 
-fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> NativeResult<ExitCode> {
-    let client = session.client()?;
+fn run_fix(context: &CommandContext<'_>, ids: &[&str], options: &ChangeOptions) -> NativeResult<ExitCode> {
+    let client = context.client()?;
     let mut snapshot = Source::Live(client.clone()).snapshot().map_err(source_error)?;
     if !snapshot.gaps.is_empty() || snapshot.agents.is_indirect {
         // A change needs the leading agent: wait for one, or fail as any read does.
@@ -169,23 +169,23 @@ fn run_fix(session: &Session<'_>, ids: &[&str], options: &ChangeOptions) -> Nati
     });
 
     for finding in &remaining {
-        session.note(&format!(
+        context.note(&format!(
             "no safe fix for [{}] {}; next: {}",
             finding.id, finding.explanation, finding.next_step
         ));
     }
     if change.steps().is_empty() && remaining.is_empty() {
-        session.say("no problems found");
+        context.say("no problems found");
     }
 
-    let outcome = if change.steps().is_empty() && session.is_text() {
+    let outcome = if change.steps().is_empty() && context.is_text() {
         ChangeOutcome::Unneeded
     } else {
-        session.apply(&client, &change, options)?
+        context.apply(&client, &change, options)?
     };
 
     if outcome == ChangeOutcome::Applied {
-        session.report_done(&change);
+        context.report_done(&change);
     }
     Ok(match outcome {
         ChangeOutcome::Declined => ExitCode::FINDINGS,

@@ -14,7 +14,7 @@ use serde_json::json;
 
 use super::layout::date_and_time;
 use super::{SourceArgs, SourceOptions};
-use crate::cli::session::{Session, usage_error};
+use crate::cli::command_context::{CommandContext, usage_error};
 use crate::cli::{ExitCode, OutputFormat};
 
 const AFTER_HELP: &str = "Examples:
@@ -102,12 +102,12 @@ impl History {
     }
 }
 
-pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<ExitCode> {
+pub(super) fn run(context: &CommandContext<'_>, args: &EventsArgs) -> NativeResult<ExitCode> {
     let options = SourceOptions {
         dump: args.dump.clone(),
         at: None,
     };
-    let source = session.source(&SourceArgs {
+    let source = context.source(&SourceArgs {
         file: args.file.clone(),
         options,
     })?;
@@ -115,26 +115,26 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
     if history.last.is_none() && !args.follow {
         history.recorder = EventRecorder::from_timestamps(&source.snapshot().map_err(source_error)?.tree);
     }
-    let filter = filter(session, args, &source, &history)?;
+    let filter = filter(context, args, &source, &history)?;
 
-    let mut printer = Printer { session, date: None };
-    if session.is_text() {
-        session.say(&history.extent());
+    let mut printer = Printer { context, date: None };
+    if context.is_text() {
+        context.say(&history.extent());
         printer.date = history.first_time.map(|time| date_and_clock(time).0);
     } else {
-        session.note(&history.extent());
+        context.note(&history.extent());
     }
 
     if args.follow {
-        session.report_gaps(&gap, ExitCode::OK);
+        context.report_gaps(&gap, ExitCode::OK);
         return follow(&source, history, &filter, printer);
     }
 
     let events = history.recorder.selected_events(&filter);
-    if !session.is_text() {
-        session.emit(json!(events))?;
+    if !context.is_text() {
+        context.emit(json!(events))?;
     } else if events.is_empty() {
-        session.say("no events");
+        context.say("no events");
     } else {
         for event in &events {
             printer.line(event);
@@ -143,13 +143,13 @@ pub(super) fn run(session: &Session<'_>, args: &EventsArgs) -> NativeResult<Exit
 
     // Free the log in the background, as freeing takes a fifth of the reading time. If no thread starts, free it here.
     let _ = spawn_detached("agencysh-free", move || drop((source, history)));
-    Ok(session.report_gaps(&gap, ExitCode::OK))
+    Ok(context.report_gaps(&gap, ExitCode::OK))
 }
 
 /// Prints the events so far, then new ones as they become final, until the run is stopped.
 fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: Printer<'_>) -> NativeResult<ExitCode> {
     let History { mut recorder, last, .. } = history;
-    let environment = printer.session.run.control.environment();
+    let environment = printer.context.run.control.environment();
     let mut last_index = last.as_ref().map(|last| last.index);
     let mut changed_at = environment.system_now();
     let age = last
@@ -162,7 +162,7 @@ fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: 
     let followed = source.follow_with_repeats(last.unwrap_or_default(), &mut |change| {
         let now = environment.system_now();
         match change {
-            Err(gap) => printer.session.note(&gap.to_string()),
+            Err(gap) => printer.context.note(&gap.to_string()),
             Ok(revision) if last_index == Some(revision.index) || revision.index == 0 => {}
             Ok(revision) => {
                 last_index = Some(revision.index);
@@ -186,11 +186,16 @@ fn follow(source: &Source, history: History, filter: &EventFilter, mut printer: 
     printed.map(|()| ExitCode::OK)
 }
 
-fn filter(session: &Session<'_>, args: &EventsArgs, source: &Source, history: &History) -> NativeResult<EventFilter> {
+fn filter(
+    context: &CommandContext<'_>,
+    args: &EventsArgs,
+    source: &Source,
+    history: &History,
+) -> NativeResult<EventFilter> {
     let mut filter = EventFilter::default();
     for name in &args.server {
         let name = if source.is_live() {
-            session.agency_name(name)
+            context.agency_name(name)
         } else {
             name.clone()
         };
@@ -306,7 +311,7 @@ fn date_and_clock(time: SystemTime) -> (String, String) {
 
 /// Prints events, with a line for the date whenever that changes.
 struct Printer<'a> {
-    session: &'a Session<'a>,
+    context: &'a CommandContext<'a>,
     /// The day that was printed last.
     date: Option<String>,
 }
@@ -316,7 +321,7 @@ impl Printer<'_> {
         let when = match event.time.map(date_and_clock) {
             Some((date, time)) => {
                 if self.date.as_ref() != Some(&date) {
-                    self.session.say(&date);
+                    self.context.say(&date);
                     self.date = Some(date);
                 }
                 time
@@ -329,16 +334,16 @@ impl Printer<'_> {
         } else {
             event.severity.label()
         };
-        self.session.say(&format!("{when:8}  {severity:7}  {}", event.text));
+        self.context.say(&format!("{when:8}  {severity:7}  {}", event.text));
     }
 
     /// Prints events in a form that a program can read one by one as they arrive.
     fn stream(&mut self, events: &[Event]) -> NativeResult<()> {
         for event in events {
-            match self.session.format {
-                OutputFormat::Json => self.session.run.write(&format!("{}\n", json!(event))),
+            match self.context.format {
+                OutputFormat::Json => self.context.run.write(&format!("{}\n", json!(event))),
                 // In YAML, consecutive one-element arrays read as a single array.
-                OutputFormat::Yaml => self.session.emit(json!([event]))?,
+                OutputFormat::Yaml => self.context.emit(json!([event]))?,
                 OutputFormat::Text | OutputFormat::Table => self.line(event),
             }
         }

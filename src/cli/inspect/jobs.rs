@@ -10,7 +10,7 @@ use clap::Args;
 use serde_json::{Value as Json, json};
 
 use super::layout::date_and_time;
-use super::{ExitCode, Session, SourceOptions};
+use super::{CommandContext, ExitCode, SourceOptions};
 
 const AFTER_HELP: &str = "Examples:
   agencysh jobs --state ToDo --state Pending
@@ -54,21 +54,21 @@ pub(in crate::cli) struct JobsArgs {
     limit: Option<usize>,
 }
 
-pub(super) fn run(session: &Session<'_>, args: &JobsArgs) -> NativeResult<ExitCode> {
+pub(super) fn run(context: &CommandContext<'_>, args: &JobsArgs) -> NativeResult<ExitCode> {
     let (source, ids) = args.source.split(&args.arguments);
-    let snapshot = session.source(&source)?.snapshot().map_err(source_error)?;
+    let snapshot = context.source(&source)?.snapshot().map_err(source_error)?;
     let jobs = job_summaries(&snapshot);
 
     let code = if ids.is_empty() {
-        list(session, &snapshot, jobs, args)?
+        list(context, &snapshot, jobs, args)?
     } else {
-        show_details(session, &snapshot, &jobs, ids)?
+        show_details(context, &snapshot, &jobs, ids)?
     };
-    Ok(session.report_gaps(&snapshot.gaps, code))
+    Ok(context.report_gaps(&snapshot.gaps, code))
 }
 
 fn list(
-    session: &Session<'_>,
+    context: &CommandContext<'_>,
     snapshot: &Snapshot,
     mut jobs: Vec<JobSummary>,
     args: &JobsArgs,
@@ -79,7 +79,7 @@ fn list(
         let id = if is_named {
             name
         } else {
-            session.named_server(snapshot, name, None)?.id
+            context.named_server(snapshot, name, None)?.id
         };
         jobs.retain(|job| job.servers.iter().any(|server| server == id));
     }
@@ -87,23 +87,23 @@ fn list(
 
     let matching = jobs.len();
     let mut counts = HashMap::new();
-    let limit = args.limit.or(session.is_text().then_some(DEFAULT_LIMIT));
+    let limit = args.limit.or(context.is_text().then_some(DEFAULT_LIMIT));
     jobs.retain(|job| {
         let number = counts.entry(job.state.clone()).or_insert(0);
         *number += 1;
         limit.is_none_or(|limit| *number <= limit)
     });
 
-    if session.is_text() {
-        show_list(session, &jobs, matching)?;
+    if context.is_text() {
+        show_list(context, &jobs, matching)?;
     } else {
-        session.emit(json!(jobs))?;
+        context.emit(json!(jobs))?;
     }
 
     let states = STATES.iter().filter(|state| is_wanted(&args.state, state));
     let paths: Vec<String> = states.map(|state| format!("Target/{state}")).collect();
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
-    Ok(if session.note_missing(snapshot, &paths) {
+    Ok(if context.note_missing(snapshot, &paths) {
         ExitCode::FINDINGS
     } else {
         ExitCode::OK
@@ -116,25 +116,25 @@ fn is_wanted(wanted: &[String], value: &str) -> bool {
 }
 
 /// Open jobs get a paragraph each, the others a row.
-fn show_list(session: &Session<'_>, jobs: &[JobSummary], matching: usize) -> NativeResult<()> {
+fn show_list(context: &CommandContext<'_>, jobs: &[JobSummary], matching: usize) -> NativeResult<()> {
     let (open, ended): (Vec<_>, Vec<_>) = jobs.iter().partition(|job| job.waiting.is_some());
     for (position, job) in open.iter().enumerate() {
-        show_job(session, job);
+        show_job(context, job);
         if position + 1 < jobs.len() {
-            session.say("");
+            context.say("");
         }
     }
 
     if !ended.is_empty() {
         let columns = ["id", "state", "ended_(utc)", "kind", "subject", "reason"];
-        session.say_table(&columns, ended.into_iter().map(ended_row).collect())?;
+        context.say_table(&columns, ended.into_iter().map(ended_row).collect())?;
     }
 
     if matching == 0 {
-        session.say("no jobs");
+        context.say("no jobs");
     } else if matching > jobs.len() {
         let older = count(matching - jobs.len(), "older job");
-        session.say(&format!("and {older}; --limit {matching} shows all"));
+        context.say(&format!("and {older}; --limit {matching} shows all"));
     }
     Ok(())
 }
@@ -146,7 +146,7 @@ fn ended_row(job: &JobSummary) -> Json {
     })
 }
 
-fn show_job(session: &Session<'_>, job: &JobSummary) {
+fn show_job(context: &CommandContext<'_>, job: &JobSummary) {
     let since = job
         .finished
         .or(job.started)
@@ -154,8 +154,8 @@ fn show_job(session: &Session<'_>, job: &JobSummary) {
         .map(|time| format!(" since {} UTC", date_and_time(time)))
         .unwrap_or_default();
     let title = format!("job {}: {} {}", job.id, job.kind, job.subject);
-    session.say_wrapped(title.trim_end(), DETAIL_INDENT);
-    session.say(&format!("    state: {}{since}", job.state));
+    context.say_wrapped(title.trim_end(), DETAIL_INDENT);
+    context.say(&format!("    state: {}{since}", job.state));
 
     for (label, text) in [
         ("waits:", &job.waiting),
@@ -163,13 +163,13 @@ fn show_job(session: &Session<'_>, job: &JobSummary) {
         ("cause:", &job.reason),
     ] {
         if let Some(text) = text {
-            session.say_wrapped(&format!("    {label:6} {text}"), DETAIL_INDENT);
+            context.say_wrapped(&format!("    {label:6} {text}"), DETAIL_INDENT);
         }
     }
 }
 
 fn show_details(
-    session: &Session<'_>,
+    context: &CommandContext<'_>,
     snapshot: &Snapshot,
     jobs: &[JobSummary],
     ids: &[String],
@@ -177,21 +177,21 @@ fn show_details(
     let mut code = ExitCode::OK;
     for id in ids {
         let Some(job) = jobs.iter().find(|job| job.id == *id) else {
-            session.note(&format!("job not found: '{id}'"));
+            context.note(&format!("job not found: '{id}'"));
             code = ExitCode::FAILED;
             continue;
         };
         let entry = snapshot.tree.node("Target").child(&job.state).child(id).value();
         let entry = entry.map(Json::from).unwrap_or_default();
 
-        show_job(session, job);
+        show_job(context, job);
         for line in format!("{entry:#}").lines() {
-            session.say(line);
+            context.say(line);
         }
 
         let mut record = json!(job);
         record["job"] = entry;
-        session.emit(record)?;
+        context.emit(record)?;
     }
 
     Ok(code)

@@ -9,9 +9,9 @@ use agencysh_model::{Role, Server, Snapshot};
 use agencysh_natives::{self as natives, NativeResult};
 use serde_json::Value as Json;
 
-use super::{Session, usage_error};
+use super::{CommandContext, usage_error};
 
-impl Session<'_> {
+impl CommandContext<'_> {
     /// Prints the `columns` of each row as a table. Empty columns are left out.
     pub(super) fn say_table(&self, columns: &[&str], rows: Vec<Json>) -> NativeResult<()> {
         if !self.is_text() {

@@ -19,7 +19,7 @@ use clap::Subcommand;
 pub(super) use source::{SourceArgs, SourceOptions};
 
 use super::ExitCode;
-use super::session::{Session, usage_error};
+use super::command_context::{CommandContext, usage_error};
 
 #[derive(Clone, Debug, Subcommand)]
 pub(super) enum InspectCommand {
@@ -50,16 +50,16 @@ pub(super) enum InspectCommand {
 }
 
 impl InspectCommand {
-    pub(super) fn execute(&self, session: &Session<'_>) -> NativeResult<ExitCode> {
+    pub(super) fn execute(&self, context: &CommandContext<'_>) -> NativeResult<ExitCode> {
         match self {
-            Self::Status(args) => status::run(session, args),
-            Self::Servers(args) => servers::run(session, args),
-            Self::Shards(args) => shards::run(session, args),
-            Self::Jobs(args) => jobs::run(session, args),
-            Self::Size(args) => size::run(session, args),
-            Self::Doctor(args) => doctor::run(session, args),
-            Self::Events(args) => events::run(session, args),
-            Self::CanRestart(args) => can_restart::run(session, args),
+            Self::Status(args) => status::run(context, args),
+            Self::Servers(args) => servers::run(context, args),
+            Self::Shards(args) => shards::run(context, args),
+            Self::Jobs(args) => jobs::run(context, args),
+            Self::Size(args) => size::run(context, args),
+            Self::Doctor(args) => doctor::run(context, args),
+            Self::Events(args) => events::run(context, args),
+            Self::CanRestart(args) => can_restart::run(context, args),
         }
     }
 }

@@ -7,7 +7,7 @@ use clap::Args;
 use serde_json::{Value as Json, json};
 
 use super::layout::date_and_time;
-use super::{ExitCode, Session, SourceArgs};
+use super::{CommandContext, ExitCode, SourceArgs};
 
 const AFTER_HELP: &str = "SHARDS and LOGS are the numbers of leaders + followers on a server.
 
@@ -36,8 +36,8 @@ pub(in crate::cli) struct ServersArgs {
     role: Vec<String>,
 }
 
-pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<ExitCode> {
-    let snapshot = session.source(&args.source)?.checked_snapshot().map_err(source_error)?;
+pub(super) fn run(context: &CommandContext<'_>, args: &ServersArgs) -> NativeResult<ExitCode> {
+    let snapshot = context.source(&args.source)?.checked_snapshot().map_err(source_error)?;
     let is_wanted = |row: &Json| args.role.is_empty() || args.role.iter().any(|role| row["role"] == **role);
 
     let servers = server_health(&snapshot);
@@ -56,16 +56,16 @@ pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<Exi
     let rows: Vec<Json> = rows.filter(is_wanted).collect();
 
     if rows.is_empty() {
-        session.say("no servers");
+        context.say("no servers");
     } else {
         let counted: Vec<String> = ["shards", "logs"]
             .into_iter()
             .filter(|column| rows.iter().any(|row| !row[*column].is_null()))
             .map(str::to_uppercase)
             .collect();
-        session.say_table(&COLUMNS, rows)?;
-        if session.is_text() && !counted.is_empty() {
-            session.note(&format!("{}: as leader + as follower", counted.join(", ")));
+        context.say_table(&COLUMNS, rows)?;
+        if context.is_text() && !counted.is_empty() {
+            context.note(&format!("{}: as leader + as follower", counted.join(", ")));
         }
     }
 
@@ -73,16 +73,16 @@ pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<Exi
     let is_healthy = records
         .iter()
         .all(|record| record["status"] == "GOOD" || record["status"] == "UNKNOWN");
-    session.emit(Json::Array(records))?;
+    context.emit(Json::Array(records))?;
 
     let lacks_agents = snapshot.agents.agents.is_empty() && args.role.iter().any(|role| role == "agent");
     if lacks_agents {
-        session.note("the state of the agents is not known; only a dump of agents has it, and only without --at");
+        context.note("the state of the agents is not known; only a dump of agents has it, and only without --at");
     }
     let mut lacks_health = false;
     if args.role != ["agent"] {
-        session.note_stale_health(&snapshot);
-        lacks_health = session.note_missing(&snapshot, &["Supervision/Health"]);
+        context.note_stale_health(&snapshot);
+        lacks_health = context.note_missing(&snapshot, &["Supervision/Health"]);
     }
 
     let is_known = !lacks_agents && !lacks_health;
@@ -91,7 +91,7 @@ pub(super) fn run(session: &Session<'_>, args: &ServersArgs) -> NativeResult<Exi
     } else {
         ExitCode::FINDINGS
     };
-    Ok(session.report_gaps(&snapshot.gaps, code))
+    Ok(context.report_gaps(&snapshot.gaps, code))
 }
 
 /// Leaders and followers, such as `3 + 5`; `None` if there are neither.

@@ -10,7 +10,7 @@ use clap::{Args, ValueEnum};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use super::{ExitCode, Session, SourceArgs, usage_error};
+use super::{CommandContext, ExitCode, SourceArgs, usage_error};
 
 const AFTER_HELP: &str = "Examples:
   agencysh shards --endpoint http://127.0.0.1:8531
@@ -106,7 +106,7 @@ impl<'a> ServerLoad<'a> {
 
 /// Prints the selected collections of an overview.
 struct Listing<'a> {
-    session: &'a Session<'a>,
+    context: &'a CommandContext<'a>,
     overview: &'a Overview,
     /// The results of `--checksums`, by the name of the shard.
     comparisons: &'a BTreeMap<String, Comparison>,
@@ -115,21 +115,21 @@ struct Listing<'a> {
     limit: usize,
 }
 
-pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<ExitCode> {
+pub(super) fn run(context: &CommandContext<'_>, args: &ShardsArgs) -> NativeResult<ExitCode> {
     if args.checksums && args.source.dump().is_some() {
         let message = "--checksums needs a running cluster, because a dump has no documents; use --endpoint";
         return Err(usage_error("dump", message));
     }
 
-    let snapshot = session.source(&args.source)?.checked_snapshot().map_err(source_error)?;
+    let snapshot = context.source(&args.source)?.checked_snapshot().map_err(source_error)?;
     let mut overview = overview(&snapshot, &[]);
-    select(session, &snapshot, &mut overview, args)?;
+    select(context, &snapshot, &mut overview, args)?;
 
     let mut comparisons = BTreeMap::new();
     if args.checksums {
         let shards = overview.collections.iter().flat_map(|collection| &collection.shards);
         let names: Vec<&str> = shards.map(|shard| shard.name.as_str()).collect();
-        comparisons = session.client()?.compare_replicas(&names)?;
+        comparisons = context.client()?.compare_replicas(&names)?;
     }
 
     let is_filtered = args.collection.is_some() || args.server.is_some();
@@ -141,7 +141,7 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
 
     let is_named = args.collection.as_ref().is_some_and(|name| !name.ends_with('/'));
     let selected = overview.collections.len();
-    if session.is_text() && !args.system && !is_named && grouping != Grouping::Server {
+    if context.is_text() && !args.system && !is_named && grouping != Grouping::Server {
         overview.collections.retain(|collection| {
             let mut compared = collection
                 .shards
@@ -154,12 +154,12 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
     }
 
     let is_whole = snapshot.tree.is_whole();
-    let default_limit = if session.is_text() { DEFAULT_LIMIT } else { usize::MAX };
+    let default_limit = if context.is_text() { DEFAULT_LIMIT } else { usize::MAX };
     let limit = args.limit.unwrap_or(default_limit);
     let is_verified = snapshot.tree.liveness().unverified.is_empty();
     let unharmed = if is_whole && is_verified { "ok" } else { "unknown" };
     let listing = Listing {
-        session,
+        context,
         overview: &overview,
         comparisons: &comparisons,
         unharmed,
@@ -167,20 +167,20 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
     };
 
     match grouping {
-        _ if selected == 0 && session.is_text() => session.say("no shards"),
+        _ if selected == 0 && context.is_text() => context.say("no shards"),
         Grouping::Collection => listing.by_collection()?,
         Grouping::Shard => listing.by_shard()?,
         Grouping::Server => listing.by_server()?,
     }
     if selected > overview.collections.len() {
         let folded = count(selected - overview.collections.len(), "system collection");
-        session.say(&format!("not listed: {folded} without problems; --system shows them"));
+        context.say(&format!("not listed: {folded} without problems; --system shows them"));
     }
 
     listing.explain_comparisons();
-    session.note_stale_health(&snapshot);
+    context.note_stale_health(&snapshot);
     if !is_whole {
-        session.note("only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which");
+        context.note("only a part of the tree was read; `agencysh doctor --only tree-incomplete` says which");
     }
 
     let is_healthy = is_whole && overview.collections.iter().all(|collection| collection.harm.is_none());
@@ -190,11 +190,16 @@ pub(super) fn run(session: &Session<'_>, args: &ShardsArgs) -> NativeResult<Exit
         Some(Verdict::Unknown) => ExitCode::UNREACHABLE,
         _ => ExitCode::OK,
     };
-    Ok(session.report_gaps(&snapshot.gaps, code))
+    Ok(context.report_gaps(&snapshot.gaps, code))
 }
 
 /// Keeps the collections and shards that the arguments ask for.
-fn select(session: &Session<'_>, snapshot: &Snapshot, overview: &mut Overview, args: &ShardsArgs) -> NativeResult<()> {
+fn select(
+    context: &CommandContext<'_>,
+    snapshot: &Snapshot,
+    overview: &mut Overview,
+    args: &ShardsArgs,
+) -> NativeResult<()> {
     let collections = &mut overview.collections;
     if let Some(name) = &args.collection {
         collections.retain(|collection| {
@@ -212,7 +217,7 @@ fn select(session: &Session<'_>, snapshot: &Snapshot, overview: &mut Overview, a
     }
 
     let Some(name) = &args.server else { return Ok(()) };
-    let server = session.named_server(snapshot, name, Some(Role::DbServer))?.name();
+    let server = context.named_server(snapshot, name, Some(Role::DbServer))?.name();
     for collection in collections.iter_mut() {
         let is_of_shard = collection
             .shards
@@ -237,9 +242,9 @@ impl Listing<'_> {
     fn by_collection(&self) -> NativeResult<()> {
         let all = &self.overview.collections;
         let shown = &all[..all.len().min(self.limit)];
-        if !self.session.is_text() {
+        if !self.context.is_text() {
             let records = shown.iter().map(|collection| self.collection_record(collection));
-            return self.session.emit(records.collect());
+            return self.context.emit(records.collect());
         }
 
         let columns = [
@@ -290,9 +295,9 @@ impl Listing<'_> {
         });
 
         let shown = all.iter().take(self.limit);
-        if !self.session.is_text() {
+        if !self.context.is_text() {
             let records = shown.map(|(collection, shard)| self.shard_record(collection, shard));
-            return self.session.emit(records.collect());
+            return self.context.emit(records.collect());
         }
 
         let rows = shown
@@ -332,7 +337,7 @@ impl Listing<'_> {
         let mut obstacles: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (shard, comparison) in self.comparisons {
             for (leader, follower) in comparison.diverged.iter().filter_map(|id| comparison.difference(id)) {
-                self.session.say(&format!(
+                self.context.say(&format!(
                     "{shard} has diverged: {} ({}) differs from the leader {} ({})",
                     follower.server,
                     count(follower.count, "document"),
@@ -340,7 +345,7 @@ impl Listing<'_> {
                     count(leader.count, "document"),
                 ));
                 let command = format!("agencysh shard resync {} {}", word(shard), word(&follower.server));
-                self.session
+                self.context
                     .say(&format!("  if the leader has the better copy: {command}"));
             }
             if let Some(obstacle) = &comparison.obstacle {
@@ -349,7 +354,7 @@ impl Listing<'_> {
         }
 
         for (obstacle, shards) in obstacles {
-            self.session
+            self.context
                 .note(&format!("cannot compare {}: {obstacle}", listed(shards)));
         }
     }
@@ -367,8 +372,8 @@ impl Listing<'_> {
     fn by_server(&self) -> NativeResult<()> {
         let loads = server_loads(self.overview);
         let rows: Vec<Json> = loads.iter().take(self.limit).map(|load| json!(load)).collect();
-        if !self.session.is_text() {
-            return self.session.emit(Json::Array(rows));
+        if !self.context.is_text() {
+            return self.context.emit(Json::Array(rows));
         }
 
         let columns = [
@@ -409,7 +414,7 @@ impl Listing<'_> {
         let problems: Vec<_> = problems.collect();
         let (shown, omitted) = problems.split_at(rows.len());
         if !rows.is_empty() {
-            self.session.say_table(columns, rows)?;
+            self.context.say_table(columns, rows)?;
         }
 
         if !omitted.is_empty() {
@@ -420,7 +425,7 @@ impl Listing<'_> {
             } else {
                 String::new()
             };
-            self.session.say(&format!(
+            self.context.say(&format!(
                 "and {more} more{harmed}; --limit {} shows all",
                 problems.len()
             ));
@@ -428,12 +433,12 @@ impl Listing<'_> {
 
         let numbers: BTreeSet<usize> = shown.iter().flatten().copied().collect();
         if !numbers.is_empty() {
-            self.session.say("");
+            self.context.say("");
         }
         for index in numbers {
             let label = format!("[{}] ", index + 1);
             let finding = &self.overview.problems[index].finding;
-            self.session
+            self.context
                 .say_wrapped(&format!("{label}{}", finding.cause), label.len());
         }
         Ok(())

@@ -8,7 +8,7 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use super::{ExitCode, Session, SourceArgs};
+use super::{CommandContext, ExitCode, SourceArgs};
 
 const AFTER_HELP: &str = "Sizes are those of compact JSON.
 
@@ -50,13 +50,13 @@ struct LogLength {
     keep_size: u64,
 }
 
-pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCode> {
-    let source = session.source(&args.source)?;
+pub(super) fn run(context: &CommandContext<'_>, args: &SizeArgs) -> NativeResult<ExitCode> {
+    let source = context.source(&args.source)?;
     // Read from the root: a snapshot has only the cluster's keys, and the large ones may be elsewhere.
     let (root, gap) = source.read(&["/"]).map_err(source_error)?;
     let Some(mut size) = tree_size(&Tree::new(root), args.path.as_deref()) else {
-        session.note(&format!("key not found: '{}'", args.path.as_deref().unwrap_or("/")));
-        return Ok(session.report_gaps(&gap, ExitCode::FAILED));
+        context.note(&format!("key not found: '{}'", args.path.as_deref().unwrap_or("/")));
+        return Ok(context.report_gaps(&gap, ExitCode::FAILED));
     };
     let omitted = size.subtrees.split_off(args.limit.min(size.subtrees.len()));
 
@@ -66,21 +66,21 @@ pub(super) fn run(session: &Session<'_>, args: &SizeArgs) -> NativeResult<ExitCo
     };
     let log = snapshot.as_ref().and_then(log_length);
 
-    session.emit(json!({ "bytes": size.bytes, "subtrees": size.subtrees, "log": log }))?;
-    session.say(&format!(
+    context.emit(json!({ "bytes": size.bytes, "subtrees": size.subtrees, "log": log }))?;
+    context.say(&format!(
         "{} has {}",
         args.path.as_deref().unwrap_or("the tree"),
         bytes(size.bytes)
     ));
     match &log {
-        Some(log) => show_log(session, log),
-        None if args.path.is_none() => session.say("the length of the log is unknown, as no agent has reported it"),
+        Some(log) => show_log(context, log),
+        None if args.path.is_none() => context.say("the length of the log is unknown, as no agent has reported it"),
         None => {}
     }
-    show_subtrees(session, &size, &omitted)?;
+    show_subtrees(context, &size, &omitted)?;
 
     let gaps = gap.iter().chain(snapshot.iter().flat_map(|snapshot| &snapshot.gaps));
-    Ok(session.report_gaps(gaps, ExitCode::OK))
+    Ok(context.report_gaps(gaps, ExitCode::OK))
 }
 
 fn log_length(snapshot: &Snapshot) -> Option<LogLength> {
@@ -100,27 +100,27 @@ fn log_length(snapshot: &Snapshot) -> Option<LogLength> {
     })
 }
 
-fn show_log(session: &Session<'_>, log: &LogLength) {
+fn show_log(context: &CommandContext<'_>, log: &LogLength) {
     let LogLength { entries, keep_size, .. } = log;
-    session.say(&format!(
+    context.say(&format!(
         "the log has about {entries} entries; a compaction keeps {keep_size} (--agency.compaction-keep-size)"
     ));
 }
 
-fn show_subtrees(session: &Session<'_>, size: &TreeSize, omitted: &[Subtree]) -> NativeResult<()> {
+fn show_subtrees(context: &CommandContext<'_>, size: &TreeSize, omitted: &[Subtree]) -> NativeResult<()> {
     if !size.subtrees.is_empty() {
-        session.say("");
+        context.say("");
         let columns = ["path", "size", "%", "entries", "largest_child"];
         let rows = size.subtrees.iter().map(|subtree| subtree_row(subtree, size));
-        session.say_table(&columns, rows.collect())?;
+        context.say_table(&columns, rows.collect())?;
     }
     if !omitted.is_empty() {
         let rest = bytes(omitted.iter().map(|subtree| subtree.bytes).sum());
-        session.say(&format!("and {} more with {rest}", omitted.len()));
+        context.say(&format!("and {} more with {rest}", omitted.len()));
     }
 
     if size.bytes >= MIN_ADVISED_BYTES {
-        show_advice(session, size);
+        show_advice(context, size);
     }
     Ok(())
 }
@@ -138,15 +138,15 @@ fn subtree_row(subtree: &Subtree, whole: &TreeSize) -> Json {
 }
 
 /// Prints the advice for the large subtrees, each text once.
-fn show_advice(session: &Session<'_>, size: &TreeSize) {
+fn show_advice(context: &CommandContext<'_>, size: &TreeSize) {
     let mut given = Vec::new();
     for subtree in &size.subtrees {
         if percent(subtree, size) >= MIN_ADVISED_PERCENT
             && let Some(advice) = subtree.advice
             && !given.contains(&advice)
         {
-            session.say("");
-            session.say_wrapped(&format!("{}: {advice}", subtree.path), 4);
+            context.say("");
+            context.say_wrapped(&format!("{}: {advice}", subtree.path), 4);
             given.push(advice);
         }
     }

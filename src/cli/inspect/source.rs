@@ -8,7 +8,7 @@ use agencysh_natives::{self as natives, NativeResult};
 use clap::Args;
 
 use crate::cli::ExitCode;
-use crate::cli::session::Session;
+use crate::cli::command_context::CommandContext;
 
 /// For commands without other positional arguments.
 #[derive(Clone, Debug, Default, Args)]
@@ -55,7 +55,7 @@ fn is_dump(argument: &str) -> bool {
     natives::is_dump_name(argument) || (argument.contains(['/', '.']) && Path::new(argument).exists())
 }
 
-impl Session<'_> {
+impl CommandContext<'_> {
     /// The dump that the arguments name, or else the running cluster.
     pub(in crate::cli) fn source(&self, args: &SourceArgs) -> NativeResult<Source> {
         let dump = args.dump().map(Path::to_string_lossy);

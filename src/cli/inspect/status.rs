@@ -13,7 +13,7 @@ use clap::Args;
 use serde_json::{Value as Json, json};
 
 use super::layout::{date_and_time, time_and_age};
-use super::{ExitCode, Session, SourceArgs};
+use super::{CommandContext, ExitCode, SourceArgs};
 use crate::cli::output::CLEAR_SCREEN;
 
 const AFTER_HELP: &str = "Examples:
@@ -47,25 +47,25 @@ pub(in crate::cli) struct StatusArgs {
     watch: bool,
 }
 
-pub(super) fn run(session: &Session<'_>, args: &StatusArgs) -> NativeResult<ExitCode> {
-    let source = session.source(&args.source)?;
+pub(super) fn run(context: &CommandContext<'_>, args: &StatusArgs) -> NativeResult<ExitCode> {
+    let source = context.source(&args.source)?;
     if args.watch {
-        return watch(session, &source);
+        return watch(context, &source);
     }
 
     let snapshot = source.checked_snapshot().map_err(source_error)?;
     let mut overview = overview(&snapshot, &[]);
     if overview.needs_events() {
-        overview.date_problems(&snapshot, &record_events(session, &source)?.events());
+        overview.date_problems(&snapshot, &record_events(context, &source)?.events());
     }
-    show(session, &snapshot, &overview)?;
+    show(context, &snapshot, &overview)?;
 
     let code = if has_problems(&snapshot, &overview) {
         ExitCode::FINDINGS
     } else {
         ExitCode::OK
     };
-    Ok(session.report_gaps(&snapshot.gaps, code))
+    Ok(context.report_gaps(&snapshot.gaps, code))
 }
 
 fn has_problems(snapshot: &Snapshot, overview: &Overview) -> bool {
@@ -73,18 +73,18 @@ fn has_problems(snapshot: &Snapshot, overview: &Overview) -> bool {
 }
 
 /// Reads the log. If that fails, the start of some problems is shown as unknown, but the report is still valid.
-fn record_events(session: &Session<'_>, source: &Source) -> NativeResult<EventRecorder> {
+fn record_events(context: &CommandContext<'_>, source: &Source) -> NativeResult<EventRecorder> {
     let mut recorder = EventRecorder::default();
     if !matches!(source.history(&mut |revision| recorder.observe(revision)), Ok(None)) {
-        session.run.control.check()?;
+        context.run.control.check()?;
         // With a truncated log, a problem could get the start time of an earlier one.
         return Ok(EventRecorder::default());
     }
     Ok(recorder)
 }
 
-fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
-    let redraws = session.is_text() && std::io::stdout().is_terminal();
+fn watch(context: &CommandContext<'_>, source: &Source) -> NativeResult<ExitCode> {
+    let redraws = context.is_text() && std::io::stdout().is_terminal();
     let mut shown = None;
     let mut events = Vec::new();
     loop {
@@ -92,7 +92,7 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
             let overview = overview(&snapshot, &[]);
             (snapshot, overview)
         });
-        session.run.control.check()?;
+        context.run.control.check()?;
 
         let state = read
             .as_ref()
@@ -107,30 +107,30 @@ fn watch(session: &Session<'_>, source: &Source) -> NativeResult<ExitCode> {
             _ if !has_changed && !redraws => {}
             Err(error) => {
                 let headline = format!("Cannot tell whether anything is unavailable: {}", error.message());
-                begin_report(session, redraws, is_first);
-                session.say(&headline);
-                session.emit(json!({ "headline": headline, "healthy": false }))?;
+                begin_report(context, redraws, is_first);
+                context.say(&headline);
+                context.emit(json!({ "headline": headline, "healthy": false }))?;
             }
             Ok((snapshot, mut overview)) => {
                 if has_changed && overview.needs_events() {
-                    events = record_events(session, source)?.events().to_vec();
+                    events = record_events(context, source)?.events().to_vec();
                 }
                 overview.date_problems(&snapshot, &events);
-                begin_report(session, redraws, is_first);
-                show(session, &snapshot, &overview)?;
-                session.report_gaps(&snapshot.gaps, ExitCode::OK);
+                begin_report(context, redraws, is_first);
+                show(context, &snapshot, &overview)?;
+                context.report_gaps(&snapshot.gaps, ExitCode::OK);
             }
         }
-        session.run.control.sleep(WATCH_INTERVAL)?;
+        context.run.control.sleep(WATCH_INTERVAL)?;
     }
 }
 
 /// Separates a report of `--watch` from the one before it.
-fn begin_report(session: &Session<'_>, redraws: bool, is_first: bool) {
+fn begin_report(context: &CommandContext<'_>, redraws: bool, is_first: bool) {
     if redraws {
-        session.run.write(CLEAR_SCREEN);
+        context.run.write(CLEAR_SCREEN);
     } else if !is_first {
-        session.say("");
+        context.say("");
     }
 }
 
@@ -163,17 +163,17 @@ fn open_jobs(overview: &Overview) -> impl Iterator<Item = &JobSummary> {
     overview.jobs.iter().filter(|job| job.waiting.is_some())
 }
 
-fn show(session: &Session<'_>, snapshot: &Snapshot, overview: &Overview) -> NativeResult<()> {
-    if !session.is_text() {
-        return session.emit(report(snapshot, overview));
+fn show(context: &CommandContext<'_>, snapshot: &Snapshot, overview: &Overview) -> NativeResult<()> {
+    if !context.is_text() {
+        return context.emit(report(snapshot, overview));
     }
-    session.say(&overview.headline);
+    context.say(&overview.headline);
 
     let harmful = overview.problems.iter().filter(|problem| problem.is_harmful());
     let shown: Vec<&Problem> = harmful.clone().take(MAX_PROBLEMS).collect();
     for problem in &shown {
-        session.say("");
-        show_problem(session, snapshot, problem);
+        context.say("");
+        show_problem(context, snapshot, problem);
     }
 
     let others = [
@@ -183,18 +183,18 @@ fn show(session: &Session<'_>, snapshot: &Snapshot, overview: &Overview) -> Nati
     let others = others.iter().filter(|(number, _)| *number > 0);
     let others: Vec<String> = others.map(|(number, noun)| count(*number, noun)).collect();
     if !others.is_empty() {
-        session.say("");
-        session.say(&format!("{}: agencysh doctor", listed(others)));
+        context.say("");
+        context.say(&format!("{}: agencysh doctor", listed(others)));
     }
 
-    session.say("");
+    context.say("");
     for (label, text) in summary(snapshot, overview) {
-        session.say_wrapped(&format!("{label:SUMMARY_INDENT$}{text}"), SUMMARY_INDENT + 2);
+        context.say_wrapped(&format!("{label:SUMMARY_INDENT$}{text}"), SUMMARY_INDENT + 2);
     }
     Ok(())
 }
 
-fn show_problem(session: &Session<'_>, snapshot: &Snapshot, problem: &Problem) {
+fn show_problem(context: &CommandContext<'_>, snapshot: &Snapshot, problem: &Problem) {
     let since = match (problem.since, problem.after) {
         (Some(since), _) => time_and_age(snapshot, since),
         (None, Some(after)) => {
@@ -209,10 +209,10 @@ fn show_problem(session: &Session<'_>, snapshot: &Snapshot, problem: &Problem) {
     // Indent wrapped lines further than the details, or a long name could be mistaken for a detail.
     let finding = &problem.finding;
     let label = format!("{}: ", finding.impact.label());
-    session.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
-    session.say(&format!("    since: {since}"));
-    session.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
-    session.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
+    context.say_wrapped(&format!("{label}{}", finding.consequence), label.len());
+    context.say(&format!("    since: {since}"));
+    context.say_wrapped(&format!("    cause: {}", finding.cause), DETAIL_INDENT);
+    context.say_wrapped(&format!("    next:  {}", finding.next_step), DETAIL_INDENT);
 }
 
 /// The lines about the agency, the servers, the collections and the jobs, each with its label.

@@ -4,9 +4,9 @@ use clap::parser::ValueSource;
 use clap::{Arg, Command, Subcommand};
 
 use super::lookup::Subject;
+use crate::cli::command_context::AgencyCommand;
 use crate::cli::inspect::InspectCommand;
 use crate::cli::script_commands;
-use crate::cli::session::SessionCommand;
 use crate::host::stdlib;
 
 /// The kind of argument that is expected at the cursor.
@@ -74,7 +74,7 @@ fn definition(name: &str) -> Option<Command> {
     if stdlib::command_source(name).is_some() {
         return Some(script_commands::repl_command(name));
     }
-    SessionCommand::all().find_subcommand(name).cloned()
+    AgencyCommand::all().find_subcommand(name).cloned()
 }
 
 fn find_option(command: &Command, word: &str) -> Option<Arg> {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use agencysh_runtime::nearest;
 
 use super::in_home;
-use crate::cli::session::SessionCommand;
+use crate::cli::command_context::AgencyCommand;
 use crate::host::stdlib;
 
 /// What a command does.
@@ -177,7 +177,7 @@ pub(super) fn help_text() -> String {
 pub(super) fn program_commands() -> Vec<String> {
     let scripts = stdlib::command_names().into_iter().map(str::to_owned);
     let mut names: Vec<String> = scripts
-        .chain(SessionCommand::names())
+        .chain(AgencyCommand::names())
         .map(|name| format!(":{name}"))
         .collect();
     names.sort();

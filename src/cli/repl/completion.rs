@@ -17,7 +17,7 @@ use super::cursor::{CursorContext, Receiver, unfinished_call};
 use super::lookup::{ClusterNames, Subject};
 use super::tokens::KEYWORDS;
 use crate::cli::doc;
-use crate::host::{Session, stdlib};
+use crate::host::{ReplSession, stdlib};
 
 /// The module of arangosh's `db`, whose members include the collections.
 const DB: &str = "arangosh/db";
@@ -58,7 +58,7 @@ pub(super) fn matching(mut candidates: Vec<Pair>, prefix: &str) -> Vec<Pair> {
 
 /// Sources of the completion candidates.
 pub(super) struct CompletionSources<'a> {
-    pub(super) session: &'a Session,
+    pub(super) session: &'a ReplSession,
     pub(super) names: &'a ClusterNames,
 }
 
@@ -151,7 +151,7 @@ impl CompletionSources<'_> {
 
         variables
             .map(|(name, _)| candidate(name))
-            .chain(Session::predefined_variables().map(|variable| candidate(variable.name)))
+            .chain(ReplSession::predefined_variables().map(|variable| candidate(variable.name)))
             .chain(own_functions.map(|function| call(&function.name)))
             .chain(modules.map(|name| candidate(format!("{name}::"))))
             .chain(KEYWORDS.iter().copied().map(candidate))
@@ -162,7 +162,7 @@ impl CompletionSources<'_> {
 }
 
 /// Asks the language server's inference about code that follows the imports and variables of the session.
-fn infer<T>(session: &Session, code: &str, query: impl Fn(&Inference<'_>) -> T) -> T {
+fn infer<T>(session: &ReplSession, code: &str, query: impl Fn(&Inference<'_>) -> T) -> T {
     let imports = session
         .modules()
         .map(|(alias, path)| format!("import {path:?} as {alias};"));
@@ -173,7 +173,7 @@ fn infer<T>(session: &Session, code: &str, query: impl Fn(&Inference<'_>) -> T) 
 }
 
 /// The value of an expression, if it is known without running code.
-fn value_of(session: &Session, receiver: &Receiver<'_>) -> Option<Dynamic> {
+fn value_of(session: &ReplSession, receiver: &Receiver<'_>) -> Option<Dynamic> {
     match receiver {
         Receiver::String => Some("".into()),
         Receiver::Variable { name, keys } => keys.iter().try_fold(session.variable(name)?, |value, key| {
@@ -196,7 +196,7 @@ fn properties(value: &Dynamic) -> Vec<(String, Dynamic)> {
 }
 
 /// The name under which the reference documents the methods of an expression: a type, or a module.
-pub(super) fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
+pub(super) fn namespace_of(session: &ReplSession, receiver: &Receiver<'_>) -> Option<String> {
     session_namespace(session, receiver).or_else(|| {
         let code = match receiver {
             Receiver::Expression(code) => (*code).to_owned(),
@@ -211,7 +211,7 @@ pub(super) fn namespace_of(session: &Session, receiver: &Receiver<'_>) -> Option
 }
 
 /// The namespace of an expression, as far as the variables of the session tell it without inference.
-fn session_namespace(session: &Session, receiver: &Receiver<'_>) -> Option<String> {
+fn session_namespace(session: &ReplSession, receiver: &Receiver<'_>) -> Option<String> {
     if let Some(value) = value_of(session, receiver) {
         // Some types have another name in signatures.
         let type_name = match session.type_name(&value) {
@@ -226,7 +226,7 @@ fn session_namespace(session: &Session, receiver: &Receiver<'_>) -> Option<Strin
 
     match receiver {
         Receiver::Variable { name, keys } if keys.is_empty() => {
-            let predefined = Session::predefined_variables().find(|variable| variable.name == *name)?;
+            let predefined = ReplSession::predefined_variables().find(|variable| variable.name == *name)?;
             Some(predefined.namespace.to_owned())
         }
         Receiver::Variable { name, keys } if keys.len() == 1 => {
@@ -263,7 +263,7 @@ fn documented_member(doc: &NativeDoc) -> Option<Pair> {
 
 /// The reference of a method of `receiver`, or else of a function of `module`.
 fn documented_function(
-    session: &Session,
+    session: &ReplSession,
     module: Option<&str>,
     receiver: Option<&Receiver<'_>>,
     name: &str,
@@ -314,7 +314,7 @@ pub(super) fn help_topics(prefix: &str) -> Vec<Pair> {
 }
 
 /// Returns the topic that a call such as `help()`, `help("fs")` or arangosh's `db._help()` asks for.
-pub(super) fn topic_of_help_call(session: &Session, entry: &str) -> Option<String> {
+pub(super) fn topic_of_help_call(session: &ReplSession, entry: &str) -> Option<String> {
     let call = entry.trim().trim_end_matches(';').strip_suffix(')')?;
     let (context, name, _) = unfinished_call(call)?;
     let (callee, argument) = call.split_once('(')?;
@@ -355,7 +355,7 @@ fn is_identifier(key: &str) -> bool {
 }
 
 /// The rest of the signature for the unfinished call at the end of `line`.
-pub(super) fn signature_hint(line: &str, session: &Session) -> Option<String> {
+pub(super) fn signature_hint(line: &str, session: &ReplSession) -> Option<String> {
     let is_before_argument = line.trim_end().ends_with(['(', ',']);
     let (context, function, given) = unfinished_call(line).filter(|_| is_before_argument)?;
     let Signature { parameters, result, .. } = signature(&context, function, session)?;
@@ -370,7 +370,7 @@ pub(super) fn signature_hint(line: &str, session: &Session) -> Option<String> {
 }
 
 /// The signature of a function of the session, or else of a documented one.
-fn signature(context: &CursorContext<'_>, function: &str, session: &Session) -> Option<Signature> {
+fn signature(context: &CursorContext<'_>, function: &str, session: &ReplSession) -> Option<Signature> {
     let module = match context {
         CursorContext::ModuleItem { module } => Some(*module),
         _ => None,

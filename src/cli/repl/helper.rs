@@ -18,11 +18,11 @@ use super::cursor::{self, CursorContext};
 use super::indentation::{Indentation, ends_with_empty_lines};
 use super::lookup::ClusterNames;
 use super::{command, language, tokens, without_prompts};
-use crate::host::{Session, TargetProbe};
+use crate::host::{ReplSession, TargetProbe};
 
 /// Uses the session without running code.
 pub(super) struct LineHelper {
-    session: Rc<RefCell<Session>>,
+    session: Rc<RefCell<ReplSession>>,
     names: ClusterNames,
     files: FilenameCompleter,
     indentation: Indentation,
@@ -31,7 +31,7 @@ pub(super) struct LineHelper {
 }
 
 impl LineHelper {
-    pub(super) fn new(session: Rc<RefCell<Session>>, probe: TargetProbe, indentation: Indentation) -> Self {
+    pub(super) fn new(session: Rc<RefCell<ReplSession>>, probe: TargetProbe, indentation: Indentation) -> Self {
         Self {
             session,
             names: ClusterNames::new(probe),

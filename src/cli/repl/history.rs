@@ -15,7 +15,7 @@ use super::completion::namespace_of;
 use super::cursor::{self, CursorContext, Receiver};
 use super::helper::LineHelper;
 use crate::cli::{doc, output};
-use crate::host::Session;
+use crate::host::ReplSession;
 
 /// Maximum number of entries.
 pub(super) const MAX_ENTRIES: usize = 2000;
@@ -55,7 +55,7 @@ impl History {
     }
 
     /// Appends an entry immediately, as parallel sessions share the file.
-    pub(super) fn add(&mut self, editor: &mut Editor<LineHelper, FileHistory>, session: &Session, entry: &str) {
+    pub(super) fn add(&mut self, editor: &mut Editor<LineHelper, FileHistory>, session: &ReplSession, entry: &str) {
         let is_exit = ReplCommand::parse(entry).is_some_and(|command| command.is_exit());
         if is_exit || entry.trim().is_empty() {
             return;
@@ -81,7 +81,7 @@ impl History {
 }
 
 /// Returns whether code contains one of the `known` secrets, or looks as if it contained another.
-pub(super) fn may_have_secret(session: &Session, code: &str, known: &[String]) -> bool {
+pub(super) fn may_have_secret(session: &ReplSession, code: &str, known: &[String]) -> bool {
     // A variable such as `jwtKey` may hold a secret, although a member of that name is not masked.
     let lower = code.to_lowercase();
     code.split(|letter: char| !letter.is_alphanumeric()).any(is_secret_name)
@@ -94,7 +94,7 @@ pub(super) fn may_have_secret(session: &Session, code: &str, known: &[String]) -
 }
 
 /// Returns whether an entry calls one of arangosh's functions that take a password as a plain argument.
-fn has_password_argument(session: &Session, entry: &str) -> bool {
+fn has_password_argument(session: &ReplSession, entry: &str) -> bool {
     let mut tokens = tokenize(entry);
     tokens.retain(|token| !token.is_trivia());
 
@@ -126,7 +126,7 @@ fn second_argument<'a>(entry: &'a str, tokens: &[Token]) -> Option<&'a str> {
 }
 
 /// Returns false if the function that follows `before` is known to belong to something other than `@arangodb/users`.
-fn may_be_users_module(session: &Session, before: &str) -> bool {
+fn may_be_users_module(session: &ReplSession, before: &str) -> bool {
     match cursor::context(before) {
         // The entry itself may assign the module to a variable that has another value now.
         _ if before.contains("/users") || before.contains('=') => true,

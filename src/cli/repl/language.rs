@@ -5,7 +5,7 @@
 use rhai::ParseErrorType;
 
 use super::tokens::{KEYWORDS, TokenKind, tokenize};
-use crate::host::{HostError, Session, TranslatedEntry};
+use crate::host::{HostError, ReplSession, TranslatedEntry};
 
 /// The language of an entry.
 #[derive(Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ enum Objection {
 }
 
 /// Returns the language in which an entry is meant.
-pub(super) fn language_of(session: &Session, text: &str) -> Language {
+pub(super) fn language_of(session: &ReplSession, text: &str) -> Language {
     let Some(objection) = objection(session, text) else {
         return Language::Rhai;
     };
@@ -43,14 +43,14 @@ pub(super) fn language_of(session: &Session, text: &str) -> Language {
 ///
 /// # Errors
 /// It is not valid JavaScript.
-pub(super) fn translate(session: &Session, text: &str) -> Result<TranslatedEntry, HostError> {
+pub(super) fn translate(session: &ReplSession, text: &str) -> Result<TranslatedEntry, HostError> {
     session
         .host()
         .translate_entry(&session.next_input_name(), text, &session.names())
 }
 
 /// Returns whether an entry continues on the next line.
-pub(super) fn is_incomplete(session: &Session, text: &str) -> bool {
+pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
     if session.is_incomplete(text) {
         return true;
     }
@@ -74,7 +74,7 @@ fn has_open_end(text: &str) -> bool {
     count(TokenKind::Open) > count(TokenKind::Close)
 }
 
-fn objection(session: &Session, text: &str) -> Option<Objection> {
+fn objection(session: &ReplSession, text: &str) -> Option<Objection> {
     if let Some(error) = session.parse_error(text) {
         return Some(match error.err_type() {
             ParseErrorType::Reserved(word) | ParseErrorType::VariableUndefined(word)
@@ -111,7 +111,7 @@ fn objection(session: &Session, text: &str) -> Option<Objection> {
 }
 
 /// A JavaScript function is a closure in a variable, and shadows a Rhai function of the same name, such as `max`.
-fn is_rhai_function(session: &Session, name: &str) -> bool {
+fn is_rhai_function(session: &ReplSession, name: &str) -> bool {
     !session.variable(name).is_some_and(|value| value.is_fnptr()) && session.has_function(name)
 }
 
@@ -120,8 +120,8 @@ mod tests {
     use super::*;
     use crate::host::Host;
 
-    fn session() -> Session {
-        let mut session = Session::new(Host::builder().build().unwrap());
+    fn session() -> ReplSession {
+        let mut session = ReplSession::new(Host::builder().build().unwrap());
         session
             .eval("let count = 1; let max = |x| x * 2; fn half(x) { x / 2 }")
             .unwrap();

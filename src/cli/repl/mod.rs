@@ -45,7 +45,7 @@ use rustyline::{ColorMode, CompletionType, Config, Editor, EventHandler};
 
 use super::connection::TargetSummary;
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
-use crate::host::Session;
+use crate::host::ReplSession;
 
 /// Heading of the REPL's options in `--help`.
 pub(super) const HELP_HEADING: &str = "REPL";
@@ -76,7 +76,7 @@ enum Ending {
 pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     options.connection.announce_target();
-    let session = Session::new(super::options::build(options.target_builder()?)?);
+    let session = ReplSession::new(super::options::build(options.target_builder()?)?);
     interrupt::on_ctrl_c_in_repl(session.interrupt_handle());
     output::eprintln(concat!(
         "agencysh ",
@@ -91,7 +91,7 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
 }
 
 /// Reads and runs entries until the user leaves.
-fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: Session, target: TargetSummary) -> Ending {
+fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, target: TargetSummary) -> Ending {
     // Requests for the prompt or for completion would let the time of a paused simulation pass.
     let entry_probe = session.probe(target.exists);
     let probe = if session.host().is_paused() && entry_probe.is_simulated() {

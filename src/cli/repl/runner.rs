@@ -21,9 +21,10 @@ use super::transcript::Transcript;
 use super::{arguments, completion, has_typed_ahead, history, pager, tokens};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{
-    ExitCode, GlobalOptions, Reporter, UsageError, doc, interrupt, option_hints, output, run, script_commands, session,
+    ExitCode, GlobalOptions, Reporter, UsageError, command_context, doc, interrupt, option_hints, output, run,
+    script_commands,
 };
-use crate::host::{HostError, RunResult, Session, Target, TargetProbe, stdlib};
+use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, stdlib};
 
 const HELP: &str = "\
 Enter Rhai code; its value is printed and stored as `_` and `_last`. Unfinished code continues on the next line.
@@ -51,7 +52,7 @@ const MAX_VALUE_CHARS: usize = 60;
 /// Runs entries in a session and prints the results. Its functions return `Break` when the REPL exits.
 pub(super) struct EntryRunner<'o> {
     options: &'o GlobalOptions,
-    session: Rc<RefCell<Session>>,
+    session: Rc<RefCell<ReplSession>>,
     reporter: Reporter,
     probe: TargetProbe,
     pub(super) target: TargetSummary,
@@ -70,7 +71,7 @@ pub(super) struct EntryRunner<'o> {
 impl<'o> EntryRunner<'o> {
     pub(super) fn new(
         options: &'o GlobalOptions,
-        session: Rc<RefCell<Session>>,
+        session: Rc<RefCell<ReplSession>>,
         probe: TargetProbe,
         target: TargetSummary,
     ) -> Self {
@@ -527,7 +528,7 @@ impl<'o> EntryRunner<'o> {
         if stdlib::command_source(name).is_some() {
             return script_commands::run_words(session.host(), &self.reporter, name, words);
         }
-        session::run_words(self.options, session.host(), [vec![name.to_owned()], words].concat())
+        command_context::run_words(self.options, session.host(), [vec![name.to_owned()], words].concat())
     }
 
     /// Prints endpoints, leader and term.

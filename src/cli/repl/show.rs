@@ -10,8 +10,8 @@ use rhai::{Array, Dynamic};
 use serde::Deserialize;
 
 use super::tokens::{Token, TokenKind, colorize};
-use crate::cli::{output, session};
-use crate::host::{HostError, RunResult, ScriptOutcome, Session};
+use crate::cli::{command_context, output};
+use crate::host::{HostError, ReplSession, RunResult, ScriptOutcome};
 
 /// Maximum number of rows that a cursor shows, as in mongosh.
 const MAX_CURSOR_ROWS: usize = 20;
@@ -68,7 +68,7 @@ struct States {
 ///
 /// # Errors
 /// The query of a cursor fails, or the user interrupts the requests.
-pub(super) fn last_value(session: &mut Session) -> Result<ShownValue, HostError> {
+pub(super) fn last_value(session: &mut ReplSession) -> Result<ShownValue, HostError> {
     let value = session.variable("_").unwrap_or_default();
 
     if let Some(kind) = kind_of(session, &value) {
@@ -91,7 +91,7 @@ pub(super) fn last_value(session: &mut Session) -> Result<ShownValue, HostError>
 }
 
 /// Prints the value of a script if it is a handle or a list of them. Any other value is returned as plain data.
-pub(in crate::cli) fn print_handles(session: &mut Session, mut outcome: ScriptOutcome) -> RunResult {
+pub(in crate::cli) fn print_handles(session: &mut ReplSession, mut outcome: ScriptOutcome) -> RunResult {
     if kind_of(session, &outcome.value).is_some() || kind_of_elements(session, &outcome.value).is_some() {
         session.set_last_value(&outcome);
         let shown = last_value(session)?;
@@ -111,7 +111,7 @@ pub(super) fn is_opaque(value: &Dynamic) -> bool {
 }
 
 /// Returns the type of a handle, or the module that has its methods; `None` for data.
-fn kind_of(session: &Session, value: &Dynamic) -> Option<String> {
+fn kind_of(session: &ReplSession, value: &Dynamic) -> Option<String> {
     match session.type_name(value) {
         // These have no state to show.
         "Agency" | "Cluster" | "Writer" => None,
@@ -121,7 +121,7 @@ fn kind_of(session: &Session, value: &Dynamic) -> Option<String> {
 }
 
 /// Returns the kind that all elements of a list have.
-fn kind_of_elements(session: &Session, list: &Dynamic) -> Option<String> {
+fn kind_of_elements(session: &ReplSession, list: &Dynamic) -> Option<String> {
     let of_javascript = inspection::elements(list);
     let of_rhai = list.read_lock::<Array>();
     let elements = of_javascript.as_deref().or(of_rhai.as_deref().map(Vec::as_slice))?;
@@ -133,7 +133,7 @@ fn kind_of_elements(session: &Session, list: &Dynamic) -> Option<String> {
 
 /// Calls a function of the module `display`. The result is `None` if the function is not meant for this kind.
 fn ask<T: serde::de::DeserializeOwned>(
-    session: &mut Session,
+    session: &mut ReplSession,
     function: &str,
     kind: &str,
     argument: &str,
@@ -173,7 +173,7 @@ fn cursor_text(cursor: CursorRows) -> ShownValue {
 /// Returns a row of a cursor, on one line if it fits.
 fn row_text(row: &Dynamic) -> String {
     let line = natives::compact(row);
-    if line.chars().count() <= session::columns() {
+    if line.chars().count() <= command_context::columns() {
         line
     } else {
         natives::pretty(row)

@@ -1,7 +1,7 @@
 //! What the commands that inspect and change a cluster share: their agency, their output, and how they are run.
 //!
-//! The commands need [`Session`], and [`SessionCommand`] lists them for both the command line and the REPL: so this
-//! file and `inspect` and `admin` use each other.
+//! The commands need [`CommandContext`], and [`AgencyCommand`] lists them for both the command line and the REPL: so
+//! this file and `inspect` and `admin` use each other.
 
 use std::sync::Arc;
 
@@ -20,16 +20,16 @@ use crate::host::Host;
 /// Width of text on wide terminals, and in pipes.
 const MAX_COLUMNS: usize = 100;
 
-/// The commands that run in a [`Session`], on the command line and in the REPL.
+/// The commands that run in a [`CommandContext`], on the command line and in the REPL.
 #[derive(Clone, Debug, Subcommand)]
-pub(super) enum SessionCommand {
+pub(super) enum AgencyCommand {
     #[command(flatten)]
     Inspect(InspectCommand),
     #[command(flatten)]
     Admin(AdminCommand),
 }
 
-impl SessionCommand {
+impl AgencyCommand {
     /// Returns all commands as subcommands of one unnamed command.
     pub(super) fn all() -> Command {
         Self::augment_subcommands(Command::new("").no_binary_name(true).subcommand_required(true))
@@ -43,20 +43,20 @@ impl SessionCommand {
             .collect()
     }
 
-    fn execute(&self, session: &Session<'_>) -> NativeResult<ExitCode> {
+    fn execute(&self, context: &CommandContext<'_>) -> NativeResult<ExitCode> {
         match self {
-            Self::Inspect(command) => command.execute(session),
-            Self::Admin(command) => command.execute(session),
+            Self::Inspect(command) => command.execute(context),
+            Self::Admin(command) => command.execute(context),
         }
     }
 }
 
 /// Runs a command of the command line; `name` is its first word.
-pub(super) fn run(options: &GlobalOptions, name: &str, command: &SessionCommand) -> CommandResult {
+pub(super) fn run(options: &GlobalOptions, name: &str, command: &AgencyCommand) -> CommandResult {
     script_commands::run_in_host(options, name, |host| {
         interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
             host.run_native(|run| {
-                command.execute(&Session {
+                command.execute(&CommandContext {
                     run,
                     format: options.format,
                 })
@@ -67,13 +67,13 @@ pub(super) fn run(options: &GlobalOptions, name: &str, command: &SessionCommand)
 
 /// Runs a command of the REPL; `words` start with its name.
 pub(super) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>) -> ExitCode {
-    let root = SessionCommand::all().mut_subcommands(help::add_repl_page);
+    let root = AgencyCommand::all().mut_subcommands(help::add_repl_page);
     let matches = root.try_get_matches_from(words);
 
-    match matches.and_then(|matches| SessionCommand::from_arg_matches(&matches)) {
+    match matches.and_then(|matches| AgencyCommand::from_arg_matches(&matches)) {
         Ok(command) => {
             let result = host.run_native(|run| {
-                command.execute(&Session {
+                command.execute(&CommandContext {
                     run,
                     format: options.format,
                 })
@@ -85,12 +85,12 @@ pub(super) fn run_words(options: &GlobalOptions, host: &Host, words: Vec<String>
 }
 
 /// The agency, the output and the permissions of a command.
-pub(super) struct Session<'a> {
+pub(super) struct CommandContext<'a> {
     pub(super) run: &'a Arc<NativeContext>,
     pub(super) format: OutputFormat,
 }
 
-impl Session<'_> {
+impl CommandContext<'_> {
     pub(super) fn client(&self) -> NativeResult<AgencyClient> {
         natives::agency::current_client(self.run)
     }
