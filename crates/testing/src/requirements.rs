@@ -100,25 +100,20 @@ impl ClusterRequirements {
         self.options.get("backend").is_some_and(|value| !value.is_null())
     }
 
-    /// Number of agents.
-    pub fn agents(&self) -> usize {
-        self.count("agents", 3)
-    }
-
     /// Number of DB-servers.
     pub fn dbservers(&self) -> usize {
-        self.count("dbservers", 0)
+        self.count("dbservers")
     }
 
     /// Number of coordinators.
     pub fn coordinators(&self) -> usize {
-        self.count("coordinators", 0)
+        self.count("coordinators")
     }
 
     /// The reason why these server counts are too low, if they are. Only counts that the file specifies are checked.
     pub fn unmet_by(&self, found: [usize; 3]) -> Option<String> {
         let required = [
-            ("agents", self.count("agents", 0)),
+            ("agents", self.count("agents")),
             ("DB-servers", self.dbservers()),
             ("coordinators", self.coordinators()),
         ];
@@ -127,8 +122,8 @@ impl ClusterRequirements {
         Some(format!("it requires {required} {servers}, found {found}"))
     }
 
-    fn count(&self, key: &str, default: usize) -> usize {
+    fn count(&self, key: &str) -> usize {
         let count = self.options.get(key).and_then(Value::as_u64);
-        count.and_then(|count| usize::try_from(count).ok()).unwrap_or(default)
+        count.and_then(|count| usize::try_from(count).ok()).unwrap_or(0)
     }
 }
