@@ -1,17 +1,50 @@
-//! Follows the examples in the README, as a new user does.
+//! Follows the examples in the README, as a new user does. Its Rust program is a documentation test of the crate.
 
-use crate::support::Folder;
+use crate::repl::Repl;
+use crate::support::{Folder, agencysh, assert_contains};
 use crate::walkthrough::run_page;
 
+const README: &str = include_str!("../../README.md");
+
 #[test]
-fn examples_work_in_their_order_in_an_empty_folder() {
-    // above this heading are only the commands of Cargo that build the program and run this test
-    let (introduction, examples) = include_str!("../../README.md").split_once("\n## Examples\n").unwrap();
-    assert!(introduction.contains("export PATH="));
+fn commands_work_in_their_order() {
+    // Above the first heading are only the commands of Cargo that build the program and run this test.
+    let (introduction, examples) = README.split_once("\n## ").unwrap();
     assert_eq!(introduction.matches("```sh").count(), 1);
 
+    // The reader is in a checkout, and opens one of its recorded dumps.
     let folder = Folder::new();
+    std::os::unix::fs::symlink(concat!(env!("CARGO_MANIFEST_DIR"), "/tests"), folder.path_of("tests")).unwrap();
     run_page(examples, &folder, &[("AGENCYSH_SEED", "1")]);
 
-    assert!(folder.path().join("dump.zip").exists());
+    assert!(folder.path().join("owner.rhai").exists());
+}
+
+#[test]
+fn the_repl_answers_as_shown() {
+    let session = README
+        .split("```")
+        .find_map(|block| block.strip_prefix("text\n"))
+        .unwrap();
+    let (_prompt, session) = session.split_once("> ").unwrap();
+    let (entry, answer) = session.trim_end().split_once('\n').unwrap();
+
+    let mut repl = Repl::start();
+    assert_contains(&repl.run(entry), answer);
+    repl.enter("exit");
+    assert_eq!(repl.ended().0, 0);
+}
+
+#[test]
+fn old_names_lead_to_the_functions_in_the_table() {
+    let rows: Vec<_> = README.lines().filter(|line| line.starts_with("| `SYS_")).collect();
+    assert!(!rows.is_empty());
+
+    for row in rows {
+        let names: Vec<_> = row.split('`').skip(1).step_by(2).collect();
+        let (old_names, new_names) = names.split_at(names.len() / 2);
+        for (old, new) in old_names.iter().zip(new_names) {
+            assert_contains(&agencysh(&["doc", old]).stdout, &format!("{new}("));
+        }
+    }
 }

@@ -59,9 +59,8 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     workspace::copy_contents(sh, "python/tests", &work.join("tests"))?;
     sh.copy_file("python/pyproject.toml", work)?;
 
-    // the examples of these pages are tests
+    // the examples of this page are tests
     sh.copy_file("docs/guides/embedding.md", sh.create_dir(work.join("docs/guides"))?)?;
-    sh.copy_file("README.md", work)?;
 
     let _directory = sh.push_dir(work);
     cmd!(sh, "{python} -m pytest -p no:cacheprovider --numprocesses 2 tests").run()?;

@@ -40,11 +40,7 @@ def the_page_on_embedding():
     return page_of_the_project("docs/guides/embedding.md")
 
 
-def the_first_page():
-    return page_of_the_project("README.md")
-
-
-@pytest.mark.parametrize("page", [the_page_of_the_package, the_page_on_embedding, the_first_page])
+@pytest.mark.parametrize("page", [the_page_of_the_package, the_page_on_embedding])
 def test_examples_in_the_documentation_work(suite, python, page):
     tests = [block for block in blocks(page()) if "def test_" in block]
     programs = [block for block in blocks(page()) if "def test_" not in block]
