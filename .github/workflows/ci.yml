@@ -40,7 +40,7 @@ jobs:
       - uses: Swatinem/rust-cache@v2
       - run: cargo test --locked --no-fail-fast
       - run: cargo test --locked --test cli --test script -- --ignored howto_pages tutorials runbooks m84
-      - run: cargo test --locked --test programs --test tools
+      - run: cargo test --locked -p agencysh -p agencysh-c --test programs --test tools
 
   crates:
     runs-on: ubuntu-24.04

@@ -22,7 +22,7 @@ struct Library {
 
 /// Builds the library once. Cargo does not do that for tests, as they cannot depend on a `cdylib`.
 ///
-/// Without `--package` cargo selects the same features as for `cargo test` and reuses all compiled dependencies.
+/// With both packages, cargo selects the same features as for `cargo test` and reuses all compiled dependencies.
 fn library() -> &'static Library {
     static LIBRARY: OnceLock<Library> = OnceLock::new();
     LIBRARY.get_or_init(|| {
@@ -38,6 +38,7 @@ fn library() -> &'static Library {
         cargo
             .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(".."))
             .args(["build", "--locked", "--message-format=json", "--profile", profile])
+            .args(["--package", "agencysh", "--package", "agencysh-c"])
             .args(["--lib", "--test", "programs"])
             .arg("--target-dir")
             .arg(folder.parent().unwrap());
