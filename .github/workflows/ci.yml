@@ -24,7 +24,13 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/rust
       - uses: Swatinem/rust-cache@v2
-      - run: .ci/run
+      # The runner already has Chromium, node, npm, jq and the compilers.
+      - name: Install the tools that tests need, and allow debugging
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes gdb lldb neovim valgrind
+          sudo sysctl kernel.core_pattern=core kernel.yama.ptrace_scope=0
+      - run: .ci/run --require-tools
         env:
           # Development builds have no debug assertions, so the weekly run turns them on.
           CARGO_PROFILE_DEV_DEBUG_ASSERTIONS: ${{ github.event_name == 'schedule' }}
