@@ -6,12 +6,13 @@ on:
   pull_request:
   schedule:
     - cron: "17 3 * * 3"
+  workflow_call:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -47,6 +48,30 @@ jobs:
       - run: cargo test --locked --no-fail-fast
       - run: cargo test --locked --test cli --test script -- --ignored howto_pages tutorials runbooks m84
       - run: cargo test --locked -p agencysh -p agencysh-c --test programs --test tools
+
+  stable:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install stable --profile minimal --no-self-update && rustup default stable
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo test --locked
+      - run: cargo build --manifest-path fuzz/Cargo.toml
+
+  drivers:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/rust
+      - run: cargo build --locked
+      - run: cargo xtask compatibility target/debug/agencysh
 
   crates:
     runs-on: ubuntu-24.04

@@ -112,20 +112,13 @@ jobs:
           path: target/packages/*.vsix
           if-no-files-found: error
 
-  crates:
+  ci:
     needs: version
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - uses: ./.github/actions/rust
-      - run: cargo xtask crates
+    uses: ./.github/workflows/ci.yml
 
   github:
     if: github.event_name == 'push'
-    needs: [version, packages, extension, crates]
+    needs: [version, packages, extension, ci]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -190,7 +183,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/rust
-      # not verified, so that no build script sees the token: the job `crates` has built these packages
+      # not verified, so that no build script sees the token: the job `ci` has built these packages
       - run: cargo publish --workspace --locked --no-verify
         env:
           CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
