@@ -117,15 +117,16 @@ impl JsonComplexity {
     pub fn measure(text: &[u8]) -> Self {
         let mut size = Self { depth: 0, values: 1 };
         let mut level = 0_usize;
-        let mut in_string = false;
-        let mut escaped = false;
 
-        for byte in text {
+        let mut bytes = text.iter();
+        while let Some(byte) = bytes.next() {
             match byte {
-                _ if escaped => escaped = false,
-                b'\\' if in_string => escaped = true,
-                b'"' => in_string = !in_string,
-                _ if in_string => {}
+                b'"' => {
+                    // skips the string; the byte after a backslash does not end it
+                    while bytes.find(|byte| matches!(byte, b'"' | b'\\')) == Some(&b'\\') {
+                        bytes.next();
+                    }
+                }
                 b'[' | b'{' => {
                     level += 1;
                     size.values += 1;

@@ -8,9 +8,14 @@ use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 
 use super::Value;
+use super::value::intern;
 
 /// Objects with more keys are trees instead of sorted vectors.
 const MAX_VECTOR_KEYS: usize = 64;
+
+/// Up to this number of keys, a linear search is faster than a binary one. It skips most keys by their length, without
+/// loading their text from memory.
+const MAX_SCANNED_KEYS: usize = 32;
 
 /// A JSON object with keys in byte order. A clone is O(1); changing one copies at most a few dozen members.
 #[derive(Clone)]
@@ -57,7 +62,7 @@ impl Object {
     /// Value of a key.
     pub fn get(&self, key: &str) -> Option<&Value> {
         match &self.0 {
-            ObjectStorage::Vector(children) => Some(&children[find(children, key).ok()?].1),
+            ObjectStorage::Vector(children) => Some(&children[position(children, key)?].1),
             ObjectStorage::Tree(children) => children.get(key),
         }
     }
@@ -66,7 +71,7 @@ impl Object {
     pub fn get_mut(&mut self, key: &str) -> Option<&mut Value> {
         match &mut self.0 {
             ObjectStorage::Vector(children) => {
-                let position = find(children, key).ok()?;
+                let position = position(children, key)?;
                 Some(&mut Arc::make_mut(children)[position].1)
             }
             ObjectStorage::Tree(children) => {
@@ -80,9 +85,13 @@ impl Object {
     /// Mutable value of a key, which is inserted as `{}` if missing.
     pub fn child_mut(&mut self, key: &str) -> &mut Value {
         if self.get(key).is_none() {
-            self.insert(key.into(), Value::Object(Self::new()));
+            self.insert(intern(key), Value::Object(Self::new()));
         }
-        self.get_mut(key).expect("the key was inserted if it was missing")
+        let child = match &mut self.0 {
+            ObjectStorage::Vector(children) => position(children, key).map(|at| &mut Arc::make_mut(children)[at].1),
+            ObjectStorage::Tree(children) => Arc::make_mut(children).get_mut(key),
+        };
+        child.expect("the key was inserted if it was missing")
     }
 
     /// Sets the value of a key; returns the old one.
@@ -110,7 +119,7 @@ impl Object {
     pub fn remove(&mut self, key: &str) -> Option<Value> {
         match &mut self.0 {
             ObjectStorage::Vector(children) => {
-                let position = find(children, key).ok()?;
+                let position = position(children, key)?;
                 Some(Arc::make_mut(children).remove(position).1)
             }
             ObjectStorage::Tree(children) => {
@@ -189,6 +198,7 @@ fn merge<'a>(
     let (mut old, mut new) = (old.peekable(), new.peekable());
     std::iter::from_fn(move || {
         let order = match (old.peek(), new.peek()) {
+            (Some((a, _)), Some((b, _))) if Arc::ptr_eq(a, b) => Ordering::Equal,
             (Some((a, _)), Some((b, _))) => a.cmp(b),
             (Some(_), None) => Ordering::Less,
             (None, Some(_)) => Ordering::Greater,
@@ -203,7 +213,15 @@ fn merge<'a>(
     .filter(|(_, old, new)| !matches!((old, new), (Some(old), Some(new)) if old.ptr_eq(new)))
 }
 
-/// Position of a key in sorted members; the error is the position at which to insert it.
+/// Position of a key in sorted members.
+fn position(children: &[(Arc<str>, Value)], key: &str) -> Option<usize> {
+    if children.len() > MAX_SCANNED_KEYS {
+        return find(children, key).ok();
+    }
+    children.iter().position(|(candidate, _)| **candidate == *key)
+}
+
+/// As [`position`]; the error is the position at which to insert the key.
 fn find(children: &[(Arc<str>, Value)], key: &str) -> Result<usize, usize> {
     children.binary_search_by(|(candidate, _)| (**candidate).cmp(key))
 }
@@ -217,9 +235,11 @@ impl Default for Object {
 impl PartialEq for Object {
     fn eq(&self, other: &Self) -> bool {
         match (&self.0, &other.0) {
+            _ if self.ptr_eq(other) => true,
+            (ObjectStorage::Vector(a), ObjectStorage::Vector(b)) => a == b,
             // skips shared subtrees
             (ObjectStorage::Tree(a), ObjectStorage::Tree(b)) => a == b,
-            _ => self.ptr_eq(other) || (self.len() == other.len() && self.iter().eq(other.iter())),
+            _ => self.len() == other.len() && self.iter().eq(other.iter()),
         }
     }
 }
@@ -234,10 +254,13 @@ impl fmt::Debug for Object {
 impl FromIterator<(Arc<str>, Value)> for Object {
     fn from_iter<T: IntoIterator<Item = (Arc<str>, Value)>>(children: T) -> Self {
         let mut children: Vec<_> = children.into_iter().collect();
-        // the sort is stable, and `dedup_by` keeps the first of equal keys
-        children.reverse();
-        children.sort_by(|(a, _), (b, _)| a.cmp(b));
-        children.dedup_by(|(a, _), (b, _)| a == b);
+        // The agency writes its keys in order, so most parsed objects need no sorting.
+        if !children.is_sorted_by(|(a, _), (b, _)| a < b) {
+            // the sort is stable, and `dedup_by` keeps the first of equal keys
+            children.reverse();
+            children.sort_by(|(a, _), (b, _)| a.cmp(b));
+            children.dedup_by(|(a, _), (b, _)| a == b);
+        }
         Self::from_sorted(children)
     }
 }

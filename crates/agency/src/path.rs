@@ -3,8 +3,17 @@
 use std::borrow::Cow;
 
 /// The keys of a path. Leading, trailing and repeated slashes are ignored; the root has no segments.
-pub fn segments(path: &str) -> impl Iterator<Item = &str> {
-    path.split('/').filter(|segment| !segment.is_empty())
+pub fn segments(mut path: &str) -> impl Iterator<Item = &str> {
+    std::iter::from_fn(move || take_segment(&mut path))
+}
+
+/// Removes the first key from a path. Every look-up in the tree does this, and `str::split` is slow for short parts.
+fn take_segment<'a>(path: &mut &'a str) -> Option<&'a str> {
+    let start = path.bytes().position(|byte| byte != b'/')?;
+    let rest = &path[start..];
+    let (key, rest) = rest.split_at(rest.bytes().position(|byte| byte == b'/').unwrap_or(rest.len()));
+    *path = rest;
+    Some(key)
 }
 
 /// The absolute path; relative ones start at `/arango`. Removes repeated and trailing slashes.

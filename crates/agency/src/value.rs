@@ -3,9 +3,10 @@
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::fmt;
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash, Hasher};
+use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use foldhash::fast::FixedState;
 use serde::de::{DeserializeSeed, Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -293,7 +294,7 @@ impl RecentContainers {
     /// Returns a recent container if it is equal.
     fn share(&self, container: Value) -> Value {
         // Members are deduplicated before their container, so hashing their addresses is enough.
-        let mut hasher = DefaultHasher::default();
+        let mut hasher = FixedState::default().build_hasher();
         match &container {
             Value::Array(elements) if elements.len() <= MAX_SHARED_MEMBERS => {
                 elements.iter().for_each(|element| element.hash_shallow(&mut hasher));
@@ -319,7 +320,8 @@ impl RecentContainers {
 /// Longer strings are not shared: they are rarely repeated.
 const MAX_INTERNED_BYTES: usize = 48;
 
-/// Size of the caches of strings and of containers; a collision replaces the older entry.
+/// Size of the caches of strings and of containers; a collision only replaces the older entry, so the hash function
+/// need not resist attacks.
 const CACHE_SLOTS: usize = 1024;
 
 thread_local! {
@@ -332,7 +334,7 @@ pub(crate) fn intern(text: &str) -> Arc<str> {
         return text.into();
     }
 
-    let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(text);
+    let hash = FixedState::default().hash_one(text);
     let shared = CACHE.try_with(|cache| {
         let mut cache = cache.borrow_mut();
         let slot = &mut cache[hash as usize % CACHE_SLOTS];

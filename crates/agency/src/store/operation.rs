@@ -37,7 +37,8 @@ impl Store {
             op: op.to_string(),
         };
         let argument = |name: &str| arguments.get(name).cloned().ok_or_else(failed);
-        let node = self.get(path);
+        // the most frequent operator does not need the old value
+        let node = if &**op == "set" { None } else { self.get(path) };
 
         match (&**op, node) {
             ("set", _) => self.put(path, storable(&argument("new")?, protocol)?),
