@@ -1,7 +1,7 @@
 //! Builder for write transactions of the agency.
 
 use agencysh_agency::Value;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 
 use crate::paths;
@@ -149,7 +149,7 @@ impl Transaction {
         match value.map(|value| json!(value)) {
             None => self.when_missing(path),
             Some(Json::Null) => self,
-            Some(value) => self.when_equal(path, value),
+            Some(value) => self.when(path, Json::from_iter([("old", value)])),
         }
     }
 
@@ -171,6 +171,8 @@ impl Transaction {
     /// The transaction as an element of a request's body, without a client id.
     #[doc(hidden)]
     pub fn to_value(&self) -> Value {
-        json!([self.operations, self.preconditions]).into()
+        // never fails: every JSON value is a `Value`
+        let convert = |part: &Map<String, Json>| Value::deserialize(part).unwrap_or_default();
+        vec![convert(&self.operations), convert(&self.preconditions)].into()
     }
 }

@@ -304,7 +304,7 @@ impl AgencyClient {
 
         let remaining = budget.remaining();
         let mut timeout = self.attempt_timeout(call);
-        let mut url = format!("{}{}", endpoint.url(), call.target);
+        let mut url = endpoint.url() + call.target;
         if let Some(end) = call.poll_until {
             let wait = end.saturating_duration_since(self.runtime().now());
             // rounded up to milliseconds, so that the poll does not end early

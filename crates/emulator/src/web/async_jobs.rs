@@ -217,6 +217,7 @@ pub(crate) async fn authenticate_and_run(
     }
 
     let request = Request::from_parts(head, body);
+    // The futures of the rare cases are boxed, because their size would slow every request down.
     match access {
         Ok(Access::Superuser | Access::User(_)) => {
             if let Some(connection) = connection {
@@ -225,7 +226,7 @@ pub(crate) async fn authenticate_and_run(
         }
         // never async: the result could not be fetched without a token
         Ok(Access::Public) => {
-            return match body::limit_public_request(request, users.is_some()).await {
+            return match Box::pin(body::limit_public_request(request, users.is_some())).await {
                 Ok(request) => respond_now(next, request).await,
                 Err(error) => format.encode(Err(error)),
             };
@@ -241,7 +242,7 @@ pub(crate) async fn authenticate_and_run(
         _ => return respond_now(next, request).await,
     };
     // The client may never fetch the result, so report the unsupported features met so far right now.
-    entries.with_header(format.encode(start_job(jobs, request, next, store_result).await))
+    entries.with_header(format.encode(Box::pin(start_job(jobs, request, next, store_result)).await))
 }
 
 /// Runs a request that is not an async job.

@@ -1,5 +1,6 @@
 //! HTTP requests between servers, over the network of their environment.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -128,7 +129,7 @@ impl PeerClient {
         let endpoint = || request.endpoint.to_owned();
         let mut message = Request::builder()
             .method(request.method)
-            .uri(format!("{}{}", to_url(request.endpoint), request.target))
+            .uri(to_url(request.endpoint) + request.target)
             .header(header::CONTENT_TYPE, "application/json");
         if let Some((name, value)) = request.header {
             message = message.header(name, value);
@@ -144,7 +145,8 @@ impl PeerClient {
             .map_err(|_| PeerError::InvalidEndpoint { endpoint: endpoint() })?;
 
         let url = message.uri().clone();
-        let sending = self.send_message(message, request.endpoint, request.max_response_bytes);
+        // Pinned here, because each function that takes this large future by value would hold copies of it.
+        let sending = pin!(self.send_message(message, request.endpoint, request.max_response_bytes));
         match tokio::time::timeout(request.timeout, environment::transmit(&url, sending)).await {
             Ok(Some(response)) => response.inspect(|response| super::unsupported::pass_on(response.headers())),
             Ok(None) => Err(PeerError::Partitioned { endpoint: endpoint() }),

@@ -9,6 +9,9 @@ use axum::response::Response;
 
 use super::ApiError;
 
+/// Most responses fit into a buffer of this size, which then need not grow.
+const TYPICAL_BODY_BYTES: usize = 1024;
+
 /// Result of a request handler.
 pub(crate) type ApiResult<T = Response> = Result<T, ApiError>;
 
@@ -108,7 +111,7 @@ impl BodyFormat {
     pub(super) fn encode(self, value: &Value) -> Vec<u8> {
         match self {
             Self::Json => {
-                let mut body = Vec::new();
+                let mut body = Vec::with_capacity(TYPICAL_BODY_BYTES);
                 json::write(value, &mut body);
                 body
             }

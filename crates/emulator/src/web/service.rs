@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use agencysh_agency::path::with_single_slashes;
+use agencysh_agency::path::{segments, with_single_slashes};
 use agencysh_agency::{ErrorCode, Value};
 use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
@@ -174,7 +174,7 @@ impl RequestPath {
 
     /// The segments; a trailing slash is ignored.
     pub(crate) fn segments(&self) -> Vec<&str> {
-        self.text.split('/').filter(|segment| !segment.is_empty()).collect()
+        segments(&self.text).collect()
     }
 
     /// The percent-decoded segments.

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::paths::{self, CURRENT_VERSION};
-use agencysh_model::{LogName, Transaction, Tree, server_id};
-use serde::Serialize;
-use serde_json::{Value as Json, json};
+use agencysh_model::tree::child_str;
+use agencysh_model::{LogName, ServerId, Transaction, Tree, server_id};
+use serde_json::json;
 
 use super::InSyncServers;
+use crate::web::response::object;
 
 /// Returns the reports that are due, with their paths.
 pub(super) fn reports(
@@ -35,7 +36,7 @@ pub(super) fn reports(
 
         let entry = shard_entry(tree, &planned, &servers, &servers);
         let path = format!("{}/{shard}", paths::current_collection(database, id));
-        if tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
+        if tree.get(&path) == Some(&entry) {
             continue;
         }
 
@@ -60,38 +61,43 @@ pub(super) fn reports(
 pub(in crate::dbserver) fn shard_entry(
     tree: &Tree,
     planned: &str,
-    servers: &[impl Serialize],
-    candidates: &[impl Serialize],
-) -> Json {
-    let indexes = built_indexes(tree.get(&format!("{planned}/indexes")));
-    json!({
-        "error": false, "errorNum": 0, "errorMessage": "", "indexes": indexes,
-        "failoverCandidates": candidates, "servers": servers,
-    })
+    servers: &[ServerId],
+    candidates: &[ServerId],
+) -> Value {
+    let list = |ids: &[ServerId]| Value::from(ids.iter().map(|id| Value::from(&**id)).collect::<Vec<_>>());
+    object([
+        ("error", Value::Bool(false)),
+        ("errorMessage", "".into()),
+        ("errorNum", Value::Int(0)),
+        ("failoverCandidates", list(candidates)),
+        ("indexes", built_indexes(tree.get(&format!("{planned}/indexes")))),
+        ("servers", list(servers)),
+    ])
 }
 
 /// The planned indexes, reported as built, since building takes no time. A duplicate name is reported as an error.
-fn built_indexes(planned: Option<&Value>) -> Json {
-    let mut indexes = planned.map_or_else(|| json!([]), Json::from);
+fn built_indexes(planned: Option<&Value>) -> Value {
+    let mut indexes = Vec::new();
     let mut names = BTreeSet::new();
-    for index in indexes.as_array_mut().into_iter().flatten() {
-        let id = index["id"].as_str().unwrap_or_default().to_owned();
-        if index["type"] != "edge"
-            && index["name"]
-                .as_str()
-                .is_some_and(|name| !names.insert(name.to_owned()))
-        {
+    for planned in planned.and_then(Value::as_array).unwrap_or_default() {
+        let id = child_str(planned, "id").unwrap_or_default();
+        let is_edge = child_str(planned, "type") == Some("edge");
+        let mut index = planned.clone();
+
+        if !is_edge && child_str(planned, "name").is_some_and(|name| !names.insert(name)) {
             let code = ErrorCode::ArangoDuplicateIdentifier;
-            *index = json!({ "id": id, "error": true, "errorNum": code.number(), "errorMessage": code.message() });
-        } else if let Some(index) = index.as_object_mut() {
+            let error = json!({ "id": id, "error": true, "errorNum": code.number(), "errorMessage": code.message() });
+            index = error.into();
+        } else if let Value::Object(index) = &mut index {
             for name in ["isBuilding", "coordinator", "coordinatorRebootId", "inBackground"] {
-                index.shift_remove(name);
+                index.remove(name);
             }
             // the id in the storage engine, which is opaque and never 0
-            index.insert("objectId".to_owned(), json!(format!("1{id}")));
+            index.insert("objectId".into(), Value::String(format!("1{id}").into()));
         }
+        indexes.push(index);
     }
-    indexes
+    indexes.into()
 }
 
 /// Removes a dropped collection from Current if this server had one of its shards.

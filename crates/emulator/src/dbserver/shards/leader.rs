@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_agency::{Object, json};
+use agencysh_agency::{Object, Value, json};
 use agencysh_client::Outcome as AgencyOutcome;
 use agencysh_model::paths::CURRENT_VERSION;
 use agencysh_model::{ServerId, Transaction, Tree};
@@ -318,7 +318,7 @@ impl Shard {
             let entry = self.entry(leadership, &placement, &tree);
             let path = self.name.current();
             let is_certain = leadership.reported_at.is_some_and(|reported| reported <= index);
-            if is_certain && tree.get(&path).map(Json::from).as_ref() == Some(&entry) {
+            if is_certain && tree.get(&path) == Some(&entry) {
                 return Some(());
             }
 
@@ -341,25 +341,20 @@ impl Shard {
     }
 
     /// The entry for Current. The servers are in their planned order, except that previously dropped ones come last.
-    fn entry(&self, leadership: &Leadership, placement: &Placement, tree: &Tree) -> Json {
+    fn entry(&self, leadership: &Leadership, placement: &Placement, tree: &Tree) -> Value {
         let is_in_sync = |id: &&ServerId| *id == self.me() || leadership.followers.contains_key(*id);
         let is_candidate = |id: &&ServerId| is_in_sync(id) || leadership.former_candidates.contains(id);
         let unplanned = leadership.followers.keys().filter(|id| !placement.has(id));
         let mut all: Vec<&ServerId> = placement.servers.iter().chain(unplanned).collect();
         all.sort_by_key(|id| leadership.dropped.iter().position(|dropped| dropped == *id));
 
-        let mut servers: Vec<String> = all
-            .iter()
-            .copied()
-            .filter(is_in_sync)
-            .map(ToString::to_string)
-            .collect();
+        let mut servers: Vec<ServerId> = all.iter().copied().filter(is_in_sync).cloned().collect();
         if placement.is_resigning {
             // the prefix confirms that this leader has resigned
-            servers[0].insert(0, '_');
+            servers[0] = format!("_{}", servers[0]).into();
         }
 
-        let candidates: Vec<String> = all.into_iter().filter(is_candidate).map(ToString::to_string).collect();
+        let candidates: Vec<ServerId> = all.into_iter().filter(is_candidate).cloned().collect();
         shard_entry(tree, &self.name.planned_collection(), &servers, &candidates)
     }
 

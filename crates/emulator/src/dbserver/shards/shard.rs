@@ -144,11 +144,12 @@ impl Shard {
 
     /// Keeps the shard as planned, until its collection has been dropped.
     pub(super) async fn run(self: Arc<Self>) {
+        let collection = self.name.planned_collection();
         let mut copies = JoinSet::new();
         let mut catching_up = BTreeSet::new();
 
         loop {
-            let exists = self.tree().has(&self.name.planned_collection());
+            let exists = self.tree().has(&collection);
             self.delete_unneeded_copy().await;
             if !exists {
                 return;

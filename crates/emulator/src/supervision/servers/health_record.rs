@@ -4,6 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::{EPOCH, timestamp};
+use agencysh_model::tree::child_str;
 use agencysh_model::{HealthStatus, Tree, paths};
 use serde_json::{Value as Json, json};
 
@@ -40,15 +41,13 @@ pub(super) fn health_record(
         "LastAckedTime": timestamp(acknowledged.unwrap_or(SystemTime::UNIX_EPOCH)),
     });
 
-    let registration = paths::registered_server(id);
-    let is_registered = tree.has(&registration);
+    let registration = tree.get(&paths::registered_server(id));
     for (recorded, registered) in COPIED_ATTRIBUTES {
-        let path = if is_registered {
-            format!("{registration}/{registered}")
-        } else {
-            format!("{}/{recorded}", paths::health(id))
+        let value = match registration {
+            Some(registration) => child_str(registration, registered),
+            None => tree.string(&format!("{}/{recorded}", paths::health(id))),
         };
-        let value = tree.string(&path).unwrap_or_default();
+        let value = value.unwrap_or_default();
         // the only attribute that is omitted if it is empty
         if recorded != "AdvertisedEndpoint" || !value.is_empty() {
             record[recorded] = json!(value);
@@ -56,6 +55,15 @@ pub(super) fn health_record(
     }
 
     record
+}
+
+/// Returns whether a record, whose attributes are all strings, equals a stored one.
+pub(super) fn is_stored(record: &Json, stored: Option<&Value>) -> bool {
+    let (Json::Object(record), Some(Value::Object(stored))) = (record, stored) else {
+        return false;
+    };
+    let is_same = |(key, value): (&String, &Json)| stored.get(key).and_then(Value::as_str) == value.as_str();
+    record.len() == stored.len() && record.iter().all(is_same)
 }
 
 /// Returns whether a record equals the persisted one, ignoring its times and short name.

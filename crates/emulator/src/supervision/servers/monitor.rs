@@ -8,7 +8,9 @@ use agencysh_model::timestamp::timestamp_age;
 use agencysh_model::{HealthStatus, JobKind, JobState, ServerId, Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 
-use super::health_record::{StatusEffect, clamped_status, health_record, is_persisted, status_by_age, status_effect};
+use super::health_record::{
+    StatusEffect, clamped_status, health_record, is_persisted, is_stored, status_by_age, status_effect,
+};
 use crate::member::MemberRole;
 use crate::supervision::{IdPool, Round, RoundResult};
 
@@ -102,9 +104,13 @@ impl HealthMonitor {
 
             let acknowledged = acknowledged.map(|acknowledgement| acknowledgement.time);
             let record = health_record(&tree, id, name, heartbeat, acknowledged, status, round.now);
-            records = records.set(paths::health(id), &record);
+            // A busy cluster has many rounds in a second, and the times in a record are whole seconds.
+            let path = paths::health(id);
+            if !is_stored(&record, transient.get(&path)) {
+                records = records.set(&*path, &record);
+            }
 
-            if !is_first && !is_persisted(&record, tree.get(&paths::health(id))) {
+            if !is_first && !is_persisted(&record, tree.get(&path)) {
                 tracing::debug!(server = id, ?status, "health has changed");
                 let effect = status_effect(&tree, id, role, before, status);
                 persisted.extend(persist(round, ids, &tree, id, &record, effect));

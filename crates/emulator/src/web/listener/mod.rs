@@ -5,6 +5,7 @@ mod timeouts;
 
 use std::io;
 use std::os::fd::AsRawFd;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -130,7 +131,9 @@ async fn receive(mut requests: mpsc::Receiver<Delivery>, config: ListenerConfig,
         let config = Arc::clone(&config);
         tasks.spawn_graceful(async move {
             let (method, target) = (request.method().clone(), request.uri().clone());
-            let responding = respond(&config, request.map(Body::from), |request| (config.handler)(request));
+            let responding = pin!(respond(&config, request.map(Body::from), |request| (config.handler)(
+                request
+            )));
             let Some(response) = deliver(method, target, responding).await else {
                 return;
             };
