@@ -317,6 +317,15 @@ fn freed_memory_does_not_count() {
     assert_eq!(result.code, Some(0), "{}", result.stderr);
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn the_former_buffers_of_a_growing_array_do_not_count() {
+    let code = "let bytes = blob(); for megabytes in [9, 18, 36] { bytes.pad(megabytes << 20, 1); } \
+        sleep(0.01); for i in 0..10000 { bytes[i] = 0; }";
+    let result = eval_in(&Folder::new(), &["--max-memory", "55000000"], code);
+    assert_eq!(result.code, Some(0), "{}", result.stderr);
+}
+
 #[cfg(all(feature = "emulator", target_os = "linux"))]
 #[test]
 fn a_test_that_runs_out_of_memory_fails_alone() {
