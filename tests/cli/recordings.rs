@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 
 use agencysh::RunControl;
 use agencysh_doctor::{Impact, Problem, Severity, diagnose, overview};
-use agencysh_dump::Dump;
+use agencysh_dump::replay::RecordedLog;
 use agencysh_dump::source::Source;
+use agencysh_dump::{Dump, dump_log_entries};
 use agencysh_model::{Agents, Snapshot};
 use serde::Deserialize;
 
@@ -154,6 +155,40 @@ fn each_log_replays_to_its_tree() {
         let result = agencysh(&["replay", "--verify", dump.to_str().unwrap()]);
         Vec::from_iter((result.code != Some(0)).then(|| [result.stdout, result.stderr].concat()))
     });
+}
+
+#[test]
+fn the_snapshot_of_an_agency_is_the_tree_at_its_index() {
+    let mut log = RecordedLog::read(format!("{RECORDINGS}/rolling-restart.json.gz"), None).unwrap();
+    let snapshot = log.snapshot.take().unwrap();
+    let replayed = log.replay(Some(snapshot.index)).unwrap();
+    assert_eq!(replayed.store.root(), &snapshot.tree);
+}
+
+#[test]
+fn log_entries_have_their_operations_and_timestamps() {
+    let keep_going = || ControlFlow::Continue(());
+    let dump = Dump::open(&Path::new(RECORDINGS).join("fresh.json.gz"), &keep_going).unwrap();
+    let log = dump.log(None, &keep_going).unwrap();
+
+    let entries = dump_log_entries(&log, "/arango/Plan/Version");
+    let mut operations = entries.iter().flat_map(|entry| &entry.operations);
+    assert!(operations.any(|operation| operation.name == "increment"));
+    assert!(entries.iter().all(|entry| entry.millis.is_some()));
+}
+
+#[test]
+fn a_dump_cannot_be_repaired() {
+    let result = agencysh(&[
+        "doctor",
+        "--fix",
+        "job-malformed",
+        &format!("{RECORDINGS}/fresh.json.gz"),
+    ]);
+    assert_eq!(result.code, Some(2));
+    for part in ["a dump cannot be repaired", "--endpoint", "cluster up --from DUMP"] {
+        assert_contains(&result.stderr, part);
+    }
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! `replay`: output and exit codes.
 
-use crate::files::recorded;
 use crate::support::{Folder, agencysh, assert_contains};
 
 /// A log with three entries and the resulting tree.
@@ -60,40 +59,4 @@ fn unusable_dumps_exit_with_2() {
     }
 
     assert_eq!(agencysh(&["replay", "/no/such/dump"]).code, Some(2));
-}
-
-#[test]
-#[ignore = "needs recorded dumps in AGENCYSH_DATA"]
-fn replayed_logs_match_the_recorded_trees() {
-    for file in ["agency_dump.3.6.json", "agency_dump.3.9.json", "sync.source.json"] {
-        let dump = recorded(file);
-        let result = agencysh(&["replay", dump.to_str().unwrap(), "--verify"]);
-        assert_eq!(
-            (result.code, result.stderr.as_str()),
-            (Some(0), ""),
-            "{file}: {}",
-            result.stdout
-        );
-    }
-}
-
-#[test]
-#[ignore = "needs recorded dumps in AGENCYSH_DATA"]
-fn an_edited_recorded_dump_differs_only_at_the_edited_path() {
-    let dump = recorded("agency_dump.3.9.jobs.json");
-    let result = agencysh(&["replay", dump.to_str().unwrap(), "--verify"]);
-    assert_eq!(result.code, Some(5));
-
-    let job = |line: &&str| line.starts_with("missing    /arango/Target/");
-    let (jobs, others): (Vec<&str>, Vec<&str>) = result.stdout.lines().partition(job);
-    assert_eq!(jobs.len(), 10, "{}", result.stdout);
-
-    let factor = "/arango/Plan/Collections/_system/10011/replicationFactor";
-    let expected = format!("different  {factor}: recorded \"satellite\", replayed 2");
-    assert_eq!(others[0], expected);
-    assert!(
-        others[1].starts_with("11 differences: ") && others.len() == 2,
-        "{}",
-        result.stdout
-    );
 }

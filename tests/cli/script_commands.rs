@@ -3,7 +3,6 @@
 use agencysh::{Cluster, Role};
 use serde_json::{Value, json};
 
-use crate::files::recorded;
 use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, embedded, output_of, program};
 use crate::wait::{wait_for, wait_until};
 
@@ -701,63 +700,6 @@ fn suggested_fixes_of_doctor_can_be_applied() {
     );
     assert_eq!(servers.run(&["txn", undo.to_str().unwrap()]).code, Some(0));
     assert_eq!(servers.run(&["doctor"]).code, Some(5));
-}
-
-/// The id of a finding, its first path, and its number of paths.
-fn summary(finding: &Value) -> String {
-    let (id, path) = (finding["id"].as_str().unwrap(), finding["path"].as_str().unwrap());
-    format!("{id} {path} {}", finding["paths"].as_array().unwrap().len())
-}
-
-#[test]
-#[ignore = "needs recorded dumps in AGENCYSH_DATA"]
-fn doctor_finds_only_the_edited_entries_of_recorded_dumps() {
-    for name in [
-        "agency_dump.3.6.json",
-        "agency_dump.3.9.json",
-        "agency_dump.3.10.json",
-        "sync.source.json",
-    ] {
-        let file = recorded(name);
-        let result = agencysh(&["doctor", "--dump", file.to_str().unwrap()]);
-        assert_output(&result, 0, "no problems found\n", "");
-    }
-
-    let file = recorded("agency_dump.3.9.jobs.json");
-    let result = agencysh(&["doctor", "--format", "json", "--dump", file.to_str().unwrap()]);
-    assert_eq!(result.code, Some(5));
-
-    let findings: Vec<Value> = serde_json::from_str(&result.stdout).unwrap();
-    let summaries: Vec<String> = findings.iter().map(summary).collect();
-    assert_eq!(
-        summaries,
-        [
-            "job-malformed Target/ToDo/955430 3",
-            "jobs-failed Target/Failed/955412 1",
-        ]
-    );
-
-    let dump = file.to_str().unwrap();
-    for (command, line) in [
-        ("status", " 955430 resignLeadership: "),
-        ("jobs", "job 955430: resignLeadership\n"),
-    ] {
-        let result = agencysh(&[command, dump]);
-        assert!(result.stdout.contains(line), "{result:?}");
-    }
-
-    let refused = agencysh(&["doctor", "--fix", "job-malformed", dump]);
-    for part in ["a dump cannot be repaired", "--endpoint", "cluster up --from DUMP"] {
-        assert!(refused.code == Some(2) && refused.stderr.contains(part), "{refused:?}");
-    }
-
-    let file = recorded("config.json");
-    assert_output(
-        &agencysh(&["doctor", "--dump", file.to_str().unwrap()]),
-        2,
-        "",
-        "no tree of a cluster",
-    );
 }
 
 #[test]

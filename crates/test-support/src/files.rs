@@ -1,6 +1,6 @@
 //! Files that tests read or check.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Returns the sorted names of all files in a directory.
 pub fn file_names(folder: &Path) -> Vec<String> {
@@ -10,12 +10,4 @@ pub fn file_names(folder: &Path) -> Vec<String> {
         .collect();
     names.sort();
     names
-}
-
-/// A file that was recorded from a real cluster. These are not part of the repository, so their tests are `#[ignore]`d.
-pub fn recorded(name: &str) -> PathBuf {
-    let folder = std::env::var_os("AGENCYSH_DATA").expect("AGENCYSH_DATA must name the directory of recorded dumps");
-    let file = PathBuf::from(folder).join(name);
-    assert!(file.exists(), "there is no {}", file.display());
-    file
 }

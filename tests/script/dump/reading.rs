@@ -10,7 +10,6 @@ use agencysh_dump::{Dump, DumpFormat, DumpOptions, dump_log_entries};
 use serde_json::Value as Json;
 
 use crate::dump::support::{agent, client, mock_agent, options, take};
-use crate::files::recorded;
 
 fn keep_going() -> ControlFlow<()> {
     ControlFlow::Continue(())
@@ -286,45 +285,6 @@ fn log_entries_have_index_time_client_and_operations_below_a_path() {
 
     assert_eq!(dump_log_entries(&log, "/").len(), 3);
     assert_eq!(dump_log_entries(&log, "/arango/Planet")[0].operations[0].name, "set");
-}
-
-#[test]
-#[ignore = "needs recorded dumps in AGENCYSH_DATA"]
-fn recorded_dumps_are_read() {
-    for (name, entries) in [
-        ("agency_dump.3.6.json", Some(188)),
-        ("agency_dump.3.9.json", Some(133)),
-        ("agency_dump.3.10.json", None),
-        ("sync.source.json", Some(1507)),
-    ] {
-        let path = recorded(name);
-        let dump = open(&path);
-        let tree = dump.tree(None, &keep_going).unwrap();
-        assert!(
-            tree.get("arango")
-                .and_then(|root| root.get("Plan")?.get("Version"))
-                .is_some(),
-            "{name}"
-        );
-
-        let log = dump.log(None, &keep_going);
-        assert_eq!(
-            log.as_ref().ok().and_then(|log| log.as_array().map(<[Value]>::len)),
-            entries,
-            "{name}"
-        );
-
-        if let Ok(log) = log {
-            let lines = dump_log_entries(&log, "/arango/Plan/Version");
-            let mut operations = lines.iter().flat_map(|line| &line.operations);
-            assert!(operations.any(|operation| operation.name == "increment"));
-            assert!(lines.iter().all(|line| line.millis.is_some()), "{name}");
-        }
-    }
-
-    let path = recorded("config.json");
-    let config = open(&path).config(None, &keep_going).unwrap();
-    assert_eq!(Json::from(config)["term"], 0);
 }
 
 #[test]

@@ -1,7 +1,6 @@
-//! Replays of small dumps, and of recorded ones (ignored unless asked for).
+//! Replays of small dumps. `tests/cli/recordings.rs` replays those of real agencies.
 
 mod bad_dumps;
-mod recorded;
 mod shapes;
 
 use serde_json::{Value as Json, json};
