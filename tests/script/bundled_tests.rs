@@ -3,10 +3,12 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use agencysh::{BackendKind, Failure, Glob, Host, LaunchOptions, Permissions, Selection, Target, TestSettings};
+use agencysh::{
+    BackendKind, Failure, Glob, Host, LaunchOptions, Permissions, Selection, Target, TestSettings, Verdict,
+};
 use agencysh_testing::find_files;
 
-/// Runs the tests in these files and folders; fails with the failures of all tests.
+/// Runs the tests in these files and folders; fails with the failures of all tests, or if one is skipped.
 fn run(paths: &[&str], backend: Option<BackendKind>) {
     run_selected(paths, backend, &Selection::default());
 }
@@ -50,6 +52,21 @@ fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Select
     }
 
     assert!(outcome.succeeded(), "{} failures:\n{failures}", outcome.failures());
+    for file in &outcome.files {
+        // The emulator has every feature that these tests ask for, so a skip means that it has lost one.
+        assert_eq!(file.skip_reason, None, "{} was skipped", file.name());
+        for test in &file.tests {
+            assert_ne!(
+                test.verdict,
+                Verdict::Skipped,
+                "{}::{}: {:?}",
+                file.name(),
+                test.name,
+                test.skip_reason
+            );
+        }
+    }
+
     assert_eq!(outcome.files.len(), files.len(), "a file without a test");
     assert!(
         had_output || !root.join("out").exists(),

@@ -30,7 +30,3 @@ fn test_a_soft_assertion_that_holds_is_true() {
 fn test_a_skip_is_an_error_of_its_kind() {
     assert::throws(|| test::skip("never mind"), "test.skipped");
 }
-
-fn test_skipped() {
-    test::skip("this is how a test is skipped");
-}

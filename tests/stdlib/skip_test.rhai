@@ -2,17 +2,6 @@
 
 fn cluster() { #{ agents: 1 } }
 
-fn test_only_missing_features_skip_a_test() {
+fn test_an_unknown_feature_is_an_error() {
     assert::throws(|| test::skip_without("fault"), "argument.invalid");
-    if cluster::current().backend != "simulated" {
-        return;
-    }
-
-    for feature in ["faults", "failure_points", "replication2"] {
-        try {
-            test::skip_without(feature);
-        } catch (error) {
-            assert::fail(error.message);
-        }
-    }
 }

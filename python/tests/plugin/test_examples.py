@@ -17,7 +17,6 @@ def test_twenty_tests_pass_with_a_killed_leader(suite):
 
 
 def test_twenty_tests_pass_on_two_workers_and_in_another_order(suite):
-    pytest.importorskip("xdist")
     suite.python(TWENTY.read_text(encoding="utf-8"), "test_twenty.py")
     suite.python("def pytest_collection_modifyitems(items): items.reverse()", "conftest.py")
     suite.passes("-n2", passed=20)

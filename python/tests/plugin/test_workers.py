@@ -3,12 +3,9 @@
 import collections
 import json
 
-import pytest
-
 import agencysh
 
 pytest_plugins = "pytester"
-pytest.importorskip("xdist")
 
 
 def notes(suite):
