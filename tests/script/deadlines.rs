@@ -80,19 +80,11 @@ fn assert_stops(what: &str, script: &str) {
 }
 
 #[test]
-fn h24_a_server_that_never_responds() {
+fn h24_an_agent_that_never_responds() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap();
-    for script in [
-        format!("http::get(\"http://{address}/\")"),
-        format!("http::post(\"http://{address}/\", \"x\", #{{ timeout: 20 }})"),
-        format!("http::download(\"http://{address}/\", fs::temp_file())"),
-        format!("agency::connect(#{{ endpoints: \"{address}\" }}).read(\"/\")"),
-        format!("agency::connect(#{{ endpoints: \"{address}\" }}).set(\"x\", 1)"),
-        format!("agency::connect(#{{ endpoints: \"{address}\" }}).health()"),
-        format!("agency::connect(#{{ endpoints: \"{address}\" }}).poll(0)"),
-    ] {
-        assert_stops(&script, &script);
+    for call in ["read(`/`)", "set(`x`, 1)", "health()", "poll(0)"] {
+        assert_stops(call, &format!("agency::connect(#{{ endpoints: `{address}` }}).{call}"));
     }
 }
 

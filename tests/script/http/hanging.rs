@@ -117,7 +117,7 @@ fn h24_a_server_that_never_responds() {
     let calls = [
         "http::get(url)",
         "http::head(url)",
-        "http::post(url, `x`)",
+        "http::post(url, `x`, #{ timeout: 20 })",
         "http::download(url, path)",
     ];
     Caller::new().assert_all_stop(&silent(), &calls);

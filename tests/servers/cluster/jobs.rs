@@ -185,33 +185,48 @@ fn s45_resign_leadership_is_undone_afterwards() {
 fn s46_a_server_is_cleaned_out() {
     let cluster = TestCluster::with_members(4, 1);
     let servers = cluster.dbservers();
-    let log = cluster.create_log(&servers[..3], |_| {});
-    log.wait_established();
-    let leader = log.leader();
+    let cleaned = &servers[0];
+
+    // The server leads the first log, follows in the second, and has no part in the third.
+    let logs = [(0..3, 0), (0..3, 1), (1..3, 1)].map(|(participants, leader)| {
+        cluster.create_log(&servers[participants], |target| {
+            target["leader"] = json!(servers[leader])
+        })
+    });
+    for log in &logs {
+        log.wait_established();
+    }
     let recorder = Recorder::start(&cluster.client);
 
-    let body = json!({ "server": leader });
+    let body = json!({ "server": cleaned });
     let response = cluster.send_to_coordinator("POST", "/_admin/cluster/cleanOutServer", Some(body));
     assert_eq!(response.status, 202, "{response:?}");
 
-    let id = response.body["id"].as_str().unwrap().to_owned();
-    wait_job(&cluster, &id, "Finished");
+    wait_job(&cluster, response.body["id"].as_str().unwrap(), "Finished");
     let tree = cluster.tree();
-    assert_eq!(tree["Target"]["CleanedServers"], json!([leader]));
-    assert_eq!(tree["Target"]["ToBeCleanedServers"], json!([]));
-
+    assert_eq!(tree["Target"]["CleanedServers"], json!([cleaned]));
+    assert_eq!(tree["Supervision"]["DBServers"], json!({}));
     let values = recorder.values("/arango/Target/ToBeCleanedServers");
-    assert_eq!(values, [json!([]), json!([leader]), json!([])]);
-    let state = log.wait("removal of the participant", |state| {
-        !state.participants().contains(&leader)
-    });
-    let others = servers[..3].iter().filter(|id| **id != leader);
-    assert_eq!(state.participants(), others.cloned().collect::<BTreeSet<_>>());
-    assert_eq!(state.target_participants(), state.participants());
-    assert_ne!(state.leader(), Some(&*leader));
+    assert_eq!(values, [json!([]), json!([cleaned]), json!([])]);
+
+    for log in &logs {
+        let state = log.wait("removal of the participant", |state| {
+            !state.participants().contains(cleaned)
+        });
+        assert_eq!(state.participants(), BTreeSet::from_iter(servers[1..3].to_vec()));
+        assert_eq!(state.target_participants(), state.participants());
+        assert_ne!(state.leader(), Some(cleaned.as_str()));
+        assert_ne!(state.target["leader"], *cleaned);
+    }
 
     let numbers = cluster.send_to_coordinator("GET", "/_admin/cluster/numberOfServers", None);
-    assert_eq!(numbers.body["cleanedServers"], json!([leader]));
+    assert_eq!(numbers.body["cleanedServers"], json!([cleaned]));
+
+    // A server cannot be cleaned out twice.
+    let id = cluster.unique().to_string();
+    let again = json!({ "type": "cleanOutServer", "jobId": id, "server": cleaned, "creator": "CRDN-test" });
+    cluster.client.set(&format!("Target/ToDo/{id}"), again).unwrap();
+    wait_job(&cluster, &id, "Failed");
 }
 
 #[test]

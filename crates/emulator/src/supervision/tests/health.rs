@@ -196,6 +196,24 @@ fn s27_a_resumed_server_is_good_and_listed_no_more() {
 }
 
 #[test]
+fn s25_a_leader_loses_its_term_in_the_round_that_detects_its_failure() {
+    let servers = ["PRMR-a", "PRMR-b", "PRMR-c"];
+    let mut cluster = SimulatedCluster::with_servers(servers.len(), 1);
+    let mut db_servers = super::DbServers::register(&mut cluster.agency, &servers);
+    cluster.logs_converge = false;
+    cluster.create_log(7, "PRMR-a", &servers);
+    for _ in 0..10 {
+        cluster.run(0.5);
+        db_servers.maintain(&mut cluster.agency);
+    }
+
+    cluster.suspend("PRMR-a");
+    cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
+    let term = cluster.agency.get("/arango/Plan/ReplicatedLogs/d/7/currentTerm");
+    assert_eq!(term, Some(json!({"term": 2})));
+}
+
+#[test]
 fn s25_a_server_that_is_bad_alone_triggers_nothing() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(3.0);

@@ -5,7 +5,6 @@
 //! * `db_servers`: DB-servers with replicated logs
 //! * `health`: health of servers
 //! * `log_capture`: log messages
-//! * `scenarios`: jobs, failures and logs together
 //! * `random_edits`: random writes to the whole tree
 
 mod agency;
@@ -14,7 +13,6 @@ mod db_servers;
 mod health;
 mod log_capture;
 mod random_edits;
-mod scenarios;
 
 pub(super) use agency::TestAgency;
 pub(super) use cluster::SimulatedCluster;

@@ -103,40 +103,6 @@ fn s45_resigning_takes_a_day_at_most() {
 }
 
 #[test]
-fn s46_a_server_is_cleaned_out() {
-    let mut cluster = cluster();
-    cluster.logs_converge = false;
-    create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
-    cluster.run(1.0);
-    assert_eq!(cluster.job("1").0, "Pending");
-    assert_eq!(
-        (list(&cluster, "ToBeCleanedServers"), list(&cluster, "CleanedServers")),
-        (json!(["PRMR-a"]), json!([]))
-    );
-
-    cluster.logs_converge = true;
-    cluster.until(|cluster| cluster.job("1").0 == "Finished");
-    assert_eq!(
-        (list(&cluster, "ToBeCleanedServers"), list(&cluster, "CleanedServers")),
-        (json!([]), json!(["PRMR-a"]))
-    );
-    assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
-
-    for id in [7, 8, 9] {
-        assert_eq!(participants(&cluster, id), ["PRMR-b", "PRMR-c"]);
-        assert_ne!(cluster.target(id)["leader"], "PRMR-a");
-    }
-
-    assert_eq!(cluster.target(7)["participants"].as_object().unwrap().len(), 2);
-    assert_eq!(participants(&cluster, 10), ["PRMR-b", "PRMR-d"]);
-
-    // a server cannot be cleaned out twice
-    create_job(&mut cluster, "2", "cleanOutServer", "PRMR-a");
-    cluster.run(0.5);
-    assert_eq!(cluster.job("2").0, "Failed");
-}
-
-#[test]
 fn c7_4_logs_without_another_healthy_participant_are_left_alone() {
     let mut cluster = cluster();
     cluster.create_log(11, "PRMR-d", &["PRMR-d"]);

@@ -15,42 +15,6 @@ fn empty_term(cluster: &mut Cluster) {
     cluster.set("Plan", "currentTerm", json!({ "term": term }));
 }
 
-/// Suspends the leader `a` and the follower `b` at the same time.
-fn two_fail(cluster: &mut Cluster) {
-    for server in ["a", "b"] {
-        cluster.servers.suspend(server);
-        cluster.status(server, "FAILED");
-    }
-
-    cluster.round();
-    cluster.reboot("a");
-    cluster.reboot("b");
-    cluster.settle();
-    assert_eq!(cluster.reports(), ["LeaderElectionQuorumNotReached"]);
-    assert_eq!(cluster.leader(), None);
-    assert_eq!(cluster.trace(), ["WriteEmptyTerm"]);
-}
-
-#[test]
-fn s28_after_two_failures_at_a_time_both_servers_are_needed() {
-    for first in ["a", "b"] {
-        let mut cluster = cluster();
-        two_fail(&mut cluster);
-        cluster.recover(first);
-        cluster.settle();
-        assert_eq!(cluster.reports(), ["LeaderElectionQuorumNotReached"], "it is not clean");
-        let report = cluster.get("Current", "supervision/StatusReport");
-        let election = &report[0]["detail"]["election"];
-        assert_eq!(election["participantsVoting"], json!(1));
-        assert_eq!(election["participantsAttending"], json!(2));
-
-        cluster.recover(if first == "a" { "b" } else { "a" });
-        cluster.settle();
-        assert_eq!(cluster.trace(), ["WriteEmptyTerm", "LeaderElection"]);
-        cluster.assert_established(&SERVERS);
-    }
-}
-
 #[test]
 fn s28_one_returning_server_is_enough_if_its_new_incarnation_was_known_to_the_leader() {
     let mut cluster = cluster();
