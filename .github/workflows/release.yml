@@ -83,11 +83,18 @@ jobs:
         if: runner.os == 'Linux'
         run: |
           sudo apt-get update
-          sudo apt-get install --yes binutils bubblewrap build-essential pkg-config python3-venv skopeo umoci
+          sudo apt-get install --yes binutils bubblewrap build-essential pkg-config python3-venv
           # bubblewrap needs user namespaces
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
 
       - run: cargo xtask package
+
+      - name: Test the image
+        if: runner.os == 'Linux'
+        run: |
+          tar -xzf target/packages/agencysh-[0-9]*-linux.tar.gz -C target
+          docker build --file xtask/package/Dockerfile --tag agencysh target/agencysh-*-linux
+          docker run --rm agencysh eval 'assert(fs::is_dir(fs::temp_dir())); agency::current().set("x", 1)'
 
       - uses: actions/upload-artifact@v6
         with:
@@ -149,8 +156,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
+      contents: read
       packages: write
     steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/download-artifact@v7
         with:
           pattern: packages-ubuntu-*
@@ -163,11 +174,13 @@ jobs:
         run: |
           # names of images are in lower case
           image=ghcr.io/${GITHUB_REPOSITORY,,}
-          # skopeo reads this login as well
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
 
           for architecture in x86_64 aarch64; do
-            skopeo copy "oci-archive:agencysh-$VERSION-$architecture-image.tar" "docker://$image:$VERSION-$architecture"
+            files=agencysh-$VERSION-$architecture-linux
+            tar -xzf "$files.tar.gz"
+            docker build --file xtask/package/Dockerfile --platform "linux/$architecture" \
+              --tag "$image:$VERSION-$architecture" --push "$files"
           done
           docker buildx imagetools create --tag "$image:$VERSION" --tag "$image:latest" \
             "$image:$VERSION-x86_64" "$image:$VERSION-aarch64"

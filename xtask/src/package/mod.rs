@@ -2,15 +2,12 @@
 //!
 //! Each [`Part`] has a module. `docs/guides/install.md` describes the packages for their users.
 
-mod debian;
-mod image;
 mod library;
 mod licenses;
 mod platform;
 mod program;
 mod wheel;
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
@@ -49,10 +46,6 @@ pub(crate) struct Options {
 enum Part {
     /// An archive with program, manual page and completions; on Linux the program is static
     Program,
-    /// The same for Debian and Ubuntu; needs dpkg-deb
-    Deb,
-    /// An OCI image with the program; needs skopeo and umoci for its test
-    Image,
     /// The C library with its header; needs pkg-config
     Library,
     /// The Python package; needs Python 3.9 or newer and PyPI
@@ -63,15 +56,10 @@ impl Part {
     fn is_available(self, platform: &Platform) -> bool {
         match self {
             Self::Program => true,
-            Self::Deb | Self::Image => platform.is_linux(),
             // The tests of these two parts need this machine's compiler and Python.
             Self::Library => platform.is_linux() && !platform.is_foreign(),
             Self::Wheel => !platform.is_foreign(),
         }
-    }
-
-    fn contains_program(self) -> bool {
-        matches!(self, Self::Program | Self::Deb | Self::Image)
     }
 }
 
@@ -95,20 +83,10 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         output: sh.create_dir(options.output.clone().unwrap_or_else(workspace::packages_dir))?,
     };
 
-    if parts.iter().any(|part| part.contains_program()) {
-        let program = match &options.program {
-            Some(program) => program.clone(),
-            None => program::build(&packager)?,
-        };
-        program::stage(&packager, &program)?;
-    }
-
     for part in parts {
         println!("== {part:?}");
         match part {
-            Part::Program => program::package(&packager)?,
-            Part::Deb => debian::package(&packager)?,
-            Part::Image => image::package(&packager)?,
+            Part::Program => program::package(&packager, options.program.clone())?,
             Part::Library => library::package(&packager)?,
             Part::Wheel => wheel::package(&packager, &options.python.interpreter)?,
         }
@@ -235,21 +213,6 @@ impl Packager<'_> {
             None => self.isolated(program),
         }
     }
-
-    /// A command for a program of the target platform that sees only the directory `root`, loopback, and no variables.
-    ///
-    /// `options` are passed to bubblewrap; `program` is a path inside the root.
-    fn in_root(&self, root: &Path, options: &[&str], program: &str) -> Cmd<'_> {
-        let mut runner: Vec<OsString> = Vec::new();
-        if let Some(qemu) = self.platform.qemu() {
-            runner.extend(["--ro-bind".into(), qemu.into(), "/qemu".into(), "/qemu".into()]);
-        }
-
-        cmd!(
-            self.sh,
-            "bwrap --unshare-all --die-with-parent --clearenv --bind {root} / {options...} {runner...} {program}"
-        )
-    }
 }
 
 #[cfg(test)]
@@ -262,15 +225,15 @@ mod tests {
     }
 
     #[test]
-    fn another_processor_gets_the_packages_of_the_program() {
+    fn another_processor_gets_only_the_program() {
         let parts = select_parts(&[], &foreign_platform()).expect("no part is requested");
-        assert_eq!(parts, [Part::Program, Part::Deb, Part::Image]);
+        assert_eq!(parts, [Part::Program]);
     }
 
     #[test]
     fn a_part_that_is_requested_twice_is_made_once() {
-        let parts = select_parts(&[Part::Image, Part::Image], &foreign_platform()).expect("an available part");
-        assert_eq!(parts, [Part::Image]);
+        let parts = select_parts(&[Part::Program, Part::Program], &foreign_platform()).expect("an available part");
+        assert_eq!(parts, [Part::Program]);
     }
 
     #[test]

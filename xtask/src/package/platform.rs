@@ -10,18 +10,15 @@ use anyhow::{Context, Result, ensure};
 pub(super) struct Platform {
     /// As Rust, GCC and QEMU call it.
     pub(super) architecture: &'static str,
-    /// As Debian and OCI call it.
-    pub(super) package_architecture: &'static str,
     system: &'static str,
 }
 
 impl Platform {
-    pub(super) const LINUX: [Self; 2] = [Self::linux("x86_64", "amd64"), Self::linux("aarch64", "arm64")];
+    pub(super) const LINUX: [Self; 2] = [Self::linux("x86_64"), Self::linux("aarch64")];
 
-    const fn linux(architecture: &'static str, package_architecture: &'static str) -> Self {
+    const fn linux(architecture: &'static str) -> Self {
         Self {
             architecture,
-            package_architecture,
             system: "linux",
         }
     }

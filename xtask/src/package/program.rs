@@ -33,7 +33,7 @@ const TESTS: [(&str, &str); 2] = [
 ];
 
 /// Builds the binary, and returns its path.
-pub(super) fn build(packager: &Packager) -> Result<PathBuf> {
+fn build(packager: &Packager) -> Result<PathBuf> {
     let (sh, platform, profile) = (packager.sh, packager.platform, packager.profile);
     if !platform.is_linux() {
         return workspace::build_program(sh, profile);
@@ -61,15 +61,9 @@ pub(super) fn build(packager: &Packager) -> Result<PathBuf> {
     Ok(built.join(workspace::profile_name(profile)).join("agencysh"))
 }
 
-/// The directory that [`stage`] fills, laid out like `/usr`.
-pub(super) fn staged_files(packager: &Packager) -> PathBuf {
-    packager.staging_folder("agencysh")
-}
-
-/// Collects the files for the packages that contain the binary.
-pub(super) fn stage(packager: &Packager, built: &Path) -> Result<()> {
+/// Collects the files of the archive in `root`, which is laid out like `/usr`.
+fn stage(packager: &Packager, built: &Path, root: &Path) -> Result<()> {
     let sh = packager.sh;
-    let root = staged_files(packager);
     let program = sh.create_dir(root.join("bin"))?.join("agencysh");
     cmd!(sh, "install -m 755 {built} {program}").run()?;
 
@@ -116,8 +110,13 @@ agencysh, on a system that has that version.
     Ok(sh.copy_file(license, documents.join("LICENSE.glibc"))?)
 }
 
-pub(super) fn package(packager: &Packager) -> Result<()> {
-    let archive = packager.archive(&staged_files(packager))?;
+/// Packs and tests a binary, which is built first unless one is given.
+pub(super) fn package(packager: &Packager, built: Option<PathBuf>) -> Result<()> {
+    let built = built.map_or_else(|| build(packager), Ok)?;
+    let root = packager.staging_folder("agencysh");
+    stage(packager, &built, &root)?;
+
+    let archive = packager.archive(&root)?;
     let program = packager.unpack(&archive, "program")?.join("bin/agencysh");
 
     if packager.platform.is_linux() {
@@ -138,8 +137,14 @@ fn test_in_empty_root(packager: &Packager, program: &Path) -> Result<()> {
     for (command, script) in TESTS {
         sh.copy_file(script, &root)?;
         let name = Path::new(script).file_name().context("a script has a name")?;
-        let program = packager.in_root(&root, &["--chdir", "/"], "/agencysh");
-        program.arg(command).arg(name).run()?;
+        let mut sandbox = cmd!(
+            sh,
+            "bwrap --unshare-all --die-with-parent --clearenv --bind {root} / --chdir /"
+        );
+        if let Some(qemu) = packager.platform.qemu() {
+            sandbox = sandbox.arg("--ro-bind").arg(qemu).args(["/qemu", "/qemu"]);
+        }
+        sandbox.args(["/agencysh", command]).arg(name).run()?;
     }
     Ok(())
 }
