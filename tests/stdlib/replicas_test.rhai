@@ -9,7 +9,7 @@ fn tear_down() {
     servers::revive_all();
     cluster::current().wait_until_healthy();
     db::use_database("_system");
-    db::drop_database("shop");
+    if "shop" in db::databases() { db::drop_database("shop"); }
 }
 
 fn create_orders(version) {
@@ -26,6 +26,7 @@ fn assert_not_compared(orders, reason) {
 }
 
 fn test_a_missed_update_is_found_although_the_counts_are_equal() {
+    test::skip_without("failure_points");
     let orders = create_orders("1");
     let shard = orders.shard("first");
     assert::equal(orders.diverged_shards(), []);
@@ -59,12 +60,14 @@ fn hold_up_a_write(orders) {
 }
 
 fn test_a_write_that_is_held_up_is_no_divergence() {
+    test::skip_without("faults");
     let orders = create_orders("1");
     hold_up_a_write(orders);
     assert_not_compared(orders, "in flight");
 }
 
 fn test_an_uncommitted_entry_of_a_log_is_no_divergence() {
+    test::skip_without("faults");
     let orders = create_orders("2");
     assert::equal(orders.diverged_shards(), []);
     hold_up_a_write(orders);
@@ -78,6 +81,7 @@ fn test_a_server_that_does_not_answer_is_named() {
 }
 
 fn test_a_follower_that_is_not_in_sync_is_left_out() {
+    test::skip_without("failure_points");
     let orders = create_orders("1");
     let follower = orders.shard("first").followers()[0];
     follower.fail_at("SynchronizeShard::disable");
