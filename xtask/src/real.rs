@@ -98,7 +98,8 @@ fn tour(sh: &Shell, program: &Path, options: &Options) -> Result<()> {
 fn test(sh: &Shell, program: &Path, path: &str, options: &Options) -> Result<()> {
     let output = output_dir();
     let filter = options.filter.as_ref().map(|word| format!("--filter={word}"));
-    let command = cmd!(sh, "{program} test {path} {filter...} --backend processes --jobs 1");
+    // The tests mostly wait, but each file has a cluster that takes over a gigabyte.
+    let command = cmd!(sh, "{program} test {path} {filter...} --backend processes --jobs 2");
     Ok(with_arangod(command.arg("--output-directory").arg(output), options).run()?)
 }
 
