@@ -16,6 +16,7 @@ mod links;
 mod package;
 mod python;
 mod real;
+mod upstream;
 mod vscode;
 mod width;
 mod workspace;
@@ -63,6 +64,10 @@ enum Task {
     /// The play reads and writes each collection, and compares `status`, `shards` and `can-restart` with the result.
     /// Its dumps, and those of failed tests, are in target/real.
     Real(real::Options),
+    /// Port and run ArangoDB's own tests from a checkout, and run its `scripts/unittest` with agencysh as arangosh
+    ///
+    /// The maintenance tasks need Node.js. The translations and logs are in target/upstream.
+    Upstream(upstream::Options),
     /// Print the statements of the specifications with their tests
     Conformance,
     /// List the lines that are longer than 120 columns
@@ -104,6 +109,7 @@ fn run() -> Result<()> {
         Task::Vscode(options) => vscode::run(&options),
         Task::Compatibility(options) => compatibility::run(&options),
         Task::Real(options) => real::run(&options),
+        Task::Upstream(options) => upstream::run(&options),
         Task::Conformance => conformance::run(),
         Task::Width => width::run(),
         Task::Links => links::run(),

@@ -1,0 +1,110 @@
+//! Runs ArangoDB's `scripts/unittest`, unedited, with agencysh as its arangosh.
+
+use std::os::unix::fs::symlink;
+use std::path::Path;
+
+use anyhow::{Result, ensure};
+use serde_json::Value;
+use xshell::{Shell, cmd};
+
+use super::{Tally, run_logged};
+
+/// The suites that need a real server, each with its options and the number of tests that these select.
+const REAL_SUITES: [(&str, &str, usize); 9] = [
+    ("shell_client", "--test shell-insert-overwrite.js", 41),
+    ("shell_client_aql", "--test aql-operators.js", 58),
+    ("authentication", "--test permission-resolution", 2),
+    ("server_parameters", "--test test-return-queue-time-header-off.js", 1),
+    ("server_permissions", "--test test-hardened-rest-apis.js", 20),
+    ("server_secrets", "", 2),
+    ("replication_aql", "", 12),
+    (
+        "load_balancing",
+        "--cluster true --agencySize 1 --test response-header",
+        5,
+    ),
+    (
+        "restart",
+        "--cluster true --agencySize 1 --test test-restart-coordinator-transactions",
+        1,
+    ),
+];
+
+/// Shows that a failure reaches the framework's report.
+const FAILING_SUITE: &str = r#"
+const jsunity = require("jsunity");
+jsunity.run(function failing() { return { testFails() { assertEqual(1, 2); } }; });
+return jsunity.done();
+"#;
+
+const EMULATOR: &str = "#!/bin/sh\nexec \"$(dirname \"$0\")/agencysh\" arangod \"$@\"\n";
+const REPORT: &str = "out/UNITTEST_RESULT.json";
+
+pub(super) fn run(sh: &Shell, program: &Path, arangod: Option<&Path>, tally: &mut Tally<'_>) -> Result<()> {
+    install(sh, program, arangod)?;
+
+    sh.write_file("tests/js/client/agency/deliberate-failure.js", FAILING_SUITE)?;
+    tally.check("deliberate-failure", 0, || {
+        unittest(sh, "deliberate-failure", "agency --test deliberate-failure.js", 1)
+    });
+    tally.check("agency", 36, || {
+        unittest(sh, "agency", "agency --test agency-test.js", 0)
+    });
+
+    if arangod.is_none() {
+        println!(
+            "skipped {} suites of the framework, which need --arangod",
+            REAL_SUITES.len()
+        );
+        return Ok(());
+    }
+    for (name, options, tests) in REAL_SUITES {
+        tally.check(name, tests, || unittest(sh, name, &format!("{name} {options}"), 0));
+    }
+    Ok(())
+}
+
+/// Creates the files that the framework expects of a build.
+fn install(sh: &Shell, program: &Path, arangod: Option<&Path>) -> Result<()> {
+    sh.copy_file("etc/testing/server.pem", sh.create_dir("UnitTests")?)?;
+    let bin = sh.create_dir("build/bin")?;
+    for tool in ["bench", "dump", "export", "import", "restore"] {
+        sh.write_file(bin.join(format!("arango{tool}")), "")?;
+    }
+
+    // The framework would resolve a link, and the program needs this name.
+    sh.copy_file(program, bin.join("arangosh"))?;
+    if let Some(arangod) = arangod {
+        ensure!(arangod.is_file(), "--arangod: there is no file {}", arangod.display());
+        return Ok(symlink(arangod, bin.join("arangod"))?);
+    }
+    symlink(program, bin.join("agencysh"))?;
+    sh.write_file(bin.join("arangod"), EMULATOR)?;
+    Ok(cmd!(sh, "chmod +x {bin}/arangod").quiet().run()?)
+}
+
+/// Runs the framework, which has to report exactly `failures` failed tests. Returns the number of passed ones.
+fn unittest(sh: &Shell, name: &str, arguments: &str, failures: usize) -> Result<usize> {
+    sh.remove_path(REPORT)?;
+    let data = sh.create_temp_dir()?;
+    let arguments = arguments.split_whitespace();
+    let command = cmd!(sh, "bash scripts/unittest {arguments...} --build build").env("TMPDIR", data.path());
+    let (status, _) = run_logged(sh, name, command)?;
+
+    let report = serde_json::from_str(&sh.read_file(REPORT)?)?;
+    let failed = count_tests(&report, false);
+    ensure!(failed == failures, "{failed} tests failed instead of {failures}");
+    ensure!(status.success() == (failed == 0), "the framework ended with {status}");
+    Ok(count_tests(&report, true))
+}
+
+/// Counts the tests with this status. The report nests them in suites and files, which have a status too.
+fn count_tests(report: &Value, status: bool) -> usize {
+    let members = report.as_object().into_iter().flatten();
+    members
+        .map(|(name, value)| match value["status"].as_bool() {
+            Some(actual) if name.starts_with("test") && !name.contains('/') => usize::from(actual == status),
+            _ => count_tests(value, status),
+        })
+        .sum()
+}
