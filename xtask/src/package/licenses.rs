@@ -52,11 +52,20 @@ fn linked_crates(sh: &Shell, package: &str) -> Result<BTreeSet<String>> {
     Ok(tree.lines().map(str::to_owned).collect())
 }
 
-/// The licences in the directory of a crate's manifest.
+/// The licences beside a crate's manifest, and in its subdirectories, where a bundled C library keeps its own.
 fn license_texts(sh: &Shell, manifest: &Path) -> Result<Vec<String>> {
     let folder = manifest.parent().context("a manifest is in a directory")?;
-    let mut texts = Vec::new();
+    let mut paths = Vec::new();
     for path in sh.read_dir(folder)? {
+        if path.is_dir() {
+            paths.extend(sh.read_dir(path)?);
+        } else {
+            paths.push(path);
+        }
+    }
+
+    let mut texts = Vec::new();
+    for path in paths {
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
         if path.is_file() && LICENSE_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
             texts.push(String::from_utf8_lossy(&sh.read_binary_file(path)?).trim().to_owned());
