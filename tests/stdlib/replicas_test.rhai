@@ -66,10 +66,14 @@ fn test_a_write_that_is_held_up_is_no_divergence() {
     assert_not_compared(orders, "in flight");
 }
 
+fn test_the_replicas_of_a_log_are_compared() {
+    test::skip_without("replication2");
+    assert::equal(create_orders("2").diverged_shards(), []);
+}
+
 fn test_an_uncommitted_entry_of_a_log_is_no_divergence() {
     test::skip_without("faults");
     let orders = create_orders("2");
-    assert::equal(orders.diverged_shards(), []);
     hold_up_a_write(orders);
     assert::equal(orders.diverged_shards(), []);
 }
