@@ -77,6 +77,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
 
     let filter = options.filter.as_deref();
     let (mut ported, mut unittest) = (Tally::new(filter), Tally::new(filter));
+    let mut skipped = "";
     for part in parts {
         match part {
             Part::Agency => suites::AGENCY.run(&sh, &program, &mut ported),
@@ -84,13 +85,13 @@ pub(crate) fn run(options: &Options) -> Result<()> {
             Part::Resilience => suites::RESILIENCE.run(&sh, &program, &mut ported),
             Part::Maintenance => match &options.maintenance {
                 Some(checkout) => maintenance::run(&sh, &program, checkout, &mut ported)?,
-                None => println!("skipped the maintenance tasks, which need --maintenance"),
+                None => skipped = "; the maintenance tasks were skipped, as they need --maintenance",
             },
             Part::Framework => framework::run(&sh, &program, options.arangod.as_deref(), &mut unittest)?,
         }
     }
 
-    println!("{} ported tests passed", ported.passed);
+    println!("{} ported tests passed{skipped}", ported.passed);
     println!("{} tests passed in scripts/unittest", unittest.passed);
     let failed = [ported.failed, unittest.failed].concat();
     ensure!(
@@ -99,7 +100,10 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         failed.join(", "),
         sh.current_dir().join("logs").display()
     );
-    ensure!(ported.passed + unittest.passed > 0, "nothing matches --filter");
+    ensure!(
+        ported.passed + unittest.passed > 0,
+        "no test has passed; check the parts and --filter"
+    );
     Ok(())
 }
 
