@@ -25,7 +25,7 @@ pub(crate) struct Pause<'a> {
     pub(crate) session: ReplSession,
     pub(crate) test: Option<String>,
     pub(crate) seed: Option<u64>,
-    /// What a test has printed so far, which the user has not seen yet.
+    /// The test's captured output that has not been shown yet.
     pub(crate) captured: String,
 }
 

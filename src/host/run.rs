@@ -30,7 +30,7 @@ pub struct ScriptOutcome {
     pub exit_code: Option<i64>,
 }
 
-/// What kind of text is run. This decides what is checked before it starts.
+/// The kind of a script, which selects the checks before it starts.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum ScriptKind<'a> {
     /// A file gets warnings, and does not start if it is certain to fail.

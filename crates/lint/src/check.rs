@@ -28,7 +28,7 @@ impl Linter<'_> {
             // Warn only if the whole script parsed: a skipped statement could cause false warnings.
             if recovered.is_complete {
                 diagnostics.extend(rules::warnings(&script, self));
-                // A run does not show this warning, because whoever is debugging wants the breakpoint.
+                // A run does not show this warning, because the breakpoint is intended while debugging.
                 diagnostics.extend(script.nodes().filter_map(rules::breakpoint::check));
             }
         }

@@ -13,7 +13,7 @@ use crate::host::debugging::{Debugging, Pause, PausedFailures};
 
 const PROMPT: &str = "agencysh paused> ";
 
-/// What one pause leaves for the next.
+/// The state that is kept between pauses.
 #[derive(Default)]
 struct EarlierPauses {
     /// How all further pauses end at once, after the user has left one with `exit`.

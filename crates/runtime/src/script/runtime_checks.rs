@@ -65,7 +65,7 @@ pub(crate) struct RuntimeChecks {
     grace_start: AtomicU64,
 }
 
-/// What decides when computation next advances the clock of a simulation.
+/// The state that decides when computation next advances the clock of a simulation.
 #[derive(Default)]
 pub(super) struct ComputeProgress {
     operations: u32,

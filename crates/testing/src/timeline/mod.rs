@@ -110,7 +110,7 @@ pub struct TestRequest {
     pub lost_status: Option<u16>,
     /// The paths in the agency that it has written or tried to write.
     pub keys: Vec<String>,
-    /// What its transactions have changed in the agency, or why they were refused.
+    /// The effect of its transactions on the agency, or the reason for their refusal.
     pub effect: Option<String>,
 }
 

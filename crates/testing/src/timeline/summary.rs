@@ -129,7 +129,7 @@ fn polling_text<'a>(kinds: impl Iterator<Item = &'a EntryKind>) -> String {
     parts.join("; ")
 }
 
-/// What the entries of a row have in common, besides their line.
+/// The key by which the entries of one line are grouped into a row.
 #[derive(PartialEq, Eq, Hash)]
 enum Similarity<'a> {
     /// Reads, and attempts that found a server unavailable, whichever server they went to.

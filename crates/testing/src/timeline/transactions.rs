@@ -283,7 +283,7 @@ fn node<'a>(revision: &'a Revision, path: &str) -> Option<&'a Value> {
     segments(path).try_fold(&revision.tree, |node, key| node.get(key))
 }
 
-/// Who has written a revision. A client id usually consists of the client's name, a colon and a UUID.
+/// The author of a revision. A client id usually consists of the client's name, a colon and a UUID.
 fn author(revision: &Revision) -> String {
     match revision.client_id.as_deref() {
         None => "an unknown client".to_owned(),
