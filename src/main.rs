@@ -1,6 +1,5 @@
 //! The command line of agencysh.
 
-use std::ffi::c_long;
 use std::process::ExitCode;
 
 /// Simulations and translated JavaScript allocate many small values, and take about a fifth less time with this
@@ -8,11 +7,13 @@ use std::process::ExitCode;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Freed blocks of at least this size return to the system at once. Otherwise the former buffers of a growing array
-/// would count against the memory limit for some seconds.
-const RETURNED_BLOCK_KIB: c_long = 8 << 10;
-
 fn main() -> ExitCode {
-    mimalloc::option_set(mimalloc::sys::mi_option_arena_purge_immediate_size, RETURNED_BLOCK_KIB);
+    agencysh_os::memory::on_memory_pressure(return_freed_pages);
     agencysh::run_command_line(std::env::args_os()).into()
+}
+
+/// Returns freed pages to the system, now and from now on. This makes large temporary values several times slower.
+fn return_freed_pages() {
+    mimalloc::option_set(mimalloc::sys::mi_option_purge_delay, 0);
+    mimalloc::collect(true);
 }

@@ -311,10 +311,15 @@ fn memory_counts_wherever_it_is_held() {
 #[cfg(target_os = "linux")]
 #[test]
 fn freed_memory_does_not_count() {
-    let code = r#"let s = "x".repeat(1000000);
-        for round in 0..20 { let l = js::list([]); for i in 0..25 { l.push(s + i); } }"#;
-    let result = eval_in(&Folder::new(), &MAX_MEMORY, code);
-    assert_eq!(result.code, Some(0), "{}", result.stderr);
+    // If rounds differ, their strings get other addresses, and so touch other pages.
+    for change in ["", "kept.push(blob(100000, 1));", "s.truncate(s.len() - 45000);"] {
+        let code = format!(
+            r#"let s = "x".repeat(1000000); let kept = [];
+            for round in 0..20 {{ {change} let l = js::list([]); for i in 0..25 {{ l.push(s + i); }} }}"#
+        );
+        let result = eval_in(&Folder::new(), &MAX_MEMORY, &code);
+        assert_eq!(result.code, Some(0), "{change}: {}", result.stderr);
+    }
 }
 
 #[cfg(target_os = "linux")]

@@ -33,6 +33,16 @@ thread_local! {
     static MEASURED_AT: Cell<Option<Instant>> = const { Cell::new(None) };
 }
 
+static PRESSURE_HANDLER: Mutex<Option<fn()>> = Mutex::new(None);
+
+/// Sets a function that is called once, when the process first holds more than half of a host's limit.
+///
+/// Pages that the allocator keeps for reuse are resident, so they count against the limit. A program that knows its
+/// allocator can make it return them to the system from then on.
+pub fn on_memory_pressure(handler: fn()) {
+    *lock(&PRESSURE_HANDLER) = Some(handler);
+}
+
 /// Measures the memory of a host against its limit.
 pub struct MemoryMeter {
     account: Mutex<MemoryAccount>,
@@ -81,7 +91,15 @@ impl MemoryMeter {
         if account.new_faults < FAULTS_BETWEEN_READINGS {
             return Ok(());
         }
-        Reading::now(account.page_bytes).map_or(Ok(()), |reading| account.add(reading))
+
+        let mut reading = Reading::now(account.page_bytes);
+        if reading.is_some_and(|reading| reading.resident > account.limit / 2)
+            && let Some(handler) = lock(&PRESSURE_HANDLER).take()
+        {
+            handler();
+            reading = Reading::now(account.page_bytes);
+        }
+        reading.map_or(Ok(()), |reading| account.add(reading))
     }
 
     /// Bytes that the host holds. After the limit is exceeded, the result stays at or above the limit until the excess
