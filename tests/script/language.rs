@@ -105,7 +105,7 @@ fn programs_fail_as_on_a_plain_engine() {
 #[test]
 fn rhai_still_has_the_faults_that_we_describe() {
     let mut modules = StaticModuleResolver::new();
-    for example in examples(include_str!("../../docs/explanation/upstream.md")) {
+    for example in examples(include_str!("../../docs/explanation/dependencies.md")) {
         let mut engine = Engine::new();
         let first_line = example.lines().next().unwrap();
         // an example that starts with a file name is a module for the next example

@@ -40,7 +40,8 @@ fn add_extract(module: &mut Module) {
     }
 }
 
-/// Replaces `index_of` for a string argument, which Rhai first tries as a function name (docs/explanation/upstream.md).
+/// Replaces `index_of` for a string argument, which Rhai first tries as a function name
+/// (docs/explanation/dependencies.md).
 pub(super) fn replace_index_of(module: &mut Module) {
     fn position(call: &Call, array: &Array, text: &str, start: INT) -> EngineResult<INT> {
         let distance = usize::try_from(start.unsigned_abs()).unwrap_or(usize::MAX);

@@ -1,6 +1,6 @@
 //! The position of a call that ends in `Engine::on_missing_function`, as most methods of `js` objects do.
 //!
-//! Rhai passes no position to that callback, and adds no position to its errors (docs/explanation/upstream.md).
+//! Rhai passes no position to that callback, and adds no position to its errors (docs/explanation/dependencies.md).
 //! However, the callback also runs after a registered function has failed. So a file gets a function for each method
 //! that it calls. That function records the call's position, and then fails as if it were missing.
 

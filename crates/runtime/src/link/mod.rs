@@ -1,10 +1,10 @@
 //! Lexical scope across modules: each name is resolved in the file that contains it.
 //!
 //! Rhai looks up functions, imports and `global::` constants where code is *called*, and caches functions by name
-//! across modules (docs/explanation/upstream.md). The linker therefore never lets a file run in another file's state.
-//! The functions that a module exports, and the closures and function pointers that leave a file, are *gateways*. A
-//! gateway has the same parameters as the real function; it switches to the state of that function's file and calls the
-//! function there.
+//! across modules (docs/explanation/dependencies.md). The linker therefore never lets a file run in another file's
+//! state. The functions that a module exports, and the closures and function pointers that leave a file, are
+//! *gateways*. A gateway has the same parameters as the real function; it switches to the state of that function's file
+//! and calls the function there.
 //!
 //! In a linked file, Rhai's stack of libraries is always: the functions of the file, the gateways of all files, and
 //! the functions of the file again. Rhai takes closures from the first entry, and searches names from the last.

@@ -63,7 +63,7 @@ pub(super) fn for_parsing(context: &Arc<NativeContext>, linker: &Arc<Linker>, re
         .set_max_expr_depths(MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_DEPTH)
         // Interning strings costs more time than it saves.
         .set_max_strings_interned(0)
-        // The optimizer gains less than 1 %, and changes the meaning of some scripts (docs/explanation/upstream.md).
+        // The optimizer gains under 1 %, and changes the meaning of some scripts (docs/explanation/dependencies.md).
         .set_optimization_level(rhai::OptimizationLevel::None);
     operands::declare(&mut engine);
     breakpoints::register(&mut engine, context);

@@ -1,9 +1,9 @@
 //! Finds out where a script was when the deadline of its run ended it.
 //!
 //! Rhai collects no stack trace for the error that terminates a script, and overwrites its position in each caller
-//! (`docs/explanation/upstream.md`). So the deadline is raised as an ordinary error first: by the function that waited,
-//! and by each use of a variable, which also ends a `catch` block. After a few operations the script is terminated as
-//! usual.
+//! (`docs/explanation/dependencies.md`). So the deadline is raised as an ordinary error first: by the function that
+//! waited, and by each use of a variable, which also ends a `catch` block. After a few operations the script is
+//! terminated as usual.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
