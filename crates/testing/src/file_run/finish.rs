@@ -7,7 +7,7 @@ use crate::isolation::StateSnapshot;
 use crate::test_host::TestHost;
 use crate::{Failure, cluster_checks, crash_analysis};
 
-/// Why the remaining tests are skipped after a failure if [`TestSettings::keep`] is set.
+/// Why the remaining tests are skipped after a failure if [`crate::TestSettings::keep`] is set.
 pub(super) const CLUSTER_KEPT: &str = "the cluster is kept as it was at the failure";
 
 impl FileRun<'_> {
