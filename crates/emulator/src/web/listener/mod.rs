@@ -131,9 +131,9 @@ async fn receive(mut requests: mpsc::Receiver<Delivery>, config: ListenerConfig,
         let config = Arc::clone(&config);
         tasks.spawn_graceful(async move {
             let (method, target) = (request.method().clone(), request.uri().clone());
-            let responding = pin!(respond(&config, request.map(Body::from), |request| (config.handler)(
-                request
-            )));
+            let request = request.map(Body::from);
+            // This future is large, and `deliver` would hold a second copy if it took the future by value.
+            let responding = pin!(respond(&config, request, |request| (config.handler)(request)));
             let Some(response) = deliver(method, target, responding).await else {
                 return;
             };
