@@ -4,7 +4,7 @@
 //!     agencysh run scripts/tour.rhai
 //!
 //! An emulated cluster runs in this process; `--simulated=3,3,1` skips its waits. With `--topology FILE`, the tour uses
-//! the servers of a `cluster up` instead. It restarts the leading agent, and suspends a DB-server.
+//! the servers of a `cluster up` instead. It restarts the leading agent, and kills and restarts a DB-server.
 
 let agency = agency::current();
 let cluster = cluster::current();
@@ -105,11 +105,11 @@ fn show_failover(orders) {
     let writer = orders.start_writer();
     wait::poll(|| orders.count() >= 5);
 
-    server.suspend();
-    print(`  ${server} leads shard ${shard.name} and is suspended; the supervision waits for its grace period`);
+    server.kill();
+    print(`  ${server} led shard ${shard.name} and was killed; the supervision waits for its grace period`);
     let successor = shard.wait_for_failover(server);
     print(`  ${server} is ${server.health()}, and ${successor} has taken over`);
-    server.resume();
+    server.restart();
     server.cluster.wait_until_healthy();
 
     let writes = writer.stop();
