@@ -12,7 +12,7 @@ fn main() -> ExitCode {
     agencysh::run_command_line(std::env::args_os()).into()
 }
 
-/// Returns freed pages to the system, now and from now on. This makes large temporary values several times slower.
+/// Returns freed pages to the system, now and from now on. This makes large temporary values much slower.
 fn return_freed_pages() {
     mimalloc::option_set(mimalloc::sys::mi_option_purge_delay, 0);
     mimalloc::collect(true);

@@ -38,7 +38,8 @@ static PRESSURE_HANDLER: Mutex<Option<fn()>> = Mutex::new(None);
 /// Sets a function that is called once, when the process first holds more than half of a host's limit.
 ///
 /// Pages that the allocator keeps for reuse are resident, so they count against the limit. A program that knows its
-/// allocator can make it return them to the system from then on.
+/// allocator can make it return them to the system from then on. The function must not call this module, whose
+/// locks are held.
 pub fn on_memory_pressure(handler: fn()) {
     *lock(&PRESSURE_HANDLER) = Some(handler);
 }
