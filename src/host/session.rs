@@ -14,8 +14,9 @@ use agencysh_os::lock;
 use agencysh_runtime::link::{CLOSURE_PREFIX, Imports, VisibleNames};
 use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 use agencysh_runtime::script::interpreter::Interpreter;
+use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::tokenize;
-use rhai::{AST, ASTNode, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
+use rhai::{AST, Dynamic, Expr, LexError, ParseError, ParseErrorType, Scope, Stmt};
 
 use super::target::first_connection;
 use super::{Host, HostError, InterruptHandle, RunResult, ScriptOutcome, TargetProbe};
@@ -257,7 +258,7 @@ impl ReplSession {
         let is_file = file.is_some();
         let (kept, result) = self.host.run_on_script_stack(move |interpreter| {
             let scope = &mut *lock(&scope);
-            let compile = || interpreter.compile_input(scope, &source_name, &text);
+            let compile = || interpreter.compile_input(scope, &source_name, &text, &functions);
             let compiled = if is_file {
                 // in files `_` is not a variable
                 compile()
@@ -278,7 +279,7 @@ impl ReplSession {
                 .iter()
                 .filter_map(|(alias, (importer, path))| Some((alias.into(), resolver.loaded_module(importer, path)?)));
             let inherited = script_imports.into_iter().chain(inherited);
-            let linked = resolver.linker.link_input(engine, &whole, inherited.collect());
+            let linked = resolver.linker.link_input(&whole, inherited.collect());
             let result = linked.and_then(|linked| engine.eval_ast_with_scope::<Dynamic>(scope, &linked));
             (Some((whole.clone_functions_only(), imports(&line))), result)
         })?;
@@ -409,7 +410,8 @@ fn is_error_at_end(text: &str, error: &ParseError) -> bool {
         return unclosed.is_some_and(|string| string.text(text).starts_with(['`', '}']));
     }
 
-    let text = text.trim_end();
+    let last_token = ScriptIndex::new(text.to_owned()).code.pop();
+    let text = &text[..last_token.map_or(0, |token| token.end)];
     let last_line_length = text.lines().last().unwrap_or_default().chars().count();
     let line_count = text.lines().count();
     let position = error.position();
@@ -419,17 +421,13 @@ fn is_error_at_end(text: &str, error: &ParseError) -> bool {
 
 /// Imports at the top level: path and alias.
 fn imports(ast: &AST) -> Vec<(String, String)> {
-    let mut imports = Vec::new();
-    ast.walk(&mut |nodes| {
-        if let [ASTNode::Stmt(Stmt::Import(import, _))] = nodes
-            && let (Expr::StringConstant(path, _), name) = &**import
-            && !name.name.is_empty()
-        {
-            imports.push((path.to_string(), name.name.to_string()));
+    let imports = ast.statements().iter().filter_map(|statement| match statement {
+        Stmt::Import(import, _) if let (Expr::StringConstant(path, _), alias) = &**import => {
+            Some((path.to_string(), alias.name.to_string()))
         }
-        true
+        _ => None,
     });
-    imports
+    imports.filter(|(_, alias)| !alias.is_empty()).collect()
 }
 
 #[cfg(test)]
@@ -462,6 +460,7 @@ mod tests {
         assert_eq!(value("pool::run(f)"), "mine mine mine");
         assert_eq!(value("pool::encoded() + pool::util::name()"), "[1]other");
         assert_eq!(value(r#"const LIMIT = "new"; pool::run(f)"#), "new mine mine");
+        assert_eq!(value("pool::run(f)"), "new mine mine");
     }
 
     #[test]

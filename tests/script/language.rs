@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use agencysh::{Host, HostBuilder, HostError, LaunchOptions, Permissions};
 use rhai::module_resolvers::StaticModuleResolver;
-use rhai::{Engine, Module, Scope};
+use rhai::{Engine, Module, NativeCallContext, Scope};
 
 fn printed(script: &str) -> Result<String, HostError> {
     printed_by(Host::builder(), script)
@@ -31,7 +31,7 @@ fn examples(page: &str) -> Vec<&str> {
 }
 
 #[test]
-fn an_assertion_that_holds_does_not_copy_the_variable_that_it_is_about() {
+fn in_does_not_copy_a_variable_a_constant_or_a_member() {
     struct Counted(Arc<Mutex<usize>>);
     impl Clone for Counted {
         fn clone(&self) -> Self {
@@ -45,10 +45,131 @@ fn an_assertion_that_holds_does_not_copy_the_variable_that_it_is_about() {
     let mut module = Module::new();
     module.set_native_fn("counted", move || Ok(Counted(Arc::clone(&counter))));
 
-    let script = r#"let map = #{ a: own::counted() }; let key = "b";
-        assert("a" in map && key !in map && !(key in map));"#;
-    printed_by(Host::builder().module("own", module), script).unwrap();
-    assert_eq!(*copies.lock().unwrap(), 0);
+    module.set_native_fn("take_copies", move || {
+        Ok(std::mem::take(&mut *copies.lock().unwrap()).to_string())
+    });
+    let builder = Host::builder().module("own", module);
+    let builder = builder.module_source("other", "export const MAP = #{ a: own::counted() };");
+
+    for test in [
+        r#"assert("a" in map && key !in map && !(key in map))"#,
+        r#"["a", "b"].filter(|name| name in map || name.to_upper() !in map)"#,
+        "key !in MAP && `${key}2` !in MAP",
+        "is_known(key) || key in other::MAP",
+        "[key].some(|name| same(name) in nested.inner[same(0)])",
+        r#"nested.has("a") && 1 in nested.inner[-1].list"#,
+    ] {
+        let script = format!(
+            r#"import "other" as other;
+            const MAP = #{{ a: own::counted() }};
+            fn is_known(key) {{ key in global::MAP }}
+            fn has(key) {{ key in this.inner[0] }}
+            fn same(value) {{ value }}
+            let map = MAP; let key = "b"; let nested = #{{ inner: [MAP + #{{ list: [1, MAP] }}] }};
+            own::take_copies();
+            {test};
+            print(own::take_copies());"#
+        );
+        assert_eq!(printed_by(builder.clone(), &script).unwrap(), "0\n", "{test}");
+    }
+}
+
+#[test]
+fn in_gives_the_result_of_a_plain_engine() {
+    let host = Host::builder().build().unwrap();
+    let definitions = r#"let list = [1, 2.0, "a", 'b', [3], ()]; const LIST = list; let calls = 0;
+        let map = #{ a: 1, list: list, text: "ab", contains: |key| true };
+        let next = || { calls += 1; list.pop() }; let name = || { calls += 1; "text" };"#;
+    let items = [
+        "1",
+        "2",
+        "1.0",
+        "\"a\"",
+        "\"b\"",
+        "'a'",
+        "[3]",
+        "()",
+        "list.pop()",
+        "next.call()",
+        "map.remove(\"a\")",
+        "{ list = 1..3; 2 }",
+    ];
+    let containers = [
+        "list",
+        "LIST",
+        "map",
+        "map.list",
+        "map.list[4]",
+        "map.list[9]",
+        "map[name.call()]",
+        "map.none",
+        "map.none?.x",
+        "calls",
+    ];
+
+    for (item, container) in items
+        .iter()
+        .flat_map(|item| containers.map(|container| (item, container)))
+    {
+        for test in ["{} in {}", "{} !in {}", "(|| {} in {}).call()"] {
+            let test = test.replacen("{}", item, 1).replacen("{}", container, 1);
+            let program = format!(
+                "{definitions} let result = `failed`; try {{ result = {test}; }} catch {{}} `${{result}} ${{calls}}`"
+            );
+
+            let expected = Engine::new().eval::<String>(&program).unwrap();
+            assert_eq!(host.eval(&program).unwrap().value.to_string(), expected, "{test}");
+        }
+    }
+}
+
+#[test]
+fn a_closure_can_use_the_handle_with_which_its_chain_begins() {
+    for (chain, expected) in [
+        (
+            r#"agency.get("Shop").keys().map(|key| agency.get(`Shop/${key}`))"#,
+            "[ 1, 2 ]",
+        ),
+        (
+            r#"{ let read = |key| agency.get(`Shop/${key}`); agency.get("Shop").keys().map(read) }"#,
+            "[ 1, 2 ]",
+        ),
+        (r#"agency.update("Shop/a", |old| old + agency.get("Shop/b"))"#, "3"),
+        ("tree.keys().map(|key| tree[key])", "[ 1, 2 ]"),
+        (
+            "[0].map(|zero| tree.keys().map(|key| { let value = tree[key]; tree = tree; value }))[0]",
+            "[ 1, 2 ]",
+        ),
+    ] {
+        let script = format!(
+            r#"let agency = agency::current(); agency.set("Shop", #{{ a: 1, b: 2 }}); let tree = agency.tree("Shop");
+            print({chain});"#
+        );
+        let builder = Host::builder().target(LaunchOptions::simulated(1, 0, 0));
+        assert_eq!(
+            printed_by(builder, &script).unwrap(),
+            format!("{expected}\n"),
+            "{chain}"
+        );
+    }
+
+    let assigning =
+        r#"fn open(f) { this = f.call(); } let t = json::tree("[7]"); t.open(|| 1); let g = || t; print(t);"#;
+    assert_eq!(printed(assigning).unwrap(), "1\n");
+}
+
+#[test]
+fn the_value_of_a_break_is_rewritten_like_any_other() {
+    let builder = Host::builder().module_source("runner", r#"private fn label() { "module" } fn run(f) { f.call() }"#);
+    let script =
+        r#"import "runner" as runner; fn label() { "script" } print(runner::run(loop { break Fn("label"); }));"#;
+    assert_eq!(printed_by(builder, script).unwrap(), "script\n");
+}
+
+#[test]
+fn rhai_does_not_walk_into_the_value_of_a_break() {
+    let ast = Engine::new().compile("loop { break missing(); }").unwrap();
+    assert!(ast.walk(&mut |nodes| !matches!(nodes.last(), Some(rhai::ASTNode::Expr(rhai::Expr::FnCall(..))))));
 }
 
 #[test]
@@ -107,6 +228,9 @@ fn rhai_still_has_the_faults_that_we_describe() {
     let mut modules = StaticModuleResolver::new();
     for example in examples(include_str!("../../docs/explanation/dependencies.md")) {
         let mut engine = Engine::new();
+        engine.register_fn("libraries", |call: NativeCallContext| {
+            call.namespaces().len().to_string()
+        });
         let first_line = example.lines().next().unwrap();
         // an example that starts with a file name is a module for the next example
         if let Some(name) = first_line
@@ -157,14 +281,9 @@ fn our_workarounds_give_the_expected_results() {
             "let m = #{ id: 1 }; m.f = || m.id; try { m.to_json(); } catch (e) { print(e.kind); }",
             "argument.invalid",
         ),
-        (r#"let text = "a"; text.pad(2, ""); print(text);"#, "a"),
         (
-            r#"const job = "constant"; for job in ["variable"] { print(job); }"#,
-            "variable",
-        ),
-        (
-            r#"const job = "constant"; try { throw "thrown"; } catch (job) { print(job); }"#,
-            "thrown",
+            "fn depth(n) { if n == 0 { 0 } else { [n].map(|n| depth(n - 1))[0] + 1 } } print(depth(40));",
+            "40",
         ),
     ] {
         assert_eq!(printed(script).unwrap(), format!("{expected}\n"), "{script}");

@@ -128,7 +128,7 @@ fn test_a_search_in_a_local_variable_shows_its_operands_as_written() {
 fn test_operands_are_evaluated_once_and_in_order() {
     let list = [1, 2, 3, 4];
     assert(list.shift() < list.shift());
-    assert(list.pop() !in list);
+    assert(!(list.pop() in list));
     assert::equal(list, [3]);
 }
 

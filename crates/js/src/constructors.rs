@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use agencysh_macros::natives;
-use agencysh_runtime::script::key_order::written_key;
+use agencysh_runtime::rewrite::written_key;
 use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map};
 
 use crate::coercion::{to_number, to_string};

@@ -372,7 +372,7 @@ pub mod natives {
     ///
     /// `js::identical(a: any, b: any) -> boolean`
     ///
-    /// Unlike Rhai's `==`, it has no tolerance for floats, knows NaN and infinity, and compares functions.
+    /// Unlike Rhai's `==`, it has no tolerance for floats, and compares functions.
     /// arangosh equivalent: `a === b`.
     ///
     /// ```rhai

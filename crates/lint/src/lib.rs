@@ -50,6 +50,11 @@ impl<'a> Linter<'a> {
 
     /// Parses a script as written, without the statements and functions that are added for a run.
     fn parse(&self, text: &str) -> Result<AST, ParseError> {
-        self.interpreter.resolver.parser.parse(&Scope::new(), text)
+        Ok(self
+            .interpreter
+            .resolver
+            .parser
+            .parse(&Scope::new(), text)?
+            .into_written())
     }
 }

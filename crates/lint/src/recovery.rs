@@ -40,9 +40,9 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
 
     for _ in 0..MAX_ATTEMPTS {
         let error = match parser.parse(&scope, &with_blanks(&index.text, &omitted)) {
-            Ok(ast) => {
+            Ok(tree) => {
                 return RecoveredScript {
-                    ast: Some(ast),
+                    ast: Some(tree.into_written()),
                     is_complete: omitted.is_empty(),
                     errors,
                 };
@@ -64,7 +64,6 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
             continue;
         }
 
-        // the parser notices a missing semicolon only in the next statement
         let diagnostic = hints::explain(&error.into(), offset, names);
         let statement = index.statement_at(diagnostic.range.start, is_before_omitted);
         if !is_before_omitted && !doubtful.contains(&offset) {

@@ -76,6 +76,11 @@ impl NativeContext {
         tag.read_lock::<Arc<Self>>()?.resolver.get()?.upgrade()
     }
 
+    /// Returns the context of the runs that have `tag`.
+    pub(super) fn in_tag(tag: &Dynamic) -> Option<Arc<Self>> {
+        Some(Arc::clone(&*tag.read_lock::<Arc<Self>>()?))
+    }
+
     pub(super) fn missing() -> NativeError {
         NativeError::internal("host.no_context", "this engine has no run attached; build it with Host")
     }

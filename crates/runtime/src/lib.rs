@@ -3,6 +3,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | [`script`] | the engine with its limits, compilation, imports, the standard library |
+//! | [`rewrite`] | the pass that adapts a syntax tree before it runs |
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`convert`], [`dispatch`] | arguments, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
@@ -66,6 +67,7 @@ mod permissions;
 pub mod prelude;
 pub mod printing;
 pub mod random;
+pub mod rewrite;
 pub mod script;
 mod sorting;
 pub mod standard_functions;
@@ -113,7 +115,6 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         tree::register(&mut module);
         large_integer::register(&mut module);
         link::register_functions(&mut module);
-        script::operands::register(&mut module);
         module.into()
     });
     engine.register_global_module(Shared::clone(&FUNCTIONS));

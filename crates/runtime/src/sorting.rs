@@ -1,8 +1,8 @@
 //! Replaces the Rhai functions that use a script callback to compare elements.
 //!
-//! Rhai's versions ignore errors in the callback, and treat a float result as "equal"
-//! (docs/explanation/dependencies.md). Ours also accept a function with one parameter, which returns the key to sort
-//! by.
+//! Rhai's `sort` treats a float result as "equal", and its `dedup` ignores errors in the callback
+//! (docs/explanation/dependencies.md). Our `sort` also accepts a function with one parameter, which returns the key to
+//! sort by.
 
 use std::cmp::Ordering;
 

@@ -10,6 +10,8 @@ use crate::diagnostic::{Diagnostic, Fix, Hint, Source};
 pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) -> Diagnostic {
     let index = &source.index;
     let at = index.token_at(offset);
+    // Rhai reports a missing token at the end of the one before, but the unexpected token says more.
+    let offset = index.code.get(at).map_or(offset, |token| offset.max(token.start));
     let diagnostic = |offset| source.diagnostic("script.syntax", offset, error.to_string());
 
     if at >= 2 && [at - 2, at - 1, at].map(|at| index.token(at)) == ["log", "::", "debug"] {
@@ -20,7 +22,7 @@ pub(super) fn explain(error: &ParseErrorType, offset: usize, source: &Source) ->
         return diagnostic(offset).with_hint(hint);
     }
 
-    // The parser reports a missing semicolon at the start of the next statement.
+    // A semicolon is missing at the end of a line.
     if matches!(error, ParseErrorType::MissingToken(token, _) if token == ";")
         && at > 0
         && index.line_before(offset).1.trim().is_empty()

@@ -3,10 +3,9 @@
 use std::collections::{HashMap, HashSet};
 
 use agencysh_runtime::link::CLOSURE_PREFIX;
-use agencysh_runtime::script::key_order::written_key;
 use rhai::{
-    AST, ASTFlags, ASTNode, Expr, FlowControl, FnCallExpr, FnPtr, Ident, ImmutableString, Module, Position,
-    ScriptFuncDef, Shared, Stmt, StmtBlock,
+    AST, ASTFlags, Expr, FlowControl, FnCallExpr, FnPtr, Ident, Position, ScriptFuncDef, ScriptFuncPayload, Shared,
+    Stmt, StmtBlock,
 };
 
 use super::{Kind, Name, NodeEntry, NodeId, Script, Type, VariableEntry, VariableId};
@@ -109,19 +108,10 @@ impl Lowering<'_, '_> {
         let outer = self.visible.len();
         let parameters = self.show(function.params.iter().skip(captured));
 
-        // The type of a function body is not public, so its statements can only be reached by walking the tree.
-        let mut module = Module::new();
-        module.set_script_fn(Shared::clone(function));
-        let mut statements = Vec::new();
-        AST::new_from_module(module).walk(&mut |path| {
-            if let [ASTNode::Stmt(statement)] = path {
-                statements.push(self.statement(statement));
-            }
-            true
-        });
+        let ScriptFuncPayload::Statements(body) = &function.body;
+        let body = self.block(body.statements(), position);
         self.visible.truncate(outer);
 
-        let body = self.add(Kind::Block, position, statements);
         let name = closure.is_none().then(|| function.name.clone());
         let node = self.add(Kind::Function { name }, position, vec![body]);
         self.declare(node, parameters)
@@ -271,10 +261,7 @@ impl Lowering<'_, '_> {
             Expr::InterpolatedString(parts, _) => (Kind::Template, self.expressions(parts)),
             Expr::Array(elements, _) => (Kind::Array, self.expressions(elements)),
             Expr::Map(map, _) => {
-                let keys = map
-                    .0
-                    .iter()
-                    .map(|(key, _)| (ImmutableString::from(written_key(&key.name)), key.pos));
+                let keys = map.0.iter().map(|(key, _)| (key.name.clone(), key.pos));
                 self.script.keys.extend(keys.clone().map(|(name, _)| name));
                 let keys = keys.collect();
                 (Kind::Map(keys), self.expressions(map.0.iter().map(|(_, value)| value)))

@@ -2,7 +2,7 @@
 
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::script::operands::{Comparison, Operands};
+use agencysh_runtime::rewrite::{Comparison, Operands};
 use agencysh_runtime::{into_plain, nearest, to_plain};
 use rhai::EvalAltResult;
 
@@ -29,14 +29,6 @@ fn about(actual: &Dynamic, holds: bool, problem: &str) -> Option<Failure> {
 /// Applies Rhai's `==`.
 fn is_equal(ctx: &Call, left: &Dynamic, right: &Dynamic) -> EngineResult<bool> {
     let [mut left, mut right] = [left, right].map(to_plain);
-
-    // Rhai's tolerance for floats makes all comparisons with an infinity false, and NaN equal to 0
-    if let (Some(left), Some(right)) = (as_number(&left), as_number(&right))
-        && !(left.is_finite() && right.is_finite())
-    {
-        return Ok(left.total_cmp(&right).is_eq());
-    }
-
     let result = ctx.call_native_fn_raw("==", false, &mut [&mut left, &mut right])?;
     Ok(result.as_bool() == Ok(true))
 }

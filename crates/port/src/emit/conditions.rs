@@ -65,7 +65,7 @@ impl<'a> Emitter<'a> {
 
     /// `left === right`
     pub(super) fn strict_equality(&self, left: Operand<'_>, right: Operand<'_>) -> rhai::Expr {
-        // Rhai's `==` has a tolerance for floats, is wrong for NaN and infinity, and throws for two functions
+        // Rhai's `==` has a tolerance for floats, and throws for two functions
         let (left_type, right_type) = (self.types.expr(left.source), self.types.expr(right.source));
         let may_be_functions = left_type.may_be(Kinds::FUNCTION) && right_type.may_be(Kinds::FUNCTION);
         let may_be_numbers = left_type.may_be(Kinds::NUMBER) && right_type.may_be(Kinds::NUMBER);

@@ -7,15 +7,14 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use rhai::{
     AST, Caches, Dynamic, Engine, EvalAltResult, EvalContext, FnAccess, FnPtr, GlobalRuntimeState, ImmutableString,
-    Module, Position, Scope, ScriptFuncDef, Shared,
+    Module, Position, Scope, ScriptFuncDef, ScriptFuncPayload, Shared, Span,
 };
 
-use super::{CLOSURE_PREFIX, Imports, Linker, VisibleNames, hidden_methods};
+use super::{CLOSURE_PREFIX, Imports, NOT_RUN, VisibleNames, hidden_methods, resolver_of};
+use crate::rewrite::node;
+use crate::script::sources::Sources;
 use crate::script::translation::TranslatedScript;
 use crate::{EngineResult, lock};
-
-/// The keyword in the body of a gateway.
-pub(super) const ENTER: &str = "enter__file";
 
 /// The name of the library variable that holds the number of its file. It is not a valid identifier in scripts.
 pub(super) const FILE_NUMBER: &str = "file$";
@@ -50,9 +49,7 @@ pub struct File {
     pub(super) number: usize,
     pub(super) name: ImmutableString,
     pub(super) translation: Option<Arc<TranslatedScript>>,
-    /// Whether the statements outside of its functions set the current line.
-    pub(super) tracks_top_level: bool,
-    /// For a text of [`Linker::run_text`], the depth of calls at which it begins.
+    /// For a text of [`super::Linker::run_text`], the depth of calls at which it begins.
     pub(super) text_level: Option<usize>,
     /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
     pub(super) library: Shared<Module>,
@@ -99,45 +96,20 @@ pub(super) struct Frame {
 }
 
 impl File {
-    /// Creates a linked file. `is_input` is true for an input of a session.
-    pub(super) fn new(
-        engine: &Engine,
-        number: usize,
-        ast: &AST,
-        linker: &Linker,
-        is_input: bool,
-    ) -> EngineResult<Self> {
+    pub(super) fn new(number: usize, ast: &AST, sources: &Sources) -> EngineResult<Self> {
         let name = ImmutableString::from(ast.source().unwrap_or_default());
-        let translation = linker.sources.translation(&name);
-        let mut library = linker.method_positions.functions(engine, ast, is_input);
+        let mut library = Module::clone(ast.shared_lib());
         library.set_id(name.clone());
         library.set_var(FILE_NUMBER, number);
 
-        // only the parser can make the body of a function
-        let count = ast.iter_fn_def().count();
-        let text: String = (0..count)
-            .map(|index| format!("fn f{index}() {{ {ENTER} {number} {index} }}"))
-            .collect();
-        let bodies = engine.compile(text)?;
-
         let mut gateways = Module::new();
-        let mut functions = Vec::with_capacity(count);
+        let mut functions = Vec::new();
         let mut overloads = HashMap::<_, Vec<usize>>::new();
         for (index, function) in ast.iter_fn_def().enumerate() {
-            let function = &linker
-                .current_line
-                .tracked(engine, &name, translation.as_ref(), function)?;
-            let body = bodies.shared_lib().get_script_fn(format!("f{index}"), 0);
-            let gateway = ScriptFuncDef {
-                body: body.ok_or("a gateway is missing")?.body.clone(),
-                name: function.name.clone(),
-                access: function.access,
-                this_type: function.this_type.clone(),
-                params: function.params.clone(),
-                comments: Default::default(),
-            };
+            let enter = move |context: &mut EvalContext| resolver_of(context)?.linker.enter(context, number, index);
+            let gateway = with_body(function, node::body(Span::NONE, enter));
 
-            // the names of closures are unique already, see `Linker::prepare`
+            // The names of closures are unique already.
             let mut unique = gateway.clone();
             if !FnPtr::from(Shared::clone(function)).is_anonymous() {
                 unique.name = format!("{}{IN_FILE}{number}", function.name).into();
@@ -148,7 +120,6 @@ impl File {
                 overloads.entry(unique.name.clone()).or_default().push(index);
             }
             gateways.set_script_fn(unique);
-            library.set_script_fn(Shared::clone(function));
             functions.push((Shared::clone(function), gateway.into()));
         }
         for numbers in overloads.values_mut() {
@@ -158,11 +129,10 @@ impl File {
         let library = Shared::new(library);
         Ok(Self {
             number,
-            tracks_top_level: translation.is_some() || linker.current_line.tracks_top_level_of(&name),
+            translation: sources.translation(&name),
             name,
-            translation,
             text_level: None,
-            searched_library: hidden_methods::restore(engine, ast, Shared::clone(&library))?,
+            searched_library: hidden_methods::restore(ast, Shared::clone(&library)),
             library,
             gateways,
             functions,
@@ -333,7 +303,7 @@ impl File {
         // the function runs at its gateway's call depth; `call_fn_raw` adds two levels
         let frame = self.frame(gateways, caller.call_level().saturating_sub(2));
         let (Some((function, _)), Some(frame)) = (self.functions.get(function), frame) else {
-            return Err(format!("'{ENTER}' is a reserved word").into());
+            return Err(NOT_RUN.into());
         };
 
         // Besides the arguments, the scope holds the caller's variables if the caller used `call!`.
@@ -464,6 +434,18 @@ impl File {
             *view = Some((levels, module.into()));
         }
         view.as_ref().map(|(_, module)| Shared::clone(module))
+    }
+}
+
+/// Returns a function with the signature of another one.
+pub(crate) fn with_body(function: &ScriptFuncDef, body: ScriptFuncPayload) -> ScriptFuncDef {
+    ScriptFuncDef {
+        body,
+        name: function.name.clone(),
+        access: function.access,
+        this_type: function.this_type.clone(),
+        params: function.params.clone(),
+        comments: Default::default(),
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rhai::{Caches, Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeCallContext, Scope, Shared};
 
 use super::file::is_gateway_name;
-use super::{File, file_number};
+use super::{File, NOT_RUN, file_number};
 use crate::script::translation::FunctionOrigin;
 use crate::{EngineResult, NativeContext, lock};
 
@@ -97,7 +97,7 @@ impl<'a> LinkedFunction<'a> {
         let run = || {
             // one level below the built-in function; `run` adds two
             let frame = file.frame(gateways, call.call_level().saturating_sub(1));
-            let frame = frame.ok_or("the file of this function has not been run")?;
+            let frame = frame.ok_or(NOT_RUN)?;
             file.run(
                 call.engine(),
                 frame,

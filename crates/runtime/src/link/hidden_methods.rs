@@ -4,21 +4,13 @@
 //! that. But it prefers a method for one type to both. The file therefore gets a `fn Server.health()`, which calls the
 //! built-in function.
 
-use rhai::{AST, Dynamic, Engine, EvalContext, Expression, Module, ScriptFuncDef, Shared};
+use rhai::{AST, Dynamic, EvalContext, FnAccess, ImmutableString, Module, ScriptFuncDef, Shared, Span};
 
-use super::file::take_argument;
+use super::file::{take_argument, with_body};
 use crate::EngineResult;
 use crate::handle::HandleType;
+use crate::rewrite::node;
 use crate::script::stdlib::SOURCE_PREFIX;
-
-/// The keyword in the body of such a method.
-const BUILT_IN: &str = "built_in__method";
-
-pub(super) fn register(engine: &mut Engine) {
-    engine
-        .register_custom_syntax([BUILT_IN, "$string$"], false, call_built_in)
-        .expect("the syntax is valid");
-}
 
 /// Returns the functions of a file that would hide a method, each with the type that has the method.
 pub(super) fn find(ast: &AST) -> impl Iterator<Item = (&'static HandleType, &Shared<ScriptFuncDef>)> {
@@ -36,35 +28,24 @@ pub(super) fn find(ast: &AST) -> impl Iterator<Item = (&'static HandleType, &Sha
 }
 
 /// Returns the library of a file with a method for each one that a function of the file would hide.
-pub(super) fn restore(engine: &Engine, ast: &AST, mut library: Shared<Module>) -> EngineResult<Shared<Module>> {
+pub(super) fn restore(ast: &AST, mut library: Shared<Module>) -> Shared<Module> {
     for (handle, function) in find(ast) {
-        let (receiver, name) = (handle.name, &function.name);
-        let parameters: Vec<String> = (0..function.params.len()).map(parameter_name).collect();
-        let parameters = parameters.join(", ");
-
-        let text = format!("private fn {receiver}.{name}({parameters}) {{ {BUILT_IN} \"{name}\" }}");
-        for method in engine.compile(text)?.iter_fn_def() {
-            Shared::make_mut(&mut library).set_script_fn(Shared::clone(method));
-        }
+        let (name, parameters) = (function.name.clone(), function.params.clone());
+        let body = node::body(Span::NONE, move |context| call_built_in(context, &name, &parameters));
+        Shared::make_mut(&mut library).set_script_fn(ScriptFuncDef {
+            access: FnAccess::Private,
+            this_type: Some(handle.name.into()),
+            ..with_body(function, body)
+        });
     }
-    Ok(library)
+    library
 }
 
-fn parameter_name(index: usize) -> String {
-    format!("argument{index}")
-}
+/// Executes the body of an added method.
+fn call_built_in(context: &mut EvalContext, name: &str, parameters: &[ImmutableString]) -> EngineResult<Dynamic> {
+    let mut values = Vec::from_iter(context.this_ptr().map(Dynamic::flatten_clone));
+    values.extend(parameters.iter().map(|name| take_argument(context.scope_mut(), name)));
 
-/// Executes the body of an added method, whose scope has only its arguments. `inputs` has its name.
-fn call_built_in(context: &mut EvalContext, inputs: &[Expression]) -> EngineResult<Dynamic> {
-    let name = inputs.first().and_then(Expression::get_string_value);
-    let (Some(name), Some(receiver)) = (name, context.this_ptr()) else {
-        return Err(format!("'{BUILT_IN}' is a reserved word").into());
-    };
-
-    let mut values = vec![receiver.flatten_clone()];
-    for index in 0..context.scope().len() {
-        values.push(take_argument(context.scope_mut(), &parameter_name(index)));
-    }
     let mut arguments: Vec<&mut Dynamic> = values.iter_mut().collect();
     context.call_native_fn_raw(name, true, &mut arguments)
 }

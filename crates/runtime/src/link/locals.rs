@@ -32,8 +32,8 @@ impl Locals {
 
     /// Adds the variables whose names are still free.
     fn add_outer(&mut self, scope: &Scope<'_>) {
-        // The scope lists the latest declaration first.
-        for (name, _, value) in scope.iter_raw() {
+        // A later declaration hides an earlier one.
+        for (name, _, value) in Vec::from_iter(scope.iter_raw()).into_iter().rev() {
             self.variables
                 .entry(name.to_owned())
                 .or_insert_with(|| value.flatten_clone());

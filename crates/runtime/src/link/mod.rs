@@ -1,10 +1,10 @@
 //! Lexical scope across modules: each name is resolved in the file that contains it.
 //!
-//! Rhai looks up functions, imports and `global::` constants where code is *called*, and caches functions by name
-//! across modules (docs/explanation/dependencies.md). The linker therefore never lets a file run in another file's
-//! state. The functions that a module exports, and the closures and function pointers that leave a file, are
-//! *gateways*. A gateway has the same parameters as the real function; it switches to the state of that function's file
-//! and calls the function there.
+//! Rhai looks up functions, imports and `global::` constants where code is *called*. The environments that it binds to
+//! closures and to the functions of modules only add to those of the caller (docs/explanation/dependencies.md). The
+//! linker therefore never lets a file run in another file's state. The functions that a module exports, and the
+//! closures and function pointers that leave a file, are *gateways*. A gateway has the same parameters as the real
+//! function; it switches to the state of that function's file and calls the function there.
 //!
 //! In a linked file, Rhai's stack of libraries is always: the functions of the file, the gateways of all files, and
 //! the functions of the file again. Rhai takes closures from the first entry, and searches names from the last.
@@ -18,39 +18,36 @@ mod function;
 mod hidden_methods;
 mod locals;
 mod method_positions;
-mod prepare;
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use rhai::{
-    AST, ASTFlags, CustomExpr, Dynamic, Engine, EvalAltResult, EvalContext, Expr, Expression, FnPtr,
-    GlobalRuntimeState, ImmutableString, Module, NativeCallContext, Position, Scope, Shared, Stmt,
+    AST, ASTFlags, Dynamic, Engine, EvalAltResult, EvalContext, FnPtr, GlobalRuntimeState, ImmutableString, Module,
+    NativeCallContext, ParseError, Position, Scope, Shared, Stmt,
 };
 
+use crate::rewrite::node::{self, Purpose};
+use crate::rewrite::{Destination, SyntaxTree};
+use crate::script::resolver::Resolver;
 use crate::script::sources::Sources;
 use crate::{EngineResult, NativeContext, lock};
-use file::{ENTER, FILE_NUMBER};
+use file::FILE_NUMBER;
 use method_positions::MethodPositions;
 
 pub use call_stack::StackFrame;
 pub use current_line::{CurrentLine, ScriptLine};
+pub(crate) use current_line::{Tracker, Tracking};
+pub(crate) use file::with_body;
 pub use file::{Export, File, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
 pub(crate) use locals::Locals;
 pub use locals::{FailedLocals, VisibleNames};
 pub use method_positions::take_method_position;
-pub(crate) use prepare::Usage;
 
 /// Prefix of the engine's names for closures.
 pub const CLOSURE_PREFIX: &str = "anon$";
-
-/// Key of the statement that records the state of a file. Scripts cannot write it.
-const RECORD: &str = "record$";
-
-/// Replaces `Fn` in linked files. Rhai's own pointers are just names, which could match a function in any file.
-const POINTER_TO: &str = "Fn$";
 
 /// The number of the running script among the files.
 const SCRIPT: usize = 0;
@@ -60,6 +57,8 @@ const LEVELS_PER_TEXT: usize = 4;
 
 /// Name of the script's functions as a sub-module of the gateways.
 const SCRIPT_MODULE: &str = "script";
+
+const NOT_RUN: &str = "the file of this function has not been run";
 
 /// Imported modules with their aliases.
 pub type Imports = Vec<(ImmutableString, Shared<Module>)>;
@@ -72,8 +71,6 @@ pub struct Linker {
     gateways_address: AtomicUsize,
     /// The deepest level of sub-modules that any file refers to, such as 1 for `a::b::f()`.
     nesting: AtomicUsize,
-    /// Set while a file is parsed with [`POINTER_TO`].
-    renames_pointers: AtomicBool,
     /// Set while the script is paused. Other scripts and inputs are then linked as texts, and do not replace it.
     is_paused: AtomicBool,
     method_positions: MethodPositions,
@@ -143,15 +140,28 @@ impl Files {
     }
 }
 
-/// The state of a [`RECORD`] statement.
-#[derive(Clone)]
-struct Record {
-    file: Arc<File>,
-    event: Event,
+/// What a text is to its host.
+#[derive(Clone, Copy)]
+pub(crate) enum Role<'a> {
+    Script,
+    /// The next input of a session that has these functions.
+    Input(&'a Module),
+    Module,
+    /// A text for [`Linker::run_text`].
+    Text,
 }
 
-/// What a file has done before a [`RECORD`] statement.
+/// A text to which the rules of [`crate::rewrite`] have been applied.
 #[derive(Clone)]
+pub(crate) struct Prepared {
+    pub(crate) ast: AST,
+    /// See [`Linker::require_nesting`].
+    pub(crate) nesting: usize,
+    /// A script that does not need it runs as it is.
+    pub(crate) needs_linking: bool,
+}
+
+/// What a file has done before a statement of [`with_records`].
 enum Event {
     /// The file is about to start, and inherits these imports.
     Begin(Imports),
@@ -174,45 +184,60 @@ impl Linker {
         }
     }
 
-    /// Prepares an engine. Its hooks for variables and tokens must call [`Self::variable`] and [`Self::token`].
-    pub fn register(self: &Arc<Self>, engine: &mut Engine) {
-        self.current_line.register(engine);
-        hidden_methods::register(engine);
-
-        let linker = Arc::clone(self);
-        let enter = move |context: &mut EvalContext, numbers: &[Expression]| linker.enter(context, numbers);
-        engine
-            .register_custom_syntax([ENTER, "$int$", "$int$"], false, enter)
-            .expect("the syntax is valid");
-
-        let linker = Arc::clone(self);
-        let record = move |context: &mut EvalContext, _: &[Expression], state: &Dynamic| {
-            if let Some(record) = state.read_lock::<Record>() {
-                linker.record(context, &record);
-            }
-            Ok(Dynamic::UNIT)
+    /// Rewrites a text, and adds the functions that its library needs.
+    pub(crate) fn prepare(
+        &self,
+        engine: &Engine,
+        tree: SyntaxTree,
+        name: &str,
+        role: Role<'_>,
+    ) -> Result<Prepared, ParseError> {
+        let is_text = matches!(role, Role::Text) || self.is_paused() && !matches!(role, Role::Module);
+        let destination = Destination {
+            name,
+            instance: if is_text { self.next_number() } else { 0 },
+            session: if let Role::Input(functions) = role {
+                Some(functions)
+            } else {
+                None
+            },
+            tracking: Tracking::new(&self.current_line, name, self.sources.translation(name)),
         };
-        engine.register_custom_syntax_with_state_raw(RECORD, |_, _, _| Ok(None), false, record);
+        let (mut ast, survey) = tree.rewrite(&destination)?;
+
+        if let Some(functions) = self.method_positions.functions(engine, name, &survey) {
+            ast.combine(AST::new_from_module(functions));
+        }
+        let hides_methods = hidden_methods::find(&ast).next().is_some();
+        Ok(Prepared {
+            ast,
+            nesting: survey.nesting,
+            needs_linking: destination.tracking.is_enabled() || survey.meets_other_files() || hides_methods,
+        })
     }
 
-    /// Links a script that [`Self::prepare`] has returned. When the script starts, the constants in its scope become
-    /// `global::` constants.
-    pub fn link_script(&self, engine: &Engine, ast: &AST) -> EngineResult<AST> {
+    /// Makes imports include this many levels of sub-modules; see [`Self::view`].
+    pub(crate) fn require_nesting(&self, levels: usize) {
+        self.nesting.fetch_max(levels, Ordering::Relaxed);
+    }
+
+    /// Links a script that has been prepared. When it starts, the constants in its scope become `global::` constants.
+    pub fn link_script(&self, ast: &AST) -> EngineResult<AST> {
         let file = if self.is_paused() {
-            self.add_file(engine, ast, Some(0))?
+            self.add_file(ast, Some(0))?
         } else {
-            Arc::new(File::new(engine, SCRIPT, ast, self, false)?)
+            Arc::new(File::new(SCRIPT, ast, &self.sources)?)
         };
         Ok(with_records(ast, &file, Imports::new()))
     }
 
     /// Links the next input of a session like a script. It continues the former input, with the `inherited` imports.
-    pub fn link_input(&self, engine: &Engine, ast: &AST, inherited: Imports) -> EngineResult<AST> {
+    pub fn link_input(&self, ast: &AST, inherited: Imports) -> EngineResult<AST> {
         if self.is_paused() {
-            return Ok(with_records(ast, &self.add_file(engine, ast, Some(0))?, inherited));
+            return Ok(with_records(ast, &self.add_file(ast, Some(0))?, inherited));
         }
 
-        let mut file = File::new(engine, SCRIPT, ast, self, true)?;
+        let mut file = File::new(SCRIPT, ast, &self.sources)?;
         if let Some(former) = self.script() {
             file.extension = Arc::clone(&former.extension);
         }
@@ -243,9 +268,9 @@ impl Linker {
             .cloned()
     }
 
-    /// Runs a module that [`Self::prepare`] has returned. Returns its exports, for [`Self::view`].
+    /// Runs a module that has been prepared. Returns its exports, for [`Self::view`].
     pub fn load_module(&self, engine: &Engine, ast: &AST) -> EngineResult<Shared<Module>> {
-        let file = self.add_file(engine, ast, None)?;
+        let file = self.add_file(ast, None)?;
 
         // no lock is held while the module runs: its imports load further ones
         let mut scope = Scope::new();
@@ -267,7 +292,7 @@ impl Linker {
         if level > engine.max_call_levels() {
             return Err(EvalAltResult::ErrorStackOverflow(Position::NONE).into());
         }
-        let file = self.add_file(engine, ast, Some(level))?;
+        let file = self.add_file(ast, Some(level))?;
         prepare(&file);
 
         let result = engine.eval_ast(&with_records(ast, &file, Imports::new()));
@@ -284,8 +309,8 @@ impl Linker {
         lock(&self.files).modules.len() + 1
     }
 
-    fn add_file(&self, engine: &Engine, ast: &AST, text_level: Option<usize>) -> EngineResult<Arc<File>> {
-        let mut file = File::new(engine, self.next_number(), ast, self, false)?;
+    fn add_file(&self, ast: &AST, text_level: Option<usize>) -> EngineResult<Arc<File>> {
+        let mut file = File::new(self.next_number(), ast, &self.sources)?;
         file.text_level = text_level;
         let file = Arc::new(file);
 
@@ -345,10 +370,10 @@ impl Linker {
             .store(Arc::as_ptr(&files.gateways).addr(), Ordering::Relaxed);
     }
 
-    /// Executes a [`RECORD`] statement, which publishes the file's exports and imports up to this point.
-    fn record(&self, context: &mut EvalContext, record: &Record) {
-        match &record.event {
-            Event::Begin(inherited) => self.begin(context, &record.file, inherited),
+    /// Executes a statement of [`with_records`], which publishes the file's exports and imports up to this point.
+    fn record(&self, context: &mut EvalContext, file: &Arc<File>, event: &Event) {
+        match event {
+            Event::Begin(inherited) => self.begin(context, file, inherited),
             Event::Import => {}
             Event::Export {
                 variable,
@@ -357,7 +382,7 @@ impl Linker {
             } => {
                 // The variable may be missing if the script has been reduced to its functions.
                 if let Some(value) = context.scope().get(variable).map(Dynamic::flatten_clone) {
-                    record.file.add_variable(Export {
+                    file.add_variable(Export {
                         name: alias.clone(),
                         value,
                         is_function: false,
@@ -370,7 +395,7 @@ impl Linker {
 
         let global = context.global_runtime_state_mut();
         self.refresh(global);
-        record.file.set_state(global);
+        file.set_state(global);
     }
 
     /// The first statement of a file: gives the run its constants, imports and stack of libraries.
@@ -382,14 +407,11 @@ impl Linker {
         }
 
         let variables = context.scope().iter_raw().filter(|(_, is_constant, _)| *is_constant);
-        let mut constants: Vec<_> = variables
-            .map(|(name, _, value)| (name.into(), value.flatten_clone()))
-            .collect();
-        // the scope lists the latest declaration first
-        constants.reverse();
+        let constants = variables.map(|(name, _, value)| (name.into(), value.flatten_clone()));
+        let constants = rhai::Locked::new(constants.collect());
 
         let global = context.global_runtime_state_mut();
-        global.constants = Some(Arc::new(rhai::Locked::new(constants.into_iter().collect())));
+        global.constants = Some(Arc::new(constants));
         global.level = file.text_level.unwrap_or(global.level);
         global.extend(inherited.iter().cloned());
         global.lib.clear();
@@ -398,21 +420,17 @@ impl Linker {
             .extend([&file.library, &files.gateways, &file.searched_library].map(Shared::clone));
     }
 
-    /// Executes the body of a gateway. `numbers` holds the file number and the function number.
-    fn enter(&self, context: &mut EvalContext, numbers: &[Expression]) -> EngineResult<Dynamic> {
+    /// Executes the body of a gateway to a function of a file. Both are given by their numbers.
+    fn enter(&self, context: &mut EvalContext, file: usize, function: usize) -> EngineResult<Dynamic> {
         let global = context.global_runtime_state();
         let caller = file_number(global);
 
         let files = lock(&self.files);
-        let [caller, file] = [caller, number_at(numbers, 0)].map(|number| files.get(number?).cloned());
+        let [caller, file] = [caller, Some(file)].map(|number| files.get(number?).cloned());
         let gateways = Shared::clone(&files.gateways);
         drop(files);
 
-        // The numbers can only be invalid if a script has used the keyword itself.
-        let (Some(file), Some(function)) = (file, number_at(numbers, 1)) else {
-            return Err(format!("'{ENTER}' is a reserved word").into());
-        };
-
+        let file = file.ok_or(NOT_RUN)?;
         let result = match caller {
             Some(caller) => {
                 let imports = caller.block_imports(global);
@@ -426,10 +444,9 @@ impl Linker {
     }
 }
 
-/// One of the integer literals in the body of a gateway.
-fn number_at(numbers: &[Expression], index: usize) -> Option<usize> {
-    let number = numbers.get(index)?.get_literal_value::<rhai::INT>()?;
-    usize::try_from(number).ok()
+/// Returns the resolver, and with it the linker, of the run in which a node is evaluated.
+fn resolver_of(context: &EvalContext) -> EngineResult<Arc<Resolver>> {
+    NativeContext::resolver_in(context.tag()).ok_or_else(|| NativeContext::missing().into_engine_error(Position::NONE))
 }
 
 /// The number of the file whose code runs in `global`, if it is linked.
@@ -444,17 +461,14 @@ pub fn calling_file(call: &NativeCallContext) -> Option<Arc<File>> {
     lock(&resolver.linker.files).get(number).cloned()
 }
 
-/// Inserts a [`RECORD`] statement at the start of a script, after each export and after each group of imports.
+/// Inserts a statement that records the state of a file at its start, and after its exports and imports.
 fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
     let mut statements = vec![record_statement(file, Event::Begin(inherited))];
     for run in ast
         .statements()
         .chunk_by(|a, b| matches!((a, b), (Stmt::Import(..), Stmt::Import(..))))
     {
-        statements.extend(
-            run.iter()
-                .map(|statement| current_line::tracked_top_level(statement, file)),
-        );
+        statements.extend_from_slice(run);
         statements.extend(event_of(&run[0]).map(|event| record_statement(file, event)));
     }
 
@@ -464,17 +478,15 @@ fn with_records(ast: &AST, file: &Arc<File>, inherited: Imports) -> AST {
 }
 
 fn record_statement(file: &Arc<File>, event: Event) -> Stmt {
-    let custom = CustomExpr {
-        inputs: Default::default(),
-        tokens: [RECORD.into()].into_iter().collect(),
-        state: Dynamic::from(Record {
-            file: Arc::clone(file),
-            event,
-        }),
-        scope_may_be_changed: false,
-        self_terminated: true,
-    };
-    Stmt::Expr(Box::new(Expr::Custom(Box::new(custom), Position::NONE)))
+    let file = Arc::clone(file);
+    Stmt::Expr(Box::new(node::with_purpose(
+        Purpose::Link,
+        Position::NONE,
+        move |context| {
+            resolver_of(context)?.linker.record(context, &file, &event);
+            Ok(Dynamic::UNIT)
+        },
+    )))
 }
 
 fn event_of(statement: &Stmt) -> Option<Event> {
@@ -494,18 +506,28 @@ fn event_of(statement: &Stmt) -> Option<Event> {
     })
 }
 
-/// Returns whether a statement was inserted by the linker.
-pub fn is_link_statement(statement: &Stmt) -> bool {
-    matches!(statement, Stmt::Expr(expression)
-        if matches!(&**expression, Expr::Custom(custom, _) if custom.state.is::<Record>()))
-}
-
 /// Returns the functions of the running script, whichever file has called a built-in function.
 pub fn script_functions<'a>(call: &'a NativeCallContext) -> Option<&'a Module> {
-    match call.namespaces() {
+    script_library(call.namespaces())
+}
+
+fn script_library(libraries: &[Shared<Module>]) -> Option<&Module> {
+    match libraries {
         [_, gateways, _] => gateways.get_sub_module(SCRIPT_MODULE),
         libraries => libraries.first().map(AsRef::as_ref),
     }
+}
+
+/// Returns the result of `Fn(name)` in code that has this stack of libraries.
+pub(crate) fn named_pointer(libraries: &[Shared<Module>], name: &str) -> EngineResult<FnPtr> {
+    // As in Rhai, a module can point to a function of the script by its name.
+    let mut searched = libraries
+        .first()
+        .map(AsRef::as_ref)
+        .into_iter()
+        .chain(script_library(libraries));
+    let pointer = searched.find_map(|library| library.get_var_value(name));
+    pointer.map_or_else(|| FnPtr::new(name), Ok)
 }
 
 /// Returns a pointer to a function of `library` that any file can call.
@@ -515,17 +537,6 @@ pub fn pointer_to(library: &Module, name: &str) -> EngineResult<FnPtr> {
 
 /// Adds the functions that linked files need.
 pub(crate) fn register_functions(module: &mut Module) {
-    module.set_native_fn(POINTER_TO, |call: NativeCallContext, name: Dynamic| {
-        let name = name
-            .into_immutable_string()
-            .map_err(|found| EvalAltResult::ErrorMismatchDataType("string".into(), found.into(), Position::NONE))?;
-
-        // as in Rhai, a module can point to a function of the script by its name
-        let mut libraries = call.iter_namespaces().take(1).chain(script_functions(&call));
-        let pointer = libraries.find_map(|library| library.get_var_value::<FnPtr>(&name));
-        pointer.map_or_else(|| FnPtr::new(name), Ok)
-    });
-
     // scripts see the function's name, not the gateway's
     for formatter in ["to_string", "to_debug", "debug"] {
         module.set_native_fn(formatter, |pointer: FnPtr| {

@@ -69,7 +69,7 @@ pub fn pause_at_failure(run: &NativeContext, error: impl FnOnce() -> Option<Scri
     }
 }
 
-pub(super) fn pause(run: &NativeContext, reason: PauseReason<'_>, locals: impl FnOnce() -> Locals) {
+pub(crate) fn pause(run: &NativeContext, reason: PauseReason<'_>, locals: impl FnOnce() -> Locals) {
     let debugger = run.extension::<Debugger>();
     let Some((handler, checks)) = debugger.handler.get().zip(debugger.checks.get()) else {
         return;

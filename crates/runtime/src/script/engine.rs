@@ -6,15 +6,13 @@ use std::sync::{Arc, Mutex, OnceLock};
 use rhai::packages::{Package, StandardPackage};
 use rhai::{Engine, LexError, Module, Position, Shared, Token};
 
-use super::breakpoints::{self, Breakpoints};
 use super::debugger::Debugger;
 use super::exit::{ExitRequest, register_exit};
-use super::key_order::KeyOrder;
-use super::operands::{self, Operands};
 use super::resolver::{Resolver, ResolverHandle, register_prelude};
 use super::runtime_checks::RuntimeChecks;
 use crate::link::Linker;
 use crate::log::{LogLevels, log_queued_lines};
+use crate::rewrite::{breakpoints, node};
 use crate::{Limits, MAX_CALL_DEPTH, NativeContext, lock};
 
 /// Maximum nesting depth of expressions.
@@ -42,6 +40,14 @@ impl ReplInput {
         compiled
     }
 
+    /// Replaces `_` by [`LAST_VALUE_VARIABLE`]. This needs tokens, because Rhai cannot parse `_` as an expression.
+    pub(super) fn token(&self, token: Token, position: Position) -> Token {
+        if token == Token::Underscore && self.is_last_value(position) {
+            return Token::Identifier(Box::new(LAST_VALUE_VARIABLE.into()));
+        }
+        token
+    }
+
     /// Returns whether the `_` at `position` is the last value; before `=>` it is the default case of a `switch`.
     fn is_last_value(&self, position: Position) -> bool {
         let text = lock(&self.0);
@@ -56,29 +62,32 @@ impl ReplInput {
 }
 
 /// Builds an engine that has all the settings that matter for parsing, but no functions.
-pub(super) fn for_parsing(context: &Arc<NativeContext>, linker: &Arc<Linker>, repl_input: ReplInput) -> Engine {
+/// Each token passes through `on_token`.
+pub(super) fn for_parsing(
+    context: &NativeContext,
+    on_token: impl Fn(Token, Position) -> Token + Send + Sync + 'static,
+) -> Engine {
     let mut engine = Engine::new_raw();
     apply_limits(&mut engine, &context.limits);
     engine
         .set_max_expr_depths(MAX_EXPRESSION_DEPTH, MAX_EXPRESSION_DEPTH)
         // Interning strings costs more time than it saves.
         .set_max_strings_interned(0)
-        // The optimizer gains under 1 %, and changes the meaning of some scripts (docs/explanation/dependencies.md).
+        // The optimizer gains under 1 %, and would remove comparisons that assertions and `check` have to see.
         .set_optimization_level(rhai::OptimizationLevel::None);
-    operands::declare(&mut engine);
-    breakpoints::register(&mut engine, context);
-    register_token_hook(&mut engine, context, repl_input, Arc::clone(linker));
+    register_token_hook(&mut engine, context, on_token);
     engine
 }
 
 /// Builds an engine that enforces the limits and the deadline of `context`.
 pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> Engine {
-    let mut engine = for_parsing(context, &resolver.linker, ReplInput::default());
+    let mut engine = for_parsing(context, |token, _| token);
     engine.register_global_module(standard_package());
     engine.set_module_resolver(ResolverHandle(Arc::clone(resolver)));
     register_prelude(&mut engine);
     register_exit(&mut engine);
-    resolver.linker.register(&mut engine);
+    node::register(&mut engine);
+    breakpoints::register(&mut engine, context);
 
     if let Some(max) = context.limits.operations {
         context.control.limit_operations(max);
@@ -154,13 +163,13 @@ fn register_run_hooks(
     });
 }
 
-/// Stops the compilation at the deadline, replaces `_` in REPL input, and lets `linker`, [`Breakpoints`],
-/// [`Operands`] and [`KeyOrder`] see all other tokens.
-fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_input: ReplInput, linker: Arc<Linker>) {
+/// Stops the compilation at the deadline.
+fn register_token_hook(
+    engine: &mut Engine,
+    context: &NativeContext,
+    on_token: impl Fn(Token, Position) -> Token + Send + Sync + 'static,
+) {
     let control = context.control.clone();
-    let operands = context.extension::<Operands>();
-    let key_order = context.extension::<KeyOrder>();
-    let breakpoints = context.extension::<Breakpoints>();
     let tokens = AtomicU32::new(0);
 
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
@@ -170,11 +179,8 @@ fn register_token_hook(engine: &mut Engine, context: &Arc<NativeContext>, repl_i
         if is_due && control.check_run().is_err() {
             // the hook cannot fail, but an invalid token ends the parsing
             Token::LexError(LexError::Runtime("the run has ended".to_owned()).into())
-        } else if token == Token::Underscore && repl_input.is_last_value(position) {
-            Token::Identifier(Box::new(LAST_VALUE_VARIABLE.into()))
         } else {
-            let token = breakpoints.token(linker.token(token), position);
-            key_order.token(operands.token(token, position), position)
+            on_token(token, position)
         }
     });
 }

@@ -8,7 +8,8 @@ use super::engine::{self, ReplInput};
 use super::resolver::{ModuleSearch, Resolver};
 use super::sources::Sources;
 use crate::NativeContext;
-use crate::link::{self, CurrentLine, Linker};
+use crate::link::Role;
+use crate::rewrite::node::{self, Purpose};
 
 /// Result of a compilation.
 pub type CompileResult = Result<AST, Box<EvalAltResult>>;
@@ -64,36 +65,17 @@ impl Interpreter {
 
     /// Compiles a script and stores its source and functions for error reports.
     pub fn compile(&self, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
-        let ast = self.parse(scope, name, text)?;
-        let is_tracked = self.sources.is_translated(name) || self.context.extension::<CurrentLine>().is_enabled();
-        if !is_tracked && !Linker::is_needed(&ast) {
-            return Ok(ast);
+        let script = self.resolver.compile(&self.engine, scope, (name, text), Role::Script)?;
+        if !script.needs_linking {
+            return Ok(script.ast);
         }
-
-        let ast = self.prepare(ast, scope, name, text)?;
-        self.resolver.linker.link_script(&self.engine, &ast)
+        self.resolver.linker.link_script(&script.ast)
     }
 
-    /// Compiles the next input of a session. It has to be linked together with the functions of earlier inputs.
-    pub fn compile_input(&self, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
-        self.prepare(self.parse(scope, name, text)?, scope, name, text)
-    }
-
-    fn parse(&self, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
-        // Store the text first, so that a syntax error can show its line.
-        self.sources.add_text(name, text);
-        let mut ast = self.resolver.parse_to_run(scope, text)?;
-        ast.set_source(name);
-        self.sources.add_functions(name, &ast);
-        Ok(ast)
-    }
-
-    fn prepare(&self, ast: AST, scope: &Scope<'_>, name: &str, text: &str) -> CompileResult {
-        let parse = |text: &str| self.resolver.parse_to_run(scope, text);
-        let ast = self.resolver.linker.prepare(ast, name, text, parse)?;
-        // Store the functions again, because preparing the script may have renamed its closures.
-        self.sources.add_functions(name, &ast);
-        Ok(ast)
+    /// Compiles the next input of a session. It has to be linked together with the `earlier` functions.
+    pub fn compile_input(&self, scope: &Scope<'_>, name: &str, text: &str, earlier: &AST) -> CompileResult {
+        let role = Role::Input(earlier.shared_lib());
+        Ok(self.resolver.compile(&self.engine, scope, (name, text), role)?.ast)
     }
 
     /// Parses the next input of a session.
@@ -133,14 +115,15 @@ fn kept_statement(statement: &Stmt, scope: &Scope<'_>) -> Option<Stmt> {
         Stmt::Var(variable, flags, position) if flags.intersects(ASTFlags::CONSTANT) => {
             let (name, value, index) = &**variable;
             let value = match scope.get(&name.name) {
-                Some(value) => Expr::DynamicConstant(Box::new(value.clone()), *position),
-                None if value.is_constant() => value.clone(),
+                Some(value) => node::constant(*position, value.clone()),
+                None if node::is_literal(value) => value.clone(),
                 None => return None,
             };
             Some(Stmt::Var(Box::new((name.clone(), value, *index)), *flags, *position))
         }
         Stmt::Share(_) => Some(statement.clone()),
-        _ => link::is_link_statement(statement).then(|| statement.clone()),
+        Stmt::Expr(expression) if node::purpose(expression) == Some(Purpose::Link) => Some(statement.clone()),
+        _ => None,
     }
 }
 

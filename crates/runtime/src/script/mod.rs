@@ -8,21 +8,16 @@
 //! | [`resolver`], [`stdlib`] | imports; the modules and commands that are written in Rhai |
 //! | [`translation`], [`lookup`] | JavaScript, which a translator of the host turns into scripts; its modules |
 //! | `script_text`, [`sources`], `error` | script files; their texts for errors; uncaught errors |
-//! | [`operands`] | the values that the condition of an assertion has compared |
-//! | [`key_order`] | the order in which the keys of a `js::object` are written |
 //! | `call_state` | calls into a script that waits in a built-in function |
-//! | [`debugger`], `breakpoints` | pauses at failures and at `breakpoint()` |
+//! | [`debugger`] | pauses at failures and at `breakpoint()` |
 
-pub(crate) mod breakpoints;
 mod call_state;
 pub mod debugger;
 pub mod engine;
 mod error;
 mod exit;
 pub mod interpreter;
-pub mod key_order;
 pub mod lookup;
-pub mod operands;
 pub mod parser;
 pub mod resolver;
 mod runtime_checks;

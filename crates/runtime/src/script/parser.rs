@@ -1,62 +1,75 @@
 //! Parses scripts, and rejects undeclared names before they run.
 
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 
-use rhai::{AST, Engine, Module, ParseError, ParseErrorType, Scope};
+use rhai::{Engine, Module, ParseError, ParseErrorType, Scope};
 
-use crate::link::Usage;
-use crate::lock;
+use super::engine::{self, ReplInput};
+use crate::rewrite::{MapLiterals, SyntaxTree};
+use crate::{NativeContext, lock};
 
 /// An engine that only parses, with Rhai's strict variables.
 ///
 /// The engine that runs scripts cannot have that option: the text of `eval` would see no variables.
-pub struct Parser(Mutex<Engine>);
+pub struct Parser {
+    engine: Mutex<Engine>,
+    /// Those of the text that is being parsed.
+    literals: Arc<Mutex<MapLiterals>>,
+}
 
 impl Parser {
-    pub(super) fn new(mut engine: Engine) -> Self {
-        engine.set_strict_variables(true);
-        Self(Mutex::new(engine))
+    pub(super) fn new(context: &NativeContext, repl_input: ReplInput) -> Self {
+        let literals = Arc::<Mutex<MapLiterals>>::default();
+        let noted = Arc::clone(&literals);
+        let engine = engine::for_parsing(context, move |token, position| {
+            lock(&noted).note(&token, position);
+            repl_input.token(token, position)
+        });
+
+        Self {
+            engine: Mutex::new(engine),
+            literals,
+        }
     }
 
     /// Lets scripts use a module that they do not import.
     pub fn declare_module(&self, name: &str) {
-        lock(&self.0).register_static_module(name, Module::new().into());
+        lock(&self.engine).register_static_module(name, Module::new().into());
     }
 
     /// Parses a script. An undeclared name is an error, unless `f!(…)` or `eval` may provide it.
     ///
     /// # Errors
     /// The first syntax error or undeclared name.
-    pub fn parse(&self, scope: &Scope<'_>, text: &str) -> Result<AST, ParseError> {
-        let engine = lock(&self.0);
-        let error = match engine.compile_with_scope(scope, text) {
-            Ok(ast) => return Ok(ast),
+    pub fn parse(&self, scope: &Scope<'_>, text: &str) -> Result<SyntaxTree, ParseError> {
+        let error = match self.compile(scope, text, true) {
+            Ok(tree) => return Ok(tree),
             Err(error) => error,
         };
 
+        // Rhai has given up at the name, so only a second attempt can show whether the text provides it.
         let module = match error.err_type() {
             ParseErrorType::VariableUndefined(_) => None,
             ParseErrorType::ModuleUndefined(name) => Some(name),
             _ => return Err(error),
         };
-        let Ok(ast) = parse_leniently(engine, text) else {
+        let Ok(tree) = self.compile(scope, text, false) else {
             return Err(error);
         };
 
-        // a function can use a module that is imported below it
-        let usage = Usage::of(&ast);
-        let is_imported = module.is_some_and(|name| usage.aliases.iter().any(|alias| alias == name));
-        if usage.has_dynamic_names || is_imported {
-            Ok(ast)
+        // A function can use a module that is imported below it.
+        let is_imported = module.is_some_and(|name| tree.survey.aliases.iter().any(|alias| alias == name));
+        if tree.survey.has_dynamic_names || is_imported {
+            Ok(tree)
         } else {
             Err(error)
         }
     }
-}
 
-/// Parses without the check for undeclared names.
-fn parse_leniently(mut engine: MutexGuard<'_, Engine>, text: &str) -> Result<AST, ParseError> {
-    let parsed = engine.set_strict_variables(false).compile(text);
-    engine.set_strict_variables(true);
-    parsed
+    fn compile(&self, scope: &Scope<'_>, text: &str, is_strict: bool) -> Result<SyntaxTree, ParseError> {
+        let mut engine = lock(&self.engine);
+        let ast = engine.set_strict_variables(is_strict).compile_with_scope(scope, text);
+        let literals = std::mem::take(&mut *lock(&self.literals));
+        Ok(SyntaxTree::new(ast?, literals))
+    }
 }

@@ -10,20 +10,15 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
 use agencysh_os::atomic_file::parent_folder;
-use rhai::{
-    AST, Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared,
-};
+use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
 
-use super::breakpoints::Breakpoints;
-use super::engine::{self, ReplInput};
-use super::key_order::KeyOrder;
+use super::engine::ReplInput;
 use super::lookup::has_extension;
-use super::operands::Operands;
 use super::parser::Parser;
 use super::sources::Sources;
 use super::translation::{Form, Translator, is_javascript};
 use super::{script_text, stdlib};
-use crate::link::Linker;
+use crate::link::{Linker, Prepared, Role};
 use crate::{ErrorName, NativeContext, NativeError, lock, with_causes};
 
 pub use javascript::{execute, load};
@@ -117,7 +112,7 @@ impl ModuleSource {
 impl Resolver {
     pub(super) fn new(search: ModuleSearch, context: Arc<NativeContext>, repl_input: ReplInput) -> Self {
         let linker = Arc::new(Linker::new(context.extension(), context.extension()));
-        let parser = Parser::new(engine::for_parsing(&context, &linker, repl_input));
+        let parser = Parser::new(&context, repl_input);
         for name in search.namespaces.iter().chain(&stdlib::PRELUDE.map(|(name, _)| name)) {
             parser.declare_module(name);
         }
@@ -133,13 +128,29 @@ impl Resolver {
         }
     }
 
-    /// Parses a script for running: assertions record the values that they compare, and objects keep their key order.
-    pub(super) fn parse_to_run(&self, scope: &Scope<'_>, text: &str) -> Result<AST, ParseError> {
-        let breakpoints = self.context.extension::<Breakpoints>();
-        let parse = || breakpoints.prepare(text, || self.parser.parse(scope, text));
-        let with_operands = |ast| self.context.extension::<Operands>().prepare(ast, parse);
-        let key_order = self.context.extension::<KeyOrder>();
-        key_order.prepare(parse()?, parse, with_operands)
+    /// Parses a text and prepares it for the linker. Its source and functions are stored for error reports.
+    pub(super) fn compile(
+        &self,
+        engine: &Engine,
+        scope: &Scope<'_>,
+        (name, text): (&str, &str),
+        role: Role<'_>,
+    ) -> Result<Prepared, ParseError> {
+        // Store the text first, so that a syntax error can show its line.
+        self.sources.add_text(name, text);
+
+        let prepare = || self.linker.prepare(engine, self.parser.parse(scope, text)?, name, role);
+        // Scripts choose the names of texts and files, so the name alone does not prove that this is our module.
+        let embedded = name.strip_prefix(stdlib::SOURCE_PREFIX).and_then(stdlib::module_source);
+        let prepared = if matches!(role, Role::Module) && embedded == Some(text) {
+            prepared_once(name, prepare)?
+        } else {
+            prepare()?
+        };
+
+        self.linker.require_nesting(prepared.nesting);
+        self.sources.add_functions(name, &prepared.ast);
+        Ok(prepared)
     }
 
     /// Returns the namespace of built-in functions that an import of `path` gives, if any.
@@ -335,30 +346,13 @@ impl Resolver {
         let text = self
             .read(module, &Form::Module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
-        let ast = self.compile(&module.name, &text)?;
+        // A module does not see the variables of the importing script.
+        let Prepared { ast, .. } = self.compile(engine, &Scope::new(), (&module.name, &text), Role::Module)?;
 
         lock(&self.loading).push(module.clone());
         let exports = self.linker.load_module(engine, &ast);
         lock(&self.loading).pop();
         exports
-    }
-
-    /// Parses a text other than the script of the run, and prepares it for the linker.
-    fn compile(&self, name: &str, text: &str) -> Result<AST, ParseError> {
-        self.sources.add_text(name, text);
-
-        // a module does not see the variables of the importing script
-        let parse = |text: &str| self.parse_to_run(&Scope::new(), text);
-        // Scripts choose the names of texts and files, so the name alone does not prove that this is our module.
-        let embedded = name.strip_prefix(stdlib::SOURCE_PREFIX).and_then(stdlib::module_source);
-        let ast = if embedded == Some(text) {
-            parsed_once(name, || parse(text))?
-        } else {
-            parse(text)?
-        };
-        let ast = self.linker.prepare(ast, name, text, parse)?;
-        self.sources.add_functions(name, &ast);
-        Ok(ast)
     }
 
     /// Returns a module's exports. Loads the module first if it is new or has changed since its last import.
@@ -416,16 +410,16 @@ fn not_found<'a>(path: &str, tried: impl Iterator<Item = &'a PathBuf>) -> Native
     NativeError::without_number("import.not_found", ErrorName::Error, message).with_context("module", path.to_owned())
 }
 
-/// Parses a module of the standard library once for all hosts of the process.
-fn parsed_once(name: &str, parse: impl FnOnce() -> Result<AST, ParseError>) -> Result<AST, ParseError> {
-    static PARSED: Mutex<BTreeMap<String, AST>> = Mutex::new(BTreeMap::new());
+/// Prepares a module of the standard library once for all hosts of the process.
+fn prepared_once(name: &str, prepare: impl FnOnce() -> Result<Prepared, ParseError>) -> Result<Prepared, ParseError> {
+    static PREPARED: Mutex<BTreeMap<String, Prepared>> = Mutex::new(BTreeMap::new());
 
-    if let Some(ast) = lock(&PARSED).get(name) {
-        return Ok(ast.clone());
+    if let Some(prepared) = lock(&PREPARED).get(name) {
+        return Ok(prepared.clone());
     }
-    let ast = parse()?;
-    lock(&PARSED).insert(name.to_owned(), ast.clone());
-    Ok(ast)
+    let prepared = prepare()?;
+    lock(&PREPARED).insert(name.to_owned(), prepared.clone());
+    Ok(prepared)
 }
 
 /// Returns whether a path can name a module of the standard library: relative, without leading `./`.

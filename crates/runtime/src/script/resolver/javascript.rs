@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use agencysh_logging::LogLevel;
 use agencysh_os::atomic_file::parent_folder;
-use rhai::{EvalAltResult, NativeCallContext};
+use rhai::{EvalAltResult, NativeCallContext, Scope};
 
 use super::{ModuleSource, Resolver};
-use crate::link::{self, File};
+use crate::link::{self, File, Role};
 use crate::prelude::*;
 use crate::script::lookup::{CheckedFiles, Files, Lookup, Search, absolute_file, shortest_path};
 use crate::script::translation::{Form, TranslatedScript};
@@ -152,8 +152,9 @@ impl Resolver {
     }
 
     fn run_text(&self, call: &Call, name: &str, text: &str, prepare: impl FnOnce(&File)) -> EngineResult<Dynamic> {
-        let ast = self.compile(name, text).map_err(Into::into);
-        ast.and_then(|ast| self.linker.run_text(call, &ast, prepare))
+        self.compile(call.engine(), &Scope::new(), (name, text), Role::Text)
+            .map_err(Into::into)
+            .and_then(|text| self.linker.run_text(call, &text.ast, prepare))
             .map_err(|error| EvalAltResult::ErrorInModule(name.to_owned(), error, call.call_position()).into())
     }
 }

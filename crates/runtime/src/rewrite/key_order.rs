@@ -1,0 +1,62 @@
+//! Lets `js::object(#{ b: 1, a: 2 })` know the order in which its keys are written.
+//!
+//! Rhai sorts the keys of a map. So if a literal in `js::object(…)` or `js::list(…)` has unsorted keys, each of them
+//! gets a number in front. No script sees such a map: it goes straight to the function, which removes the numbers.
+
+use rhai::{Dynamic, Expr, FnCallExpr, LexError, ParseError};
+
+use super::map_literals::{MAX_POSITION, MapLiterals};
+
+/// Starts a numbered key. Unicode reserves this noncharacter for the internal use of programs.
+const MARKER: char = '\u{FDD0}';
+
+/// All numbers have this many digits, so that they sort as strings.
+const DIGITS: usize = 6;
+
+/// Returns a key as the script has written it.
+pub fn written_key(key: &str) -> &str {
+    let written = key.strip_prefix(MARKER).and_then(|numbered| numbered.get(DIGITS..));
+    written.unwrap_or(key)
+}
+
+/// Numbers the keys in the arguments of `call`, if that function keeps their order.
+pub(super) fn apply(call: &mut FnCallExpr, literals: &MapLiterals) -> Result<(), ParseError> {
+    let is_of_js = matches!(&call.namespace.path[..], [root] if root.name == "js");
+    if !is_of_js || !matches!(call.name.as_str(), "object" | "list") {
+        return Ok(());
+    }
+    call.args
+        .iter_mut()
+        .try_for_each(|argument| number_keys(argument, literals))
+}
+
+/// Numbers the keys of the unsorted maps in a literal, and in the literals that are its elements or members.
+fn number_keys(literal: &mut Expr, literals: &MapLiterals) -> Result<(), ParseError> {
+    if !literals.restore(literal) {
+        let message = format!(
+            "an object beyond line or column {MAX_POSITION} would lose the order of its keys; split the script, or \
+             move its data to a JSON file"
+        );
+        return Err(LexError::Runtime(message).into_err(literal.position()));
+    }
+
+    match literal {
+        Expr::Array(elements, _) => elements
+            .iter_mut()
+            .try_for_each(|element| number_keys(element, literals)),
+        Expr::Map(map, _) => {
+            let (members, template) = &mut **map;
+            if !members.iter().map(|(key, _)| key.as_str()).is_sorted() {
+                template.clear();
+                for (index, (key, _)) in members.iter_mut().enumerate() {
+                    key.name = format!("{MARKER}{index:0DIGITS$}{}", key.name).into();
+                    template.insert(key.as_str().into(), Dynamic::UNIT);
+                }
+            }
+            members
+                .iter_mut()
+                .try_for_each(|(_, value)| number_keys(value, literals))
+        }
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,221 @@
+//! Lets `in` and `!in` search a map or an array where it is.
+//!
+//! Rhai turns `item in container` into `contains(container, item)`. That call copies the container, unless the
+//! operator is `in` and the container is a variable that is neither constant nor captured.
+
+use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, Namespace, OP_CONTAINS, OP_EQUALS, Position};
+
+use super::node::{self, evaluate};
+use super::survey::{Survey, changed_variable, variable_name};
+use super::visit::{self, Part};
+use crate::prelude::*;
+
+/// Gets the item, the container and the result of a test.
+pub(super) type Observer<'a> = &'a dyn Fn(&Dynamic, &Dynamic, &Dynamic);
+
+/// A call of the built-in `contains`.
+pub(super) struct Membership {
+    call: Expr,
+    container: Expr,
+    item: Expr,
+    /// Whether Rhai evaluates the item before the container.
+    is_item_first: bool,
+    /// The variable and the keys that lead to the container, if it can be searched in place.
+    path: Option<(Expr, Vec<Expr>)>,
+}
+
+/// Returns whether the container of `call` is a variable or a member of one, which may be read after the item.
+pub(super) fn is_in_place(call: &mut FnCallExpr, survey: &Survey) -> bool {
+    let is_item_first = is_item_first(call);
+    let [container, item] = &mut call.args[..] else {
+        return false;
+    };
+    let parts = visit::chain(container);
+    let has_method = parts.iter().any(|part| matches!(part, Expr::MethodCall(..)));
+    let Some(root) = variable_name(parts[0]).filter(|_| !has_method) else {
+        return false;
+    };
+
+    // In `list.pop() !in list`, Rhai searches the array as it was before. Any call may lead to a closure.
+    let is_changed_by_calls = survey.has_dynamic_names || survey.changed_by_closures.contains(&root);
+    let mut may_change = false;
+    Part::Expression(item).walk(&mut |part| {
+        let is_call = matches!(part, Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _))
+            if !call.is_operator_call());
+        may_change |= is_call && is_changed_by_calls || changed_variable(part).is_some_and(|name| name == root);
+    });
+    is_item_first || !may_change
+}
+
+/// Rhai reads a variable that is the first argument of a function after the others. `!in` counts as an operator.
+fn is_item_first(call: &FnCallExpr) -> bool {
+    !call.is_operator_call() && matches!(call.args.first(), Some(Expr::Variable(..) | Expr::ThisPtr(_)))
+}
+
+impl Membership {
+    /// `is_in_place` is the result of [`is_in_place`] from before the arguments were rewritten.
+    pub(super) fn new(call: Box<FnCallExpr>, position: Position, is_in_place: bool) -> Self {
+        let (mut container, item) = (call.args[0].clone(), call.args[1].clone());
+        let path = is_in_place.then(|| {
+            let parts = visit::chain(&mut container);
+            let keys = parts[1..].iter().map(|step| match &**step {
+                Expr::Property(property, position) => Expr::StringConstant(property.2.clone(), *position),
+                index => index.clone(),
+            });
+            (parts[0].clone(), keys.collect())
+        });
+
+        Self {
+            is_item_first: is_item_first(&call),
+            call: Expr::FnCall(call, position),
+            container,
+            item,
+            path,
+        }
+    }
+
+    pub(super) fn into_node(self) -> Expr {
+        node::new(self.call.position(), move |context| self.test(context, None))
+    }
+
+    /// Evaluates the operands once and in Rhai's order, and returns the result of `contains`.
+    pub(super) fn test(&self, context: &mut EvalContext, observer: Option<Observer<'_>>) -> EngineResult<Dynamic> {
+        let Some((root, steps)) = &self.path else {
+            return self.test_copy(context, &self.container, observer);
+        };
+        let keys = steps.iter().map(|step| evaluate(context, step).map(Dynamic::flatten));
+        let keys = keys.collect::<EngineResult<Vec<_>>>()?;
+
+        let is_collection = |value: &Dynamic| value.is_map() || value.is_array();
+        if read(context, root, &keys, &is_collection) != Some(true) {
+            if keys.is_empty() && observer.is_none() {
+                return evaluate(context, &self.call);
+            }
+            return self.test_copy(context, &self.container_with(keys), observer);
+        }
+
+        let item = evaluate(context, &self.item)?.flatten();
+        let call = node::call_at(context, OP_CONTAINS, self.call.position());
+        let result = read(context, root, &keys, &|container| {
+            let result = search(&call, container, &item)?;
+            observer.inspect(|observe| observe(&item, container, &result));
+            Ok(result)
+        });
+        result.unwrap_or_else(|| Err(EvalAltResult::ErrorDataRace(String::new(), root.position()).into()))
+    }
+
+    fn test_copy(
+        &self,
+        context: &mut EvalContext,
+        container: &Expr,
+        observer: Option<Observer<'_>>,
+    ) -> EngineResult<Dynamic> {
+        let (item, mut container) = if self.is_item_first {
+            (
+                evaluate(context, &self.item)?.flatten(),
+                evaluate(context, container)?.flatten(),
+            )
+        } else {
+            let container = evaluate(context, container)?.flatten();
+            (evaluate(context, &self.item)?.flatten(), container)
+        };
+
+        let call = node::call_at(context, OP_CONTAINS, self.call.position());
+        let result = call.call_fn_raw(OP_CONTAINS, true, false, &mut [&mut container, &mut item.clone()])?;
+        observer.inspect(|observe| observe(&item, &container, &result));
+        Ok(result)
+    }
+
+    /// Returns the container with the values of its indexes, which must not be evaluated again.
+    fn container_with(&self, keys: Vec<Dynamic>) -> Expr {
+        let mut container = self.container.clone();
+        for (step, key) in visit::chain(&mut container).into_iter().skip(1).zip(keys) {
+            if !matches!(step, Expr::Property(..)) {
+                *step = node::constant(step.position(), key);
+            }
+        }
+        container
+    }
+}
+
+/// Calls `action` with a member of a variable. Returns `None` unless the keys lead there through maps and arrays.
+fn read<T>(context: &EvalContext, root: &Expr, keys: &[Dynamic], action: &dyn Fn(&Dynamic) -> T) -> Option<T> {
+    let Expr::Variable(variable, ..) = root else {
+        return read_member(context.this_ptr()?, keys, action);
+    };
+    let (_, name, Namespace { path, .. }, _) = &**variable;
+    let Some((alias, inner)) = path.split_first() else {
+        return read_member(context.scope().get(name)?, keys, action);
+    };
+
+    let global = context.global_runtime_state();
+    if let Some((_, module)) = global.iter_imports().find(|(known, _)| *known == alias.name) {
+        let module = inner
+            .iter()
+            .try_fold(module, |module, inner| module.get_sub_module(&inner.name))?;
+        return read_member(module.iter_var().find(|(known, _)| *known == name)?.1, keys, action);
+    }
+    let constants = global
+        .constants
+        .as_ref()
+        .filter(|_| alias.name == "global" && inner.is_empty())?;
+    read_member(constants.read().ok()?.get(name)?, keys, action)
+}
+
+fn read_member<T>(value: &Dynamic, keys: &[Dynamic], action: &dyn Fn(&Dynamic) -> T) -> Option<T> {
+    let value = value.read_lock::<Dynamic>()?;
+    let Some((key, rest)) = keys.split_first() else {
+        return Some(action(&value));
+    };
+
+    if let Ok(index) = key.as_int() {
+        let array = value.as_array_ref().ok()?;
+        let from_start = if index < 0 {
+            index + INT::try_from(array.len()).ok()?
+        } else {
+            index
+        };
+        return read_member(array.get(usize::try_from(from_start).ok()?)?, rest, action);
+    }
+    let (map, key) = (value.as_map_ref().ok()?, key.as_immutable_string_ref().ok()?);
+    read_member(map.get(key.as_str())?, rest, action)
+}
+
+/// Does what `contains` does, which itself would need a mutable reference.
+fn search(call: &Call, container: &Dynamic, item: &Dynamic) -> EngineResult<Dynamic> {
+    if let Ok(array) = container.as_array_ref() {
+        for element in array.iter() {
+            if is_equal(call, element, item)? {
+                return Ok(Dynamic::TRUE);
+            }
+        }
+        return Ok(Dynamic::FALSE);
+    }
+
+    let mut copy = match (container.as_map_ref(), item.as_immutable_string_ref()) {
+        (Ok(map), Ok(key)) => return Ok(map.contains_key(key.as_str()).into()),
+        // A handle is compared with all keys, but not with the values.
+        (Ok(map), Err(_)) => Dynamic::from_map(map.keys().map(|key| (key.clone(), Dynamic::UNIT)).collect()),
+        (Err(_), _) => container.clone(),
+    };
+    call.call_fn_raw(OP_CONTAINS, true, false, &mut [&mut copy, &mut item.clone()])
+}
+
+fn is_equal(call: &Call, element: &Dynamic, item: &Dynamic) -> EngineResult<bool> {
+    if let (Ok(element), Ok(item)) = (element.as_immutable_string_ref(), item.as_immutable_string_ref()) {
+        return Ok(*element == *item);
+    }
+    if let (Ok(element), Ok(item)) = (element.as_int(), item.as_int()) {
+        return Ok(element == item);
+    }
+
+    // As in Rhai, two types without an operator between them are unequal.
+    match call.call_native_fn_raw(OP_EQUALS, true, &mut [&mut element.clone(), &mut item.clone()]) {
+        Err(error)
+            if matches!(*error, EvalAltResult::ErrorFunctionNotFound(..)) && element.type_id() != item.type_id() =>
+        {
+            Ok(false)
+        }
+        result => Ok(result?.as_bool() == Ok(true)),
+    }
+}

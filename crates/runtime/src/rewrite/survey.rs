@@ -1,0 +1,148 @@
+//! What the rules and the linker need to know about a whole text.
+
+use std::collections::HashSet;
+
+use rhai::{Expr, FnCallExpr, ImmutableString, Module, Namespace, ScriptFuncDef, Stmt};
+
+use super::breakpoints;
+use super::visit::{self, Part};
+use crate::link::CLOSURE_PREFIX;
+use crate::script::stdlib;
+
+/// A name, and a number of parameters without the receiver.
+pub(crate) type Signature = (ImmutableString, usize);
+
+/// The constructs that occur in a text.
+#[derive(Default)]
+pub(crate) struct Survey {
+    /// The aliases of its imports.
+    pub(crate) aliases: Vec<ImmutableString>,
+    /// Whether `f!(…)` or `eval` may give it names that it does not declare.
+    pub(crate) has_dynamic_names: bool,
+    /// Whether it uses a namespace whose functions load modules: `js`, or one of [`stdlib::PRELUDE`].
+    loads_modules: bool,
+    /// Whether it may use objects of `js`.
+    pub(crate) has_objects: bool,
+    /// Whether it has a breakpoint, at which the inputs of a REPL may call its functions.
+    has_breakpoint: bool,
+    /// Levels of sub-modules in its longest path.
+    pub(crate) nesting: usize,
+    /// The methods that it calls.
+    pub(crate) methods: HashSet<Signature>,
+    /// The functions that it defines.
+    functions: HashSet<Signature>,
+    /// The variables that its closures capture.
+    pub(super) captured: HashSet<ImmutableString>,
+    /// The variables that its closures may change.
+    pub(super) changed_by_closures: HashSet<ImmutableString>,
+    /// Whether a function replaces its receiver, with `this = …`.
+    pub(super) assigns_this: bool,
+}
+
+impl Survey {
+    pub(super) fn of(statements: &mut [Stmt], functions: &mut [ScriptFuncDef]) -> Self {
+        let mut survey = Self::default();
+        survey.add_code(statements, false);
+        for function in functions {
+            survey.functions.insert((function.name.clone(), function.params.len()));
+            let is_closure = function.name.starts_with(CLOSURE_PREFIX);
+            survey.add_code(visit::body(function).statements_mut(), is_closure);
+        }
+        survey
+    }
+
+    /// Adds the functions of the earlier inputs of a session. Their code has been rewritten, so this assumes the worst.
+    pub(super) fn add_session(&mut self, functions: &Module) {
+        self.has_objects = true;
+        for (.., function) in functions.iter_script_fn_info() {
+            self.functions.insert((function.name.clone(), function.params.len()));
+            if function.name.starts_with(CLOSURE_PREFIX) {
+                self.captured.extend(function.params.iter().cloned());
+                self.changed_by_closures.extend(function.params.iter().cloned());
+            }
+        }
+    }
+
+    /// Returns whether the code of the text may run together with that of another.
+    pub(crate) fn meets_other_files(&self) -> bool {
+        // Code that is passed to `eval` may contain imports.
+        !self.aliases.is_empty() || self.has_dynamic_names || self.loads_modules || self.has_breakpoint
+    }
+
+    /// Returns whether `call` is a plain call of the built-in function with this name and number of arguments.
+    pub(super) fn is_built_in(&self, call: &FnCallExpr, name: &str, arguments: usize) -> bool {
+        call.name == name
+            && call.args.len() == arguments
+            && !call.is_qualified()
+            && !self.functions.contains(&(call.name.clone(), arguments))
+    }
+
+    fn add_code(&mut self, statements: &mut [Stmt], is_closure: bool) {
+        for statement in statements {
+            Part::Statement(statement).walk(&mut |part| {
+                if is_closure {
+                    self.changed_by_closures.extend(changed_variable(part));
+                }
+                self.add(part);
+            });
+        }
+    }
+
+    fn add(&mut self, part: &Part<'_>) {
+        match part {
+            Part::Statement(Stmt::Import(import, _)) => {
+                self.aliases.push(import.1.name.clone());
+                self.has_objects |= matches!(&import.0, Expr::StringConstant(path, _) if path.starts_with("arangosh/"));
+            }
+            Part::Statement(Stmt::Share(variables)) => {
+                let names = variables.iter().map(|(variable, _)| variable.name.clone());
+                self.captured.extend(names);
+            }
+            Part::Expression(Expr::FnCall(call, _)) => {
+                self.add_path(&call.namespace);
+                self.has_dynamic_names |= call.capture_parent_scope
+                    || !call.is_qualified() && matches!(call.name.as_str(), "eval" | "is_def_var");
+                self.has_breakpoint |= call.name == breakpoints::NAME;
+            }
+            Part::Expression(Expr::MethodCall(call, _)) => {
+                self.methods.insert((call.name.clone(), call.args.len()));
+            }
+            Part::Expression(Expr::Variable(variable, ..)) => self.add_path(&variable.2),
+            Part::Target(Expr::ThisPtr(_)) => self.assigns_this = true,
+            _ => {}
+        }
+    }
+
+    fn add_path(&mut self, namespace: &Namespace) {
+        let Some(root) = namespace.path.first() else { return };
+        self.has_objects |= root.name == "js";
+        self.loads_modules |= root.name == "js" || stdlib::prelude_module(&root.name).is_some();
+        self.nesting = self.nesting.max(namespace.path.len() - 1);
+    }
+}
+
+/// Returns the variable that this part may change, without looking at its children: by an assignment, as the receiver
+/// of a method, or as the first argument of a function, which Rhai passes by reference.
+pub(super) fn changed_variable(part: &mut Part<'_>) -> Option<ImmutableString> {
+    match part {
+        Part::Target(target) => variable_name(visit::chain(target)[0]),
+        Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) => {
+            let parts = visit::chain(chain);
+            let has_method = parts.iter().any(|part| matches!(part, Expr::MethodCall(..)));
+            variable_name(parts[0]).filter(|_| has_method)
+        }
+        Part::Expression(Expr::FnCall(call, _)) if !call.is_operator_call() && call.name != rhai::OP_CONTAINS => {
+            variable_name(call.args.first()?)
+        }
+        _ => None,
+    }
+}
+
+/// Returns the name of a variable, or `this`.
+pub(super) fn variable_name(expression: &Expr) -> Option<ImmutableString> {
+    match expression {
+        Expr::Variable(variable, ..) => Some(variable.1.clone()),
+        Expr::ThisPtr(_) => Some("this".into()),
+        _ => None,
+    }
+}

@@ -1,0 +1,130 @@
+//! The only code that knows the shape of Rhai's syntax tree.
+//!
+//! Rhai's own `walk` cannot change nodes, and leaves out the value of a `break`. Its enums are `non_exhaustive`, so
+//! the matches here need a last arm. The lint below rejects that arm as soon as it stands for a kind of node.
+
+#![deny(clippy::wildcard_enum_match_arm)]
+
+use rhai::{ASTFlags, Expr, FlowControl, ScriptFuncDef, ScriptFuncPayload, Stmt, StmtBlock};
+
+/// A part of the syntax tree.
+pub(super) enum Part<'a> {
+    Statement(&'a mut Stmt),
+    Expression(&'a mut Expr),
+    /// The left side of an assignment. Rhai does not evaluate it, so it cannot be replaced.
+    Target(&'a mut Expr),
+}
+
+impl Part<'_> {
+    /// Calls `visit` for each direct child, in the order of the text.
+    pub(super) fn children(self, visit: &mut dyn FnMut(Part<'_>)) {
+        match self {
+            Self::Statement(statement) => children_of_statement(statement, visit),
+            Self::Expression(expression) | Self::Target(expression) => children_of_expression(expression, visit),
+        }
+    }
+
+    /// Calls `visit` for this part and then for everything in it. The body of a closure is a function of its own.
+    pub(super) fn walk(mut self, visit: &mut dyn FnMut(&mut Part<'_>)) {
+        visit(&mut self);
+        self.children(&mut |child| child.walk(visit));
+    }
+}
+
+/// Returns the statements of a function.
+pub(super) fn body(function: &mut ScriptFuncDef) -> &mut StmtBlock {
+    let ScriptFuncPayload::Statements(block) = &mut function.body;
+    block
+}
+
+/// Returns the parts of a chain such as `a.b[c].d(e)`: `a`, the property `b`, the index `c` and the method call `d(e)`.
+/// Any other expression is its own only part.
+pub(super) fn chain(expression: &mut Expr) -> Vec<&mut Expr> {
+    let mut parts = Vec::new();
+    let mut rest = expression;
+
+    // Rhai nests a chain to the right. The flag marks a last index that is a chain of its own, as in `a[b.c]`.
+    while let Expr::Dot(pair, flags, _) | Expr::Index(pair, flags, _) = rest {
+        parts.push(&mut pair.lhs);
+        rest = &mut pair.rhs;
+        if flags.contains(ASTFlags::BREAK) {
+            break;
+        }
+    }
+    parts.push(rest);
+    parts
+}
+
+fn children_of_statement(statement: &mut Stmt, visit: &mut dyn FnMut(Part<'_>)) {
+    match statement {
+        Stmt::If(flow, _) | Stmt::While(flow, _) | Stmt::Do(flow, ..) => flow_control(flow, visit),
+        Stmt::For(parts, _) => flow_control(&mut parts.2, visit),
+        Stmt::TryCatch(flow, _) => {
+            statements(&mut flow.body, visit);
+            statements(&mut flow.branch, visit);
+        }
+        Stmt::Switch(parts, _) => {
+            visit(Part::Expression(&mut parts.0));
+            for case in &mut parts.1.expressions {
+                expressions([&mut case.lhs, &mut case.rhs], visit);
+            }
+        }
+        Stmt::Block(block) => statements(block, visit),
+        Stmt::Assignment(parts) => {
+            visit(Part::Target(&mut parts.1.lhs));
+            visit(Part::Expression(&mut parts.1.rhs));
+        }
+        Stmt::Var(parts, ..) => visit(Part::Expression(&mut parts.1)),
+        Stmt::Import(parts, _) => visit(Part::Expression(&mut parts.0)),
+        Stmt::Expr(expression) => visit(Part::Expression(expression)),
+        Stmt::BreakLoop(value, ..) | Stmt::Return(value, ..) => expressions(value.as_deref_mut(), visit),
+        Stmt::FnCall(call, position) => {
+            // This lets the rules see every call in the same form.
+            *statement = Stmt::Expr(Box::new(Expr::FnCall(call.clone(), *position)));
+            children_of_statement(statement, visit);
+        }
+        Stmt::Noop(_) | Stmt::Export(..) | Stmt::Share(_) => {}
+        _ => {}
+    }
+}
+
+fn children_of_expression(expression: &mut Expr, visit: &mut dyn FnMut(Part<'_>)) {
+    match expression {
+        Expr::Dot(..) | Expr::Index(..) => expressions(chain(expression), visit),
+        Expr::FnCall(call, _) | Expr::MethodCall(call, _) => expressions(&mut call.args, visit),
+        Expr::Array(parts, _) | Expr::InterpolatedString(parts, _) => expressions(parts, visit),
+        Expr::And(parts, _) | Expr::Or(parts, _) | Expr::Coalesce(parts, _) => expressions(parts.iter_mut(), visit),
+        Expr::Map(map, _) => expressions(map.0.iter_mut().map(|(_, value)| value), visit),
+        Expr::Custom(custom, _) => expressions(&mut custom.inputs, visit),
+        Expr::Stmt(block) => statements(block, visit),
+        Expr::BoolConstant(..)
+        | Expr::CharConstant(..)
+        | Expr::DynamicConstant(..)
+        | Expr::FloatConstant(..)
+        | Expr::IntegerConstant(..)
+        | Expr::Property(..)
+        | Expr::StringConstant(..)
+        | Expr::ThisPtr(_)
+        | Expr::Unit(_)
+        | Expr::Variable(..) => {}
+        _ => {}
+    }
+}
+
+fn flow_control(flow: &mut FlowControl, visit: &mut dyn FnMut(Part<'_>)) {
+    visit(Part::Expression(&mut flow.expr));
+    statements(&mut flow.body, visit);
+    statements(&mut flow.branch, visit);
+}
+
+fn statements(block: &mut StmtBlock, visit: &mut dyn FnMut(Part<'_>)) {
+    for statement in block.statements_mut() {
+        visit(Part::Statement(statement));
+    }
+}
+
+fn expressions<'a>(all: impl IntoIterator<Item = &'a mut Expr>, visit: &mut dyn FnMut(Part<'_>)) {
+    for expression in all {
+        visit(Part::Expression(expression));
+    }
+}
