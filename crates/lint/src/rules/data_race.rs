@@ -1,11 +1,13 @@
 //! `map.keys().map(|key| map[key])` fails, because Rhai locks `map` for the whole method chain.
 
+use agencysh_natives::handle;
+
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::hints::DATA_RACE_HINT;
-use crate::semantic::{Node, Variable};
+use crate::semantic::{Kind, Node, Variable};
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
-    let variable = locked_variable(call)?;
+    let variable = locked_variable(call).filter(|variable| !may_be_handle(call.root(), *variable))?;
 
     let message = format!(
         "the closure uses '{}', which is locked during this call",
@@ -26,6 +28,29 @@ pub(crate) fn locked_variable(call: Node<'_>) -> Option<Variable<'_>> {
         .then_some(variable)
 }
 
+/// A chain does not lock a handle, a tree or an object of `js`. `root` is the use of the variable at its start.
+fn may_be_handle(root: Node<'_>, variable: Variable<'_>) -> bool {
+    let is_member_of_handle = root.parent().is_some_and(|step| match step.kind() {
+        Kind::Method(name) => handle::types()
+            .iter()
+            .any(|handle| handle.accepts(name, step.arguments().len())),
+        Kind::Member(name) => handle::types()
+            .iter()
+            .any(|handle| handle.properties.contains(&name.as_str())),
+        _ => false,
+    });
+    let origin = variable.initial_value().and_then(Node::documented_callee);
+    let is_tree = origin.is_some_and(|function| {
+        function
+            .signature
+            .result
+            .as_ref()
+            .is_some_and(|name| name.contains("Tree"))
+    });
+
+    root.value_type().is_none() && (is_member_of_handle || is_tree || !root.is_plain(0))
+}
+
 #[cfg(test)]
 mod tests {
     use crate::testing::{assert_reported, assert_silent};
@@ -38,8 +63,8 @@ mod tests {
                 "let list = [1]; list.retain(|x| x < list.len());",
                 "let m = #{ a: 1 }; print(m.keys().map(|key| m[key]));",
                 "let m = #{ list: [1], min: 0 }; let test = |x| x > m.min; m.list.filter(test);",
-                r#"let a = agency::current(); a.update("x", |old| a.get("y"));"#,
-                "fn f(list) { list.map(|x| list[0]) }",
+                r#"let m = agency::current().get("x"); m.keys().map(|key| m[key]);"#,
+                "fn f(list) { list.map(|x| list[0]) } f([1]);",
             ],
         );
     }
@@ -48,6 +73,9 @@ mod tests {
     fn other_variables_and_plain_calls_are_not() {
         assert_silent(&[
             "let m = #{ a: 1 }; let keys = m.keys(); print(keys.map(|key| m[key]));",
+            r#"let a = agency::current(); a.update("x", |old| a.get("y"));"#,
+            r#"fn f(a) { a.get("x").keys().map(|key| a.get(key)) }"#,
+            r#"let t = json::tree("{}"); t.keys().map(|key| t[key]);"#,
             "let list = [1]; map(list, |x| list.len());",
             "let list = [[1]]; list.map(|list| list.len());",
             "let list = [1]; list.push(list.len());",

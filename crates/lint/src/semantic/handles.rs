@@ -45,6 +45,18 @@ impl Node<'_> {
     pub(crate) fn handle_type(self) -> Option<&'static HandleType> {
         Inference { steps_left: MAX_STEPS }.shape(self)?.handle()
     }
+
+    /// Returns the documentation of what this node calls: a function with a namespace, or the method of a handle.
+    pub(crate) fn documented_callee(self) -> Option<&'static NativeDoc> {
+        match self.kind() {
+            Kind::Call {
+                module: Some(module),
+                name,
+            } => documented_function(self, module, name),
+            Kind::Method(name) => methods_of(self.child(0).handle_type()?).find(|method| method.name == name.as_str()),
+            _ => None,
+        }
+    }
 }
 
 struct Inference {
