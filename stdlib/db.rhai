@@ -2,11 +2,11 @@
 //!
 //! `arango::reconnect` selects another server. Properties and definitions use ArangoDB's names; options use snake_case.
 //! An error of the server has the kind `arango.error`, its number as `error_num`, and the HTTP status as `code`. A
-//! request waits for up to `arango::timeout()`, even during a failover, and is never repeated. Each function and
-//! method that sends requests has the option `timeout`, in seconds for all of them together. After `arango.timeout`, a
-//! change may or may not have been made.
+//! request waits for up to `arango::timeout()`, even during a failover, and is never repeated. After
+//! `arango.timeout`, a change may or may not have been made. ArangoDB chooses the defaults that are not stated.
 //!
 //! The emulator has no transactions, views, analyzers and tasks, and it neither explains nor tracks queries.
+//! Option `timeout: seconds`: for all requests together; by default each has `arango::timeout()`.
 //!
 //! ```rhai
 //! let orders = db::create("orders", #{ numberOfShards: 3, replicationFactor: 2 });
@@ -16,8 +16,6 @@
 //! ```
 
 import "db/adapter" as adapter;
-
-const TRANSACTION_OPTIONS = ["allow_implicit", "lock_timeout", "max_transaction_size", "wait_for_sync"];
 
 /// Returns the name of the current database.
 ///
@@ -29,16 +27,14 @@ fn name() { arango::database() }
 /// `db::use_database(database: string, options?: map) -> ()`
 ///
 /// Errors: 1228 if it does not exist; nothing has changed then.
-fn use_database(name) { use_database(name, #{}) }
 fn use_database(name, options) { send("db", "_useDatabase", [name], options); () }
 
 /// Creates a database; `properties` include `replicationFactor` and `replicationVersion`.
 ///
 /// `db::create_database(name: string, properties?: map, options?: map) -> ()`
 fn create_database(name) { create_database(name, #{}) }
-fn create_database(name, properties) { create_database(name, properties, #{}) }
 fn create_database(name, properties, options) {
-    adapter::check_maps("db::create_database(name, properties, options)", properties, options, []);
+    adapter::check_maps("db::create_database(name, properties, options)", properties, options);
     send("db", "_createDatabase", [name, properties], options);
     ()
 }
@@ -46,19 +42,16 @@ fn create_database(name, properties, options) {
 /// Drops a database.
 ///
 /// `db::drop_database(database: string, options?: map) -> ()`
-fn drop_database(name) { drop_database(name, #{}) }
 fn drop_database(name, options) { send("db", "_dropDatabase", [name], options); () }
 
 /// Lists the names of the databases.
 ///
 /// `db::databases(options?: map) -> array`
-fn databases() { databases(#{}) }
 fn databases(options) { send("db", "_databases", [], options) }
 
 /// Returns the properties of the current database.
 ///
 /// `db::properties(options?: map) -> map`
-fn properties() { properties(#{}) }
 fn properties(options) { send("db", "_properties", [], options) }
 
 /// Creates a collection and returns it; its methods are in `db/collection`.
@@ -66,14 +59,14 @@ fn properties(options) { send("db", "_properties", [], options) }
 /// `db::create(name: string, properties?: map, options?: map) -> Collection`
 ///
 /// `properties` include `numberOfShards`, `replicationFactor`, and `type`, which is 3 for edges.
-/// Options: `database` (the current one); `wait_for_sync_replication` and `enforce_replication_factor` (true).
+/// Option `wait_for_sync_replication: boolean`: true by default.
+/// Option `enforce_replication_factor: boolean`: true by default.
+/// Options of `collection`.
 /// Errors: `argument.invalid` for an option among the properties, or the reverse.
 fn create(name) { create(name, #{}, #{}) }
-fn create(name, properties) { create(name, properties, #{}) }
 fn create(name, properties, options) {
-    let known = ["database", "enforce_replication_factor", "wait_for_sync_replication"];
-    adapter::check_maps("db::create(name, properties, options)", properties, options, known);
-    let sent = adapter::options(options, known);
+    adapter::check_maps("db::create(name, properties, options)", properties, options);
+    let sent = adapter::options(options);
     sent.remove("database");
     let arguments = [name, properties, properties?.type, sent];
     adapter::collection(in_database(options, |limit| handle("db", "_create", arguments, limit)))
@@ -83,10 +76,10 @@ fn create(name, properties, options) {
 ///
 /// `db::collection(collection: string, options?: map) -> Collection`
 ///
+/// Option `database: string`: the current one by default.
+/// Options of `databases`.
 /// Errors: 1203 if there is none.
-fn collection(name) { collection(name, #{}) }
 fn collection(collection_name, options) {
-    errors::check_options(options, ["database", "timeout"]);
     in_database(options, |limit| {
         let existing = handle("db", "_collection", [collection_name], limit);
         adapter::collection(existing ?? missing(`collection '${collection_name}'`))
@@ -96,19 +89,18 @@ fn collection(collection_name, options) {
 /// Lists the names of the collections, including system collections.
 ///
 /// `db::collections(options?: map) -> array`
-fn collections() { collections(#{}) }
 fn collections(options) { send("db", "_collections", [], options).map(|collection| collection._name) }
 
 /// Drops a collection, in the current database or that of the option `database`; a missing one is no error.
 ///
 /// `db::drop(collection: Collection | string, options?: map) -> ()`
-fn drop(target) { drop(target, #{}) }
+///
+/// Options of `collection`.
 fn drop(target, options) {
     if type_of(target) == "Collection" {
-        return target.drop(options);
+        return target.drop(options.filter(|name, value| value != ()));
     }
 
-    errors::check_options(options, ["database", "timeout"]);
     in_database(options, |limit| send("db", "_drop", [target], limit))
 }
 
@@ -117,17 +109,26 @@ fn drop(target, options) {
 /// `db::document(id: string, options?: map) -> map`
 ///
 /// Errors: 1202 if there is none.
-fn document(id) { document(id, #{}) }
 fn document(id, options) { send("db", "_document", [id], options) }
 
 /// Runs an AQL query, and returns all rows.
 ///
 /// `db::query(text: string, bind_vars?: map, options?: map) -> array`
 ///
-/// Options: `batch_size`, `count`, `ttl`, `full_count`, `stream`, `cache`, `max_runtime`, `memory_limit`, `optimizer`,
-/// `profile`, `fail_on_warning`, `allow_dirty_reads`.
+/// Option `batch_size: integer`.
+/// Option `count: boolean`.
+/// Option `full_count: boolean`.
+/// Option `ttl: seconds`.
+/// Option `stream: boolean`.
+/// Option `cache: boolean`.
+/// Option `max_runtime: seconds`.
+/// Option `memory_limit: integer`.
+/// Option `optimizer: map`.
+/// Option `profile: boolean | integer`.
+/// Option `fail_on_warning: boolean`.
+/// Option `allow_dirty_reads: boolean`.
+/// Options of `databases`.
 fn query(text) { query(text, #{}, #{}) }
-fn query(text, bind_vars) { query(text, bind_vars, #{}) }
 fn query(text, bind_vars, options) {
     adapter::rows(js::require("arangosh/db"), "_query", text, take(bind_vars), options)
 }
@@ -135,8 +136,9 @@ fn query(text, bind_vars, options) {
 /// Like `query`, but returns a cursor, for rows one by one and for statistics; its methods are in `db/cursor`.
 ///
 /// `db::cursor(text: string, bind_vars?: map, options?: map) -> Cursor`
+///
+/// Options of `query`.
 fn cursor(text) { cursor(text, #{}, #{}) }
-fn cursor(text, bind_vars) { cursor(text, bind_vars, #{}) }
 fn cursor(text, bind_vars, options) {
     adapter::cursor(js::require("arangosh/db"), "_query", text, take(bind_vars), options)
 }
@@ -145,7 +147,6 @@ fn cursor(text, bind_vars, options) {
 ///
 /// `db::explain(text: string, bind_vars?: map, options?: map) -> map`
 fn explain(text) { explain(text, #{}) }
-fn explain(text, bind_vars) { explain(text, bind_vars, #{}) }
 fn explain(text, bind_vars, options) {
     let statement = handle("db", "_createStatement", [#{ query: text, bindVars: bind_vars }], #{});
     adapter::value(statement, "explain", [], options)
@@ -154,25 +155,21 @@ fn explain(text, bind_vars, options) {
 /// Checks the syntax of a query, and returns `bindVars`, `collections` and `ast`.
 ///
 /// `db::parse(text: string, options?: map) -> map`
-fn parse(text) { parse(text, #{}) }
 fn parse(text, options) { send("db", "_parse", [text], options) }
 
 /// Lists the running queries.
 ///
 /// `db::running_queries(options?: map) -> array`
-fn running_queries() { running_queries(#{}) }
 fn running_queries(options) { send("aql/queries", "current", [], options) }
 
 /// Lists the slow queries.
 ///
 /// `db::slow_queries(options?: map) -> array`
-fn slow_queries() { slow_queries(#{}) }
 fn slow_queries(options) { send("aql/queries", "slow", [], options) }
 
 /// Kills a running query.
 ///
 /// `db::kill_query(id: string, options?: map) -> ()`
-fn kill_query(id) { kill_query(id, #{}) }
 fn kill_query(id, options) { send("aql/queries", "kill", [id], options); () }
 
 /// Begins a stream transaction; its methods are in `db/transaction`.
@@ -180,39 +177,40 @@ fn kill_query(id, options) { send("aql/queries", "kill", [id], options); () }
 /// `db::begin(collections: map, options?: map) -> Transaction`
 ///
 /// In `collections`, the members `read`, `write` and `exclusive` are each a name or an array of names.
-/// Options: `allow_implicit`, `lock_timeout`, `max_transaction_size`, `wait_for_sync`.
-fn begin(collections) { begin(collections, #{}) }
+/// Option `allow_implicit: boolean`.
+/// Option `lock_timeout: seconds`.
+/// Option `max_transaction_size: integer`.
+/// Option `wait_for_sync: boolean`.
+/// Options of `databases`.
 fn begin(collections, options) {
-    let spec = adapter::options(options, global::TRANSACTION_OPTIONS) + #{ collections: collections };
-    let object = handle("db", "_createTransaction", [spec], adapter::limit_of(options));
+    let spec = adapter::options(options) + #{ collections: collections };
+    let object = handle("db", "_createTransaction", [spec], options);
     new_handle("Transaction", `transaction ${object._id}`, #{ id: object._id, _handle: object })
 }
 
 /// Lists `id` and `state` of the stream transactions.
 ///
 /// `db::transactions(options?: map) -> array`
-fn transactions() { transactions(#{}) }
 fn transactions(options) { send("db", "_transactions", [], options) }
 
 /// Runs the text of a JavaScript function as a transaction in the server, and returns its result.
 ///
 /// `db::execute_transaction(collections: map, action: string, options?: map) -> any`
 ///
-/// The other arguments are as for `begin`; the option `params` is the argument of the function.
-fn execute_transaction(collections, action) { execute_transaction(collections, action, #{}) }
+/// `collections` is as for `begin`.
+/// Option `params: any`: the argument of the function.
+/// Options of `begin`.
 fn execute_transaction(collections, action, options) {
-    let spec = adapter::options(options, global::TRANSACTION_OPTIONS + ["params"]);
-    spec += #{ collections: collections, action: action };
-    send("db", "_executeTransaction", [spec], adapter::limit_of(options))
+    let spec = adapter::options(options) + #{ collections: collections, action: action };
+    send("db", "_executeTransaction", [spec], options)
 }
 
 /// Creates a view.
 ///
 /// `db::create_view(name: string, type: string, properties?: map, options?: map) -> ()`
 fn create_view(name, type) { create_view(name, type, #{}) }
-fn create_view(name, type, properties) { create_view(name, type, properties, #{}) }
 fn create_view(name, type, properties, options) {
-    adapter::check_maps("db::create_view(name, type, properties, options)", properties, options, []);
+    adapter::check_maps("db::create_view(name, type, properties, options)", properties, options);
     send("db", "_createView", [name, type, properties], options);
     ()
 }
@@ -220,7 +218,6 @@ fn create_view(name, type, properties, options) {
 /// Lists the names of the views.
 ///
 /// `db::views(options?: map) -> array`
-fn views() { views(#{}) }
 fn views(options) { send("db", "_views", [], options).map(|view| view._name) }
 
 /// Returns the properties of a view, after applying any `changes`.
@@ -229,9 +226,8 @@ fn views(options) { send("db", "_views", [], options).map(|view| view._name) }
 ///
 /// Errors: 1203 if there is no such view.
 fn view_properties(name) { view_properties(name, ()) }
-fn view_properties(name, changes) { view_properties(name, changes, #{}) }
 fn view_properties(view_name, changes, options) {
-    adapter::check_maps("db::view_properties(name, changes, options)", changes, options, []);
+    adapter::check_maps("db::view_properties(name, changes, options)", changes, options);
     adapter::within(options, || {
         let existing = handle("db", "_view", [view_name], #{});
         let view = existing ?? missing(`view '${view_name}'`);
@@ -242,7 +238,6 @@ fn view_properties(view_name, changes, options) {
 /// Drops a view; a missing one is no error.
 ///
 /// `db::drop_view(name: string, options?: map) -> ()`
-fn drop_view(name) { drop_view(name, #{}) }
 fn drop_view(name, options) { send("db", "_dropView", [name], options) }
 
 /// Creates an analyzer, and returns its definition.
@@ -250,7 +245,6 @@ fn drop_view(name, options) { send("db", "_dropView", [name], options) }
 /// `db::create_analyzer(name: string, type: string, properties?: map, features?: array, options?: map) -> map`
 fn create_analyzer(name, type) { create_analyzer(name, type, (), ()) }
 fn create_analyzer(name, type, properties) { create_analyzer(name, type, properties, ()) }
-fn create_analyzer(name, type, properties, features) { create_analyzer(name, type, properties, features, #{}) }
 fn create_analyzer(name, type, properties, features, options) {
     send("analyzers", "save", [name, type, properties, features], options)
 }
@@ -258,55 +252,46 @@ fn create_analyzer(name, type, properties, features, options) {
 /// Lists the definitions of the analyzers.
 ///
 /// `db::analyzers(options?: map) -> array`
-fn analyzers() { analyzers(#{}) }
 fn analyzers(options) { send("analyzers", "toArray", [], options).map(|analyzer| analyzer._data) }
 
 /// Drops an analyzer that is not in use.
 ///
 /// `db::drop_analyzer(name: string, options?: map) -> ()`
-fn drop_analyzer(name) { drop_analyzer(name, #{}) }
 fn drop_analyzer(name, options) { send("analyzers", "remove", [name], options) }
 
 /// Creates a user.
 ///
 /// `db::create_user(name: string, password: string, options?: map) -> ()`
-fn create_user(name, password) { create_user(name, password, #{}) }
 fn create_user(name, password, options) { send("users", "save", [name, password], options); () }
 
 /// Lists `user`, `active` and `extra` of all users.
 ///
 /// `db::users(options?: map) -> array`
-fn users() { users(#{}) }
 fn users(options) { send("users", "all", [], options) }
 
 /// Sets the access level of a user for a database: "rw", "ro" or "none".
 ///
 /// `db::grant(user: string, database: string, level: string, options?: map) -> ()`
-fn grant(user, database, level) { grant(user, database, level, #{}) }
 fn grant(user, database, level, options) { send("users", "grantDatabase", [user, database, level], options); () }
 
 /// Removes a user.
 ///
 /// `db::drop_user(name: string, options?: map) -> ()`
-fn drop_user(name) { drop_user(name, #{}) }
 fn drop_user(name, options) { send("users", "remove", [name], options) }
 
 /// Registers a task, whose `command` is JavaScript that runs in the server, and returns its description.
 ///
 /// `db::create_task(definition: map, options?: map) -> map`
-fn create_task(definition) { create_task(definition, #{}) }
 fn create_task(definition, options) { send("tasks", "register", [definition], options) }
 
 /// Lists the tasks.
 ///
 /// `db::tasks(options?: map) -> array`
-fn tasks() { tasks(#{}) }
 fn tasks(options) { send("tasks", "get", [], options) }
 
 /// Removes a task.
 ///
 /// `db::drop_task(id: string, options?: map) -> ()`
-fn drop_task(id) { drop_task(id, #{}) }
 fn drop_task(id, options) { send("tasks", "unregister", [id], options); () }
 
 /// Calls a function of a module of `arangosh`, and returns the result as maps and arrays.
@@ -319,11 +304,11 @@ private fn handle(library, method, arguments, limit) {
     adapter::handle(js::require("arangosh/" + library), method, arguments, limit)
 }
 
-/// Calls `action` in the database of the options, with their timeout as the argument.
+/// Calls `action` in the database of the options, with the options as the argument.
 private fn in_database(options, action) {
     let current = name();
     arango::set_database(options.database ?? current);
-    errors::finally(|| action.call(adapter::limit_of(options)), || arango::set_database(current))
+    errors::finally(|| action.call(options), || arango::set_database(current))
 }
 
 /// Throws the error that the server has for something that does not exist.

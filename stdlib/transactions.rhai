@@ -3,8 +3,6 @@
 //!     import "transactions" as transactions;
 //!     transactions::send(agency::current(), [[#{ "Target/Note": 1 }]], #{ undo: "undo.json" });
 
-import "options" as options;
-
 const MAX_SHOWN_CHARS = 200;
 const MAX_SHOWN_LOSSES = 5;
 
@@ -60,10 +58,12 @@ fn check_path(path) {
 ///
 /// `transactions::send(agency: Agency, transactions: array, options?: map) -> map`
 ///
-/// Options: `dry_run` (false; true prints the changes and writes nothing), `force` (false; true accepts the losses that
-/// `agency.preview` finds), `undo` (a new file for the transaction that undoes the changes). A single transaction is
-/// only applied to the values that were examined; if another client changes them, they are examined again.
+/// A single transaction is only applied to the values that were examined; if another client changes them, they are
+/// examined again.
 /// Returns `applied`, and without `dry_run` also `results` and `client_ids` as `agency.write` does.
+/// Option `dry_run: boolean = false`: prints the changes and writes nothing.
+/// Option `force: boolean = false`: accepts the losses that `agency.preview` finds.
+/// Option `undo: string`: a new file for the transaction that undoes the changes.
 /// Errors: `usage.path`; `usage.force`; `usage.undo` if the file exists; `agency.operation_failed` if a single
 /// transaction is rejected; those of `agency.write` and `agency.preview`.
 ///
@@ -75,14 +75,9 @@ fn check_path(path) {
 /// agency.write(json::parse(fs::read(file)));
 /// assert(!agency.exists("Test/send"));
 /// ```
-fn send(agency, transactions) {
-    send(agency, transactions, #{})
-}
-
 fn send(agency, transactions, options) {
     const MAX_ATTEMPTS = 100;
 
-    let options = options::checked(options, #{ dry_run: false, force: false, undo: () });
     for transaction in transactions {
         for part in transaction.filter(|part| type_of(part) == "map") {
             for path in part.keys() { check_path(path); }

@@ -1,6 +1,6 @@
-//! Lists the public functions of the standard library, and rebuilds the crate when a file is added to it.
+//! Lists the public functions of the standard library and the comments that declare their options.
 //!
-//! Every start of a host needs that list, and parsing the modules would take longer than all the rest of it.
+//! Every start of a host needs those lists, and parsing the modules would take longer than all the rest of it.
 
 #![allow(
     clippy::disallowed_methods,
@@ -10,37 +10,72 @@
 use std::path::Path;
 use std::{env, fs, io};
 
-/// The name and the number of parameters of each function.
-type Functions = Vec<(String, usize)>;
-
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=stdlib");
 
-    let mut modules = Vec::new();
-    for folder in ["", "agency/", "db/"] {
+    let (mut modules, mut comments) = (Vec::new(), Vec::new());
+    for folder in ["", "agency/", "agency/support/", "db/"] {
         for entry in fs::read_dir(format!("stdlib/{folder}"))? {
             let entry = entry?;
             if let Some(name) = entry.file_name().to_string_lossy().strip_suffix(".rhai") {
-                let functions = public_functions(&fs::read_to_string(entry.path())?);
-                modules.push(format!("(\"{folder}{name}\", &{functions:?})"));
+                let module = format!("{folder}{name}");
+                let functions = read_module(&module, &fs::read_to_string(entry.path())?, &mut comments);
+                modules.push(format!("({module:?}, &{functions:?})"));
             }
         }
     }
-    modules.sort();
 
     let output = env::var("OUT_DIR").map_err(io::Error::other)?;
-    fs::write(
-        Path::new(&output).join("public_functions.rs"),
-        format!("&[{}]", modules.join(",\n")),
-    )
+    for (file, mut entries) in [("public_functions.rs", modules), ("option_comments.rs", comments)] {
+        entries.sort();
+        fs::write(Path::new(&output).join(file), format!("&[{}]", entries.join(",\n")))?;
+    }
+    Ok(())
 }
 
-/// Reads only the lines that begin with `fn`. A test compares the result with the parser's.
-fn public_functions(source: &str) -> Functions {
-    let functions = source.lines().filter_map(|line| {
-        let (name, rest) = line.strip_prefix("fn ")?.split_once('(')?;
-        let (parameters, _) = rest.split_once(')')?;
-        Some((name.to_owned(), parameters.split_terminator(',').count()))
-    });
-    functions.collect()
+/// Returns the name and the number of parameters of each public function, and adds to the `OptionsComment`s.
+///
+/// It reads only comments and the lines that begin with `fn`. A test compares the result with the loader's.
+fn read_module(module: &str, source: &str, comments: &mut Vec<String>) -> Vec<(String, usize)> {
+    let header = source.lines().filter_map(|line| line.strip_prefix("//!"));
+    let module_comment: String = header
+        .filter(|line| line.starts_with(" Option `"))
+        .flat_map(|line| [line, "\n"])
+        .collect();
+
+    let mut functions = Vec::new();
+    let mut comment = String::new();
+    for line in source.lines() {
+        // The overloads of a function share the comment of the first, and a blank line follows the last.
+        if line.is_empty() {
+            comment.clear();
+        }
+        comment.extend(line.strip_prefix("///").map(|text| format!("{text}\n")));
+        let signature = line.trim_start_matches("private ").strip_prefix("fn ");
+        let Some((name, parameters)) = signature.and_then(|rest| rest.split_once(')')?.0.split_once('(')) else {
+            continue;
+        };
+
+        let count = parameters.split_terminator(',').count();
+        let mut counts = count..=count;
+        if parameters.ends_with("options")
+            && [" Option", "options?: map", "options: map"]
+                .iter()
+                .any(|mark| comment.contains(mark))
+        {
+            let function = format!("{module}::{name}");
+            comments.push(format!(
+                "OptionsComment {{ function: {function:?}, comment: {comment:?}, module_comment: {module_comment:?} }}"
+            ));
+            counts = count - usize::from(comment.contains("options?: "))..=count;
+        }
+        functions.extend(
+            counts
+                .filter(|_| line.starts_with("fn "))
+                .map(|count| (name.to_owned(), count)),
+        );
+    }
+    functions.sort();
+    functions.dedup();
+    functions
 }

@@ -245,7 +245,6 @@ fn summaries(docs: &[&NativeDoc]) -> String {
 /// The labelled lines in the reference of a function; empty ones are left out.
 fn facts(doc: &NativeDoc) -> String {
     let mut facts = vec![
-        ("Option names", doc.option_names()),
         ("Errors", doc.errors.clone()),
         ("arangosh equivalent", doc.arangosh_equivalent.clone()),
     ];
@@ -257,10 +256,11 @@ fn facts(doc: &NativeDoc) -> String {
         ]);
     }
 
-    facts
-        .iter()
-        .filter(|(_, text)| !text.is_empty())
-        .map(|(label, text)| format!("{label}: {text}\n"))
+    let options = (!doc.options.is_empty()).then(|| format!("Options:{}\n", doc.option_list()));
+    let facts = facts.iter().filter(|(_, text)| !text.is_empty());
+    options
+        .into_iter()
+        .chain(facts.map(|(label, text)| format!("{label}: {text}\n")))
         .collect()
 }
 

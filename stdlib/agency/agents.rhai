@@ -8,7 +8,6 @@
 
 import "agency/support/operation" as operation;
 import "agency/support/requests" as requests;
-import "options" as options;
 
 // A suspended agent never responds, and must not hold up a wait for long.
 const PROBE_TIMEOUT_SECONDS = 2;
@@ -17,7 +16,8 @@ const PROBE_TIMEOUT_SECONDS = 2;
 ///
 /// `agents::wait_until_ready(options?: map) -> Server`
 ///
-/// Options: `timeout` (120 s); `cluster` (the current one).
+/// Option `timeout: seconds = 120`.
+/// Option `cluster: Cluster`: the current one by default.
 /// Errors: those of `wait::poll`; `agency.agent_died`, with `exit_status`, as soon as an agent has stopped or crashed.
 /// arangosh equivalent: `agencyMgr.detectAgencyAlive(auth)`.
 ///
@@ -25,9 +25,7 @@ const PROBE_TIMEOUT_SECONDS = 2;
 /// cluster::current().leader().restart();
 /// print(`the leader is now ${agents::wait_until_ready().name}`);
 /// ```
-fn wait_until_ready() { wait_until_ready(#{}) }
 fn wait_until_ready(options) {
-    let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
     wait_for_common_leader(options, ())
 }
 
@@ -37,16 +35,14 @@ fn wait_until_ready(options) {
 ///
 /// The leader is suspended until the others have replaced it. It is resumed however the call ends. If it then wins
 /// another election, this is repeated.
-/// Options: `timeout` (120 s); `cluster` (the current one).
+/// Options of `wait_until_ready`.
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.
 ///
 /// ```rhai
 /// let old_leader = cluster::current().leader();
 /// assert(agents::elect_new_leader() != old_leader);
 /// ```
-fn elect_new_leader() { elect_new_leader(#{}) }
 fn elect_new_leader(options) {
-    let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
     let find_leader = || {
         if operation::controlled_cluster_in(options, ["suspend", "resume"]).servers("agent").len() < 3 {
             throw errors::of_kind("cluster.not_enough_servers", "an election needs at least three agents");

@@ -10,23 +10,21 @@
 
 import "agency/support/operation" as operation;
 import "agency/support/store" as store;
-import "options" as options;
 
 /// Returns "ToDo", "Pending", "Finished" or "Failed".
 ///
 /// `job.state(options?: map) -> string`
 ///
-/// Options and errors: as for `read`.
-fn state() { this.state(#{}) }
+/// Errors: as for `read`.
+/// Options of `read`.
 fn state(options) { this.read(options).state }
 
 /// Returns the job's record in the agency, such as its `type` and the `reason` of a failure, together with its `state`.
 ///
 /// `job.read(options?: map) -> map`
 ///
-/// Option: `timeout`.
+/// Option `timeout: seconds`: that of the agency client by default.
 /// Errors: `jobs.not_found` if the job does not exist, for example because the supervision has deleted it as old.
-fn read() { this.read(#{}) }
 fn read(options) {
     // One request reads all four places, so that a job cannot be missed while it moves.
     let target = this.cluster.agency().read(paths(this), options).arango?.Target;
@@ -43,12 +41,10 @@ fn read(options) {
 ///
 /// `job.wait_until_finished(options?: map) -> ()`
 ///
-/// Option: `timeout` (120 s).
+/// Option `timeout: seconds = 120`.
 /// Errors: `jobs.failed` as soon as it fails, with `reason` and the record `job` in the context; those of
 /// `wait::poll`.
-fn wait_until_finished() { this.wait_until_finished(#{}) }
 fn wait_until_finished(options) {
-    let options = options::checked(options, operation::WAIT_OPTIONS);
     let job = this;
 
     let is_finished = || {

@@ -3,7 +3,7 @@
 //! A server is given as a `Server` or by any of its names. `agencysh doc job` lists the methods of a job.
 //!
 //! A job is started exactly once, also during an election, or else the `outcome` of the error is "unchanged" or
-//! "unknown". The option `timeout` (120 s) limits the start, not the job.
+//! "unknown". The option `timeout` limits the start, not the job.
 //!
 //! ```rhai
 //! let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
@@ -17,17 +17,17 @@
 
 import "agency/support/operation" as operation;
 import "agency/support/store" as store;
-import "options" as options;
 
 /// Starts to move a replica of a shard `from` one DB-server `to` another, and returns the job.
 ///
 /// `jobs::move_shard(shard: Shard, options: map) -> Job`
 ///
-/// Options: `to`, which is required; `from`, the leader by default; `timeout`.
+/// Option `to: Server | string`: required.
+/// Option `from: Server | string`: the leader by default.
+/// Option `timeout: seconds = 120`.
 /// Errors: `argument.invalid` for a move that is impossible; `cluster.unknown_server`; `cluster.unknown_shard`.
 fn move_shard(shard, options) {
     store::check_shard(shard);
-    let options = options::checked(options, operation::WAIT_OPTIONS + #{ from: (), to: () });
     if options.to == () {
         throw errors::of_kind("argument.invalid", `the option 'to' must say where to move shard ${shard.name}`);
     }
@@ -56,23 +56,19 @@ fn move_shard(shard, options) {
 ///
 /// `jobs::clean_out(server: Server | string, options?: map) -> Job`
 ///
-/// Option: `timeout`.
+/// Option `timeout: seconds = 120`.
 /// Errors: `argument.invalid` unless it is a DB-server; `cluster.unknown_server`.
-fn clean_out(server) { clean_out(server, #{}) }
-fn clean_out(server, options) {
-    start_for(server, options::checked(options, operation::WAIT_OPTIONS), #{ type: "cleanOutServer" })
-}
+fn clean_out(server, options) { start_for(server, options, #{ type: "cleanOutServer" }) }
 
 /// Starts to hand over all shards and logs that a DB-server leads to their followers, and returns the job.
 ///
 /// `jobs::resign_leadership(server: Server | string, options?: map) -> Job`
 ///
-/// Options: `undo_moves` (false), to make the server their leader again after its next restart; `timeout`.
+/// Option `undo_moves: boolean = false`: makes the server their leader again after its next restart.
+/// Option `timeout: seconds = 120`.
 /// Errors: as for `clean_out`.
 /// arangosh equivalent: `instanceManager.resignLeaderShip`.
-fn resign_leadership(server) { resign_leadership(server, #{}) }
 fn resign_leadership(server, options) {
-    let options = options::checked(options, operation::WAIT_OPTIONS + #{ undo_moves: false });
     start_for(server, options, #{ type: "resignLeadership", undoMoves: options.undo_moves })
 }
 
@@ -80,11 +76,11 @@ fn resign_leadership(server, options) {
 ///
 /// `jobs::get(id: string | integer, options?: map) -> Job`
 ///
-/// Options: `cluster`, `timeout`.
+/// Option `cluster: Cluster`: the current one by default.
+/// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 /// Errors: `jobs.not_found`.
-fn get(id) { get(id, #{}) }
 fn get(id, options) {
-    let job = all(options::checked(options, #{ cluster: (), timeout: () })).find(|job| job.id == `${id}`);
+    let job = all(options).find(|job| job.id == `${id}`);
     if job == () {
         throw errors::of_kind("jobs.not_found", `job ${id} does not exist; jobs::all() lists the jobs`, #{ id: id });
     }
@@ -95,17 +91,16 @@ fn get(id, options) {
 ///
 /// `jobs::all(options?: map) -> array`
 ///
-/// Options: `state`, which is "ToDo", "Pending", "Finished" or "Failed", or an array of these; `cluster`; `timeout`.
+/// Option `state: string | array`: "ToDo", "Pending", "Finished" or "Failed", or several; all by default.
+/// Options of `get`.
 /// Errors: `argument.invalid` for another state.
-fn all() { all(#{}) }
 fn all(options) {
-    let options = options::checked(options, #{ state: (), cluster: (), timeout: () });
     let states = [options.state ?? store::JOB_STATES].flat();
     if states.is_empty() || states.some(|state| state !in store::JOB_STATES) {
         throw errors::of_kind("argument.invalid", `state must be among ${store::JOB_STATES}, not ${options.state}`);
     }
 
-    operation::reading("the jobs", #{ timeout: options.timeout }, || {
+    operation::reading("the jobs", options, || {
         let cluster = operation::cluster_in(options);
         let target = cluster.agency().read_tree(states.map(|state| `Target/${state}`)).arango?.Target;
         states.map(|state| target?[state]?.keys() ?? []).flat().map(|id| store::job_handle(cluster, id))

@@ -3,10 +3,10 @@
 //! A log has the properties `id`, `database` and `cluster`. The agency describes it in three parts: Target is what was
 //! requested, Plan what the supervision has decided, and Current what the servers report.
 //!
-//! A server is given as a `Server` or by any of its names. A change returns when it has taken effect and the log is
-//! ready again; its options are `wait` (true) and `timeout` (120 s). Every other method takes `timeout`, too.
-//! A timeout has the errors of `wait::poll`, and a dropped log raises `log.not_found`. A change after which
-//! the log could never be ready raises `argument.invalid` before it is written, unless `wait` is false.
+//! A server is given as a `Server` or by any of its names. A timeout has the errors of `wait::poll`, and a dropped
+//! log raises `log.not_found`. A change after which the log could never be ready raises `argument.invalid` before it is
+//! written, unless its option `wait` is false.
+//! Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 //!
 //! ```rhai
 //! db::create_database("shop", #{ replicationVersion: "2" });
@@ -22,20 +22,17 @@ import "agency/support/operation" as operation;
 import "agency/support/requests" as requests;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
-import "options" as options;
 
 /// Returns `target`, `plan` and `current` as the agency has them at one moment; a missing part is `()`.
 ///
 /// `log.read(options?: map) -> map`
 ///
 /// arangosh equivalent: `agencyMgr.readReplicatedLogAgency`, `getReplicatedLogLeaderTarget`.
-fn read() { this.read(#{}) }
 fn read(options) { reading(this, options, |log| store::read_parts(log)) }
 
 /// Returns the number of the planned term.
 ///
 /// `log.term(options?: map) -> integer`
-fn term() { this.term(#{}) }
 fn term(options) { reading(this, options, |log| store::read_part(log, "Plan").currentTerm?.term ?? 0) }
 
 /// Returns the planned leader. A leader that has just failed is still returned until the failover.
@@ -44,13 +41,11 @@ fn term(options) { reading(this, options, |log| store::read_part(log, "Plan").cu
 ///
 /// Errors: `cluster.no_leader` during an election.
 /// arangosh equivalent: `agencyMgr.getReplicatedLogLeaderPlan`.
-fn leader() { this.leader(#{}) }
 fn leader(options) { find_leader(this, reading(this, options, |log| status_of(log).leader)) }
 
 /// Lists the planned participants other than the leader.
 ///
 /// `log.followers(options?: map) -> array`
-fn followers() { this.followers(#{}) }
 fn followers(options) {
     reading(this, options, |log| {
         let plan = store::read_part(log, "Plan");
@@ -61,7 +56,6 @@ fn followers(options) {
 /// Lists the planned participants, including the leader.
 ///
 /// `log.participants(options?: map) -> array`
-fn participants() { this.participants(#{}) }
 fn participants(options) { reading(this, options, |log| find_servers(log, planned_flags(log).keys())) }
 
 /// Returns the planned flags of a participant: `allowedAsLeader`, `allowedInQuorum` and `forced`.
@@ -69,18 +63,16 @@ fn participants(options) { reading(this, options, |log| find_servers(log, planne
 /// `log.flags(server: Server | string, options?: map) -> map`
 ///
 /// Errors: `log.not_a_participant`.
-fn flags(server) { this.flags(server, #{}) }
 fn flags(server, options) {
     reading(this, options, |log| {
         let participants = planned_flags(log);
-        specs::DEFAULT_FLAGS + participants[participant_id(log, participants, server)]
+        specs::checked_flags(#{}) + participants[participant_id(log, participants, server)]
     })
 }
 
 /// Returns why the leader cannot commit, such as "QuorumSizeNotReached"; `()` if it reports no obstacle.
 ///
 /// `log.commit_failure(options?: map) -> string | ()`
-fn commit_failure() { this.commit_failure(#{}) }
 fn commit_failure(options) {
     let reason = reading(this, options, |log| store::read_part(log, "Current")).leader?.commitStatus?.reason;
     if reason != "NothingToCommit" { reason }
@@ -91,10 +83,10 @@ fn commit_failure(options) {
 /// `log.append(payload: any, options?: map) -> integer`
 ///
 /// This waits for a leader, but never sends the entry twice.
+/// Option `wait: boolean = true`: otherwise it returns before the entry is committed.
+/// Option `timeout: seconds = 120`.
 /// Errors: `cluster.no_leader`; `agency.forbidden` for the log of a shard; those of `server.request`.
-fn append(payload) { this.append(payload, #{}) }
 fn append(payload, options) {
-    let options = options::checked(options, operation::CHANGE_OPTIONS);
     let log = this;
 
     operation::changing(`the write to ${log}`, options, || {
@@ -109,7 +101,6 @@ fn append(payload, options) {
 /// `log.entry(index: integer, options?: map) -> any`
 ///
 /// Errors: `cluster.no_leader`; `agency.bad_response` if there is no such entry; those of `server.request`.
-fn entry(index) { this.entry(index, #{}) }
 fn entry(index, options) {
     let fetch = |log| requests::to_server(established_leader(log), "GET", route(log, `entry/${index}`), #{});
     reading(this, options, fetch).result.payload
@@ -119,14 +110,14 @@ fn entry(index, options) {
 ///
 /// `log.add_participant(server: Server | string, options?: map) -> ()`
 ///
-/// Options: `flags`, as for `set_flags`; `wait`; `timeout`. The supervision keeps the log of a shard at the replication
-/// factor of its collection, so use `jobs::move_shard` there.
+/// The supervision keeps the log of a shard at the replication factor of its collection, so use `jobs::move_shard`
+/// there.
+/// Option `flags: map`: as for `set_flags`.
+/// Options of `bump_term`.
 /// Errors: `cluster.unknown_server`; `log.already_a_participant`.
 /// arangosh equivalent: `agencyMgr.replicatedLogUpdateTargetParticipants`.
-fn add_participant(server) { this.add_participant(server, #{}) }
 fn add_participant(server, options) {
-    let options = options::checked(options, operation::CHANGE_OPTIONS + #{ flags: #{} });
-    let requested = specs::checked_flags(options.remove("flags"));
+    let requested = specs::checked_flags(options.flags ?? #{});
 
     change_part(this, "Target", options, |log, target| {
         target.participants[newcomer_id(log, target.participants, server)] = requested;
@@ -138,8 +129,8 @@ fn add_participant(server, options) {
 ///
 /// `log.remove_participant(server: Server | string, options?: map) -> ()`
 ///
+/// Options of `bump_term`.
 /// Errors: `log.not_a_participant`.
-fn remove_participant(server) { this.remove_participant(server, #{}) }
 fn remove_participant(server, options) {
     change_part(this, "Target", options, |log, target| {
         let id = participant_id(log, target.participants, server);
@@ -157,8 +148,8 @@ fn remove_participant(server, options) {
 ///
 /// `allowedAsLeader` lets the participant be elected, and `allowedInQuorum` makes it count towards the write concern.
 /// With `forced`, nothing is committed without this participant.
+/// Options of `bump_term`.
 /// Errors: `log.not_a_participant`; `argument.invalid` for an unknown flag.
-fn set_flags(server, changes) { this.set_flags(server, changes, #{}) }
 fn set_flags(server, changes, options) {
     change_part(this, "Target", options, |log, target| {
         let id = participant_id(log, target.participants, server);
@@ -171,9 +162,9 @@ fn set_flags(server, changes, options) {
 ///
 /// `log.set_leader(server: Server | string | (), options?: map) -> ()`
 ///
+/// Options of `bump_term`.
 /// Errors: `log.not_a_participant`.
 /// arangosh equivalent: `instanceManager.setLeader`, `unsetLeader`.
-fn set_leader(server) { this.set_leader(server, #{}) }
 fn set_leader(server, options) {
     change_part(this, "Target", options, server, |log, target| {
         target.remove("leader");
@@ -189,8 +180,9 @@ fn set_leader(server, options) {
 /// `log.bump_term(options?: map) -> ()`
 ///
 /// The election uses up one term. A log without a Target keeps its leader, as the supervision would not elect another.
+/// Option `wait: boolean = true`: returns when the change has taken effect and the log is ready again.
+/// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.triggerLeaderElection`.
-fn bump_term() { this.bump_term(#{}) }
 fn bump_term(options) {
     change_part(this, "Plan", options, |log, plan| {
         plan.currentTerm.term += 1;
@@ -205,11 +197,13 @@ fn bump_term(options) {
 ///
 /// `log.reconfigure(options: map) -> Job`
 ///
-/// Options: `add` and `remove`, which are arrays of servers; `leader`, which may be a server in `add`; `timeout`.
+/// Option `add: array = []`: servers.
+/// Option `remove: array = []`: servers.
+/// Option `leader: Server | string`: it may be in `add`.
+/// Option `timeout: seconds = 120`.
 /// Errors: `log.already_a_participant`, `log.not_a_participant` and `argument.invalid`, before the job is started.
 /// arangosh equivalent: `agencyMgr.createReconfigureJob`.
 fn reconfigure(options) {
-    let options = options::checked(options, operation::WAIT_OPTIONS + #{ add: [], remove: [], leader: () });
     let log = this;
     operation::changing(`the start of a job for ${log}`, options, || store::add_log_job(log, job_steps(log, options)))
 }
@@ -219,9 +213,9 @@ fn reconfigure(options) {
 /// `log.update_target(change: function, options?: map) -> map`
 ///
 /// `change` gets the Target and returns the new one. It is called again if somebody else has written meanwhile.
+/// Option `timeout: seconds = 120`.
 /// Errors: `log.bad_spec` for a result that servers could not read.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetTarget`, `replicatedLogSetTargetParticipantsConfig`.
-fn update_target(change) { this.update_target(change, #{}) }
 fn update_target(change, options) { edit_part(this, "Target", change, options) }
 
 /// Edits the Plan directly, as `update_target` edits the Target.
@@ -230,22 +224,22 @@ fn update_target(change, options) { edit_part(this, "Target", change, options) }
 ///
 /// Servers take notice of new participants and flags only if `participantsConfig.generation` grows, and of a new leader
 /// only in a new term. The supervision reverts what contradicts the Target, unless the log was created `plan_only`.
+/// Option `timeout: seconds = 120`.
 /// Errors: as for `update_target`.
 /// arangosh equivalent: `agencyMgr.replicatedLogSetPlan`, `replicatedLogSetPlanTerm`, `replicatedLogSetPlanTermConfig`,
 /// `replicatedLogSetPlanParticipantsConfig`, `replicatedLogUpdatePlanParticipantsConfigParticipants`.
-fn update_plan(change) { this.update_plan(change, #{}) }
 fn update_plan(change, options) { edit_part(this, "Plan", change, options) }
 
 /// Removes the log from the agency, whereupon the servers delete its entries. A missing log is no error.
 ///
 /// `log.drop(options?: map) -> ()`
 ///
+/// Option `timeout: seconds = 120`.
 /// Errors: `log.unsupported` for the log of a shard.
 /// arangosh equivalent: `agencyMgr.replicatedLogDeleteTarget`, `replicatedLogDeletePlan`.
-fn drop() { this.drop(#{}) }
 fn drop(options) {
     let log = this;
-    operation::changing(`the removal of ${log}`, options::checked(options, operation::WAIT_OPTIONS), || {
+    operation::changing(`the removal of ${log}`, options, || {
         if store::planned_shards(log.cluster, log.database).some(|shard| shard.log == `${log.id}`) {
             throw errors::of_kind("log.unsupported", `${log} replicates a shard; drop the collection instead`);
         }
@@ -257,8 +251,8 @@ fn drop(options) {
 ///
 /// `log.wait_until_ready(options?: map) -> ()`
 ///
+/// Option `timeout: seconds = 120`.
 /// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `replicatedLogLeaderEstablished`.
-fn wait_until_ready() { this.wait_until_ready(#{}) }
 fn wait_until_ready(options) { wait_for(this, `${this} to be ready`, options, |log| status_of(log).problem ?? true) }
 
 /// Waits until the log is ready under another leader than `former`, and returns that server.
@@ -266,7 +260,7 @@ fn wait_until_ready(options) { wait_for(this, `${this} to be ready`, options, |l
 /// `log.wait_for_failover(former: Server | string, options?: map) -> Server`
 ///
 /// The agency does not record who has led before, so take `former` from `leader()` before the fault.
-fn wait_for_failover(former) { this.wait_for_failover(former, #{}) }
+/// Option `timeout: seconds = 120`.
 fn wait_for_failover(former, options) {
     let successor = ();
     wait_for(this, `a failover of ${this}`, options, |log| {
@@ -283,7 +277,8 @@ fn wait_for_failover(former, options) {
 /// Waits until a function returns true for the result of `read`. Until then, it returns what it saw.
 ///
 /// `log.wait_until(check: function, options?: map) -> ()`
-fn wait_until(check) { this.wait_until(check, #{}) }
+///
+/// Option `timeout: seconds = 120`.
 fn wait_until(check, options) {
     wait_for(this, `a state of ${this}`, options, |log| {
         let state = store::read_parts(log);
@@ -295,13 +290,12 @@ private fn reading(log, options, action) { operation::reading(log, options, || a
 
 private fn wait_for(log, goal, options, check) {
     let watching = #{ label: goal, agency: log.cluster.agency(), watch: store::paths(log) };
-    wait::poll(|| check.call(log), options::checked(options, operation::WAIT_OPTIONS) + watching)
+    wait::poll(|| check.call(log), options + watching)
 }
 
 /// Writes `change(log, part)`, and waits until the log is ready, under `appointed` if that is given.
 private fn change_part(log, part, options, change) { change_part(log, part, options, (), change) }
 private fn change_part(log, part, options, appointed, change) {
-    let options = options::checked(options, operation::CHANGE_OPTIONS);
     let write = || store::update_part(log, part, |old| {
         let changed = specs::checked(log, part, change.call(log, old));
         if options.wait && part == "Target" {
@@ -333,7 +327,7 @@ private fn check_feasible(log, target, appointed) {
 
 private fn edit_part(log, part, change, options) {
     let write = || store::update_part(log, part, |old| specs::checked(log, part, change.call(old)));
-    operation::changing(`the change of ${log}`, options::checked(options, operation::WAIT_OPTIONS), write)
+    operation::changing(`the change of ${log}`, options, write)
 }
 
 /// Returns the operations of a job. The supervision accepts any id, so each is checked against those before it.

@@ -1,7 +1,6 @@
 //! Creates and finds replicated logs. Their methods are in `agency/log`.
 //!
-//! Logs exist only in databases with replication version 2. The options `database` and `cluster` are the current ones
-//! by default.
+//! Logs exist only in databases with replication version 2.
 //!
 //! ```rhai
 //! db::create_database("shop", #{ replicationVersion: "2" });
@@ -15,29 +14,27 @@
 import "agency/support/operation" as operation;
 import "agency/support/specs" as specs;
 import "agency/support/store" as store;
-import "options" as options;
-
-const LOCATION = #{ cluster: (), database: (), timeout: () };
-const CREATE_OPTIONS = LOCATION + operation::CHANGE_OPTIONS
-    + #{ servers: [], leader: (), state_type: "black-hole", plan_only: false };
 
 /// Creates a log with a `config` such as `writeConcern`, on the `servers` in `options` or on random eligible ones.
 ///
 /// `logs::create(config?: map, options?: map) -> Log`
 ///
 /// `config` may have `replicationFactor` (3), `writeConcern` (2, or 1 with only one participant), `softWriteConcern`
-/// and `waitForSync` (false). Options: `servers`, the participants; `leader`, one of them; `state_type` ("black-hole");
-/// `plan_only`, for a log without a Target, which the supervision leaves alone; `wait` (true), until it is ready;
-/// `timeout` (120 s); `database`; `cluster`.
+/// and `waitForSync` (false).
+/// Option `servers: array = []`: the participants.
+/// Option `leader: Server | string`: one of them.
+/// Option `state_type: string = "black-hole"`.
+/// Option `plan_only: boolean = false`: creates a log without a Target, which the supervision leaves alone.
+/// Option `wait: boolean = true`: returns when it is ready.
+/// Option `timeout: seconds = 120`.
+/// Options of `all` except `timeout`.
 /// Errors: `log.unsupported` without replication version 2, `cluster.not_enough_servers`, `cluster.unknown_server` and
 /// `argument.invalid`, all before the log is written; those of `wait::poll`.
 /// arangosh equivalent: `agencyMgr.createReplicatedLog`, `createReplicatedLogInTarget`, `createReplicatedLogPlanOnly`,
 /// `createReplicatedLogWithState`.
 fn create() { create(#{}, #{}) }
-fn create(config) { create(config, #{}) }
 fn create(config, options) {
-    let options = options::checked(options, global::CREATE_OPTIONS);
-    let config = complete_config(config, options.servers);
+    let config = complete_config(config, options);
 
     operation::changing("the creation of a log", options, || write_log(config, options), |log| {
         if options.wait {
@@ -51,9 +48,8 @@ fn create(config, options) {
 ///
 /// `logs::get(id: integer | string, options?: map) -> Log`
 ///
-/// Options: `database`, `cluster`, `timeout`.
+/// Options of `all`.
 /// Errors: `log.not_found`.
-fn get(id) { get(id, #{}) }
 fn get(id, options) {
     let log = all(options).find(|log| `${log.id}` == `${id}`);
     if log == () {
@@ -66,10 +62,11 @@ fn get(id, options) {
 ///
 /// `logs::all(options?: map) -> array`
 ///
-/// Options: `database`, `cluster`, `timeout`.
-fn all() { all(#{}) }
+/// Option `database: string`: the current one by default.
+/// Option `cluster: Cluster`: the current one by default.
+/// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 fn all(options) {
-    operation::reading("the logs", #{ timeout: options::checked(options, global::LOCATION).timeout }, || {
+    operation::reading("the logs", options, || {
         let cluster = operation::cluster_in(options);
         let database = database_in(options);
         let ids = store::log_ids(cluster, database);
@@ -84,10 +81,9 @@ fn all(options) {
 ///
 /// `logs::of_shard(shard: Shard, options?: map) -> Log`
 ///
-/// Option: `timeout`.
+/// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 /// Errors: `log.unsupported` without replication version 2; `log.not_found` if the shard has been dropped.
 /// arangosh equivalent: `agencyMgr.getShardsToLogsMapping`.
-fn of_shard(shard) { of_shard(shard, #{}) }
 fn of_shard(shard, options) {
     store::check_shard(shard);
     let id = operation::reading(`the log of shard ${shard}`, options, || {
@@ -127,19 +123,22 @@ private fn check_database(cluster, database) {
     }
 }
 
-private fn complete_config(given, servers) {
-    for name in given.keys().filter(|name| name in global::CREATE_OPTIONS) {
+/// Option `replicationFactor: integer`.
+/// Option `writeConcern: integer`.
+/// Option `softWriteConcern: integer`.
+/// Option `waitForSync: boolean = false`.
+private fn checked_config(options) { options }
+
+private fn complete_config(given, options) {
+    for name in given.keys().filter(|name| name in options) {
         throw errors::of_kind("argument.invalid", `'${name}' belongs in the second map: logs::create(config, options)`);
     }
 
-    let config = options::checked(given, #{
-        replicationFactor: if servers.is_empty() { 3 } else { servers.len() },
-        writeConcern: 2,
-        softWriteConcern: 2,
-        waitForSync: false,
-    });
-    config.writeConcern = given.writeConcern ?? min(2, config.replicationFactor);
-    config.softWriteConcern = given.softWriteConcern ?? config.writeConcern;
+    let config = checked_config(given);
+    let listed = options.servers.len();
+    config.replicationFactor = config.replicationFactor ?? if listed > 0 { listed } else { 3 };
+    config.writeConcern = config.writeConcern ?? min(2, config.replicationFactor);
+    config.softWriteConcern = config.softWriteConcern ?? config.writeConcern;
 
     if config.writeConcern !in 1..=config.replicationFactor {
         let limits = `between 1 and the replicationFactor (${config.replicationFactor})`;

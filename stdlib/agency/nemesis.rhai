@@ -21,7 +21,6 @@
 
 import "agency/support/operation" as operation;
 import "agency/support/store" as store;
-import "options" as options;
 
 // `fields` are the keys of a step besides the common ones, and `actions` are what the run must be able to do to
 // servers. A fault that `needs_agency` is never drawn while another is active.
@@ -40,7 +39,6 @@ const FAULTS = #{
 };
 const DEFAULT_FAULTS = ["kill", "suspend", "restart", "election", "move_shard"];
 const NETWORK_FAULTS = ["partition", "cut", "delay", "lose_responses"];
-const ROLES = ["agent", "dbserver", "coordinator"];
 
 /// Draws a schedule of faults from the seed of the run. It changes nothing.
 ///
@@ -48,10 +46,14 @@ const ROLES = ["agent", "dbserver", "coordinator"];
 ///
 /// The same seed, options and names of servers give the same schedule on every backend, whatever else uses `random`.
 /// So a second call needs another `seed` to give other faults.
-/// Options: `count` (10); `faults` (`["kill", "suspend", "restart", "election", "move_shard"]`, without those that the
-/// cluster is too small for or whose actions a harness has not lent); `roles` (all) of the servers that are affected;
-/// `max_seconds` (30, an integer) of one fault; `max_active` (1), the number of faults that may overlap; `seed`
-/// (`random::current_seed()`); `cluster` (the current one).
+/// Option `count: integer = 10`.
+/// Option `faults: array`: by default those of "kill", "suspend", "restart", "election" and "move_shard" that the
+///   cluster is large enough for, and whose actions a harness has lent.
+/// Option `roles: array = ["agent", "dbserver", "coordinator"]`: those of the servers that are affected.
+/// Option `max_seconds: integer = 30`: of one fault.
+/// Option `max_active: integer = 1`: the number of faults that may overlap.
+/// Option `seed: integer`: `random::current_seed()` by default.
+/// Option `cluster: Cluster`: the current one by default.
 /// Errors: `argument.invalid`; `cluster.not_ours`, `cluster.unsupported` and `cluster.not_enough_servers` for a fault
 /// in `faults` that is impossible on this cluster.
 ///
@@ -59,17 +61,7 @@ const ROLES = ["agent", "dbserver", "coordinator"];
 /// let schedule = nemesis::schedule(#{ count: 3, faults: ["kill", "suspend"], roles: ["dbserver"] });
 /// assert(schedule.all(|step| step.server.starts_with("dbserver")));
 /// ```
-fn schedule() { schedule(#{}) }
-fn schedule(given) {
-    let options = options::checked(given, #{
-        count: 10,
-        faults: global::DEFAULT_FAULTS,
-        roles: global::ROLES,
-        max_seconds: 30,
-        max_active: 1,
-        seed: random::current_seed(),
-        cluster: (),
-    });
+fn schedule(options) {
     require(options.count >= 0, "count must not be negative");
     require(options.max_seconds > 0 && options.max_active > 0, "max_seconds and max_active must be at least 1");
 
@@ -78,7 +70,7 @@ fn schedule(given) {
     require(!names.is_empty(), `the cluster has no servers with the roles ${options.roles}`);
     names.sort();
 
-    let faults = given.faults ?? default_faults(cluster, options.roles);
+    let faults = options.faults ?? default_faults(cluster, options.roles);
     require(!faults.is_empty(), "there is no fault to draw from; name at least one in 'faults'");
     for fault in faults {
         check_fault(cluster, fault);
@@ -87,7 +79,7 @@ fn schedule(given) {
     let steps = [];
     let active = [];
     for index in 0..options.count {
-        let key = `${options.seed}/${index}`;
+        let key = `${options.seed ?? random::current_seed()}/${index}`;
         let step = draw_step(cluster, key, pick(`${key}/fault`, faults), names, options.max_seconds);
         if active.len() < options.max_active && can_overlap(active, step) && draw(`${key}/overlap`, 4) > 0 {
             steps[-1].overlap = true;
@@ -108,7 +100,8 @@ fn schedule(given) {
 /// one before it overlaps. A fault is healed however the call ends; after a deadline or an interrupt, that has to
 /// succeed within the time for cleanups. The end of a network fault also ends those that the script has injected
 /// itself. If the test or the script fails, even after this call, the schedule is printed.
-/// Options: `timeout`, without which each wait may take 120 s; `cluster` (the current one).
+/// Option `timeout: seconds`: without it, each wait may take 120 s.
+/// Option `cluster: Cluster`: the current one by default.
 /// Errors: those of `schedule` and `cluster.unknown_server`, before anything is changed; those of `server.restart`,
 /// `job.wait_until_finished` and `cluster.wait_until_healthy`.
 ///
@@ -116,9 +109,7 @@ fn schedule(given) {
 /// nemesis::run([#{ fault: "kill", server: "dbserver1", seconds: 0.5 }]);
 /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
 /// ```
-fn run(steps) { run(steps, #{}) }
 fn run(steps, options) {
-    let options = options::checked(options, #{ timeout: (), cluster: () });
     let limit = #{ timeout: options.timeout };
 
     let inject_all = || {

@@ -14,23 +14,20 @@
 //! ```
 
 import "agency/support/operation" as operation;
-import "options" as options;
 
 /// Lists the logs of a collection in the order of its shards.
 ///
 /// `recovery::logs_of(collection: Collection | string, options?: map) -> array`
 ///
-/// Options: `cluster`; `timeout`; `database`, for a collection that is given by its name.
+/// Options of `agency/logs::all`.
 /// Errors: `log.unsupported` without replication version 2; those of `cluster.shards`.
 /// arangosh equivalent: `agencyMgr.getCollectionShardsAndLogs`.
-fn logs_of(collection) { logs_of(collection, #{}) }
 fn logs_of(collection, options) {
-    let options = options::checked(options, #{ cluster: (), database: (), timeout: () });
     if type_of(collection) == "string" {
         collection = #{ name: collection, database: options.database ?? arango::database() };
     }
 
-    operation::reading(`the logs of ${collection.name}`, #{ timeout: options.timeout }, || {
+    operation::reading(`the logs of ${collection.name}`, options, || {
         let cluster = operation::cluster_in(options);
         let shards = cluster.shards(collection.name, collection.database);
         if shards.is_empty() {
@@ -46,12 +43,12 @@ fn logs_of(collection, options) {
 /// `recovery::recover(collection: Collection | string, options?: map) -> ()`
 ///
 /// The Target stays as it is, so a leader that it appoints takes over again from the winner.
-/// Options: `wait` (true); `timeout` (120 s); those of `logs_of`.
+/// Option `wait: boolean = true`.
+/// Option `timeout: seconds = 120`.
+/// Options of `logs_of` except `timeout`.
 /// Errors: those of `logs_of`, before anything is written; those of `wait::poll`.
 /// arangosh equivalent: `agencyMgr.bumpTermOfLogsAndWaitForConfirmation`.
-fn recover(collection) { recover(collection, #{}) }
 fn recover(collection, options) {
-    let options = options::checked(options, operation::CHANGE_OPTIONS + #{ cluster: (), database: () });
     let find_logs = || logs_of(collection, #{ cluster: options.cluster, database: options.database });
 
     operation::procedure(`the recovery of ${collection}`, options, find_logs, |logs| {

@@ -1,6 +1,5 @@
 //! The methods of a server for reboot ids, removal and failure points. `agencysh doc server` lists all its methods.
-//!
-//! Each of them takes the option `timeout`.
+//! Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 //!
 //! ```rhai
 //! let server = cluster::current().add_dbserver();
@@ -15,7 +14,6 @@
 
 import "agency/support/operation" as operation;
 import "agency/support/requests" as requests;
-import "options" as options;
 
 const FAIL_POINTS_PATH = "/_admin/debug/failat";
 
@@ -25,16 +23,15 @@ const FAIL_POINTS_PATH = "/_admin/debug/failat";
 ///
 /// Errors: those of `agency.get`.
 /// arangosh equivalent: `agencyMgr.getServerRebootId(serverId)`.
-fn reboot_id() { this.reboot_id(#{}) }
 fn reboot_id(options) { this.cluster.agency().get(reboot_id_path(this), options) }
 
 /// Increments the reboot id of a server, so that the cluster believes that it has restarted. Returns the new id.
 ///
 /// `server.bump_reboot_id(options?: map) -> integer`
 ///
+/// Option `timeout: seconds = 120`.
 /// Errors: `cluster.unknown_server` if it has no reboot id; those of `agency.update`.
 /// arangosh equivalent: `agencyMgr.bumpServerRebootId(serverId)`.
-fn bump_reboot_id() { this.bump_reboot_id(#{}) }
 fn bump_reboot_id(options) {
     let server = this;
     let next = |id| {
@@ -45,20 +42,19 @@ fn bump_reboot_id(options) {
     };
     let agency = server.cluster.agency();
     let write = || agency.update(reboot_id_path(server), next);
-    operation::changing(`the new reboot id of ${server}`, options::checked(options, operation::WAIT_OPTIONS), write)
+    operation::changing(`the new reboot id of ${server}`, options, write)
 }
 
 /// Removes a server from the cluster as soon as it is down and FAILED, and no shard or log needs it.
 ///
 /// `server.remove(options?: map) -> ()`
 ///
-/// It is no error if the server has been removed already. Option: `timeout` (120 s).
+/// It is no error if the server has been removed already.
+/// Option `timeout: seconds = 120`.
 /// Errors: those of `wait::poll`, after which the coordinator may still complete the removal; `cluster.no_coordinator`;
 /// `agency.unauthorized` and `agency.forbidden`; `usage.role` for an agent.
 /// arangosh equivalent: `agencyMgr.removeServerFromAgency(serverId)`.
-fn remove() { this.remove(#{}) }
 fn remove(options) {
-    let options = options::checked(options, operation::WAIT_OPTIONS);
     let server = this;
     if server.role == "agent" {
         throw errors::of_kind("usage.role", `only DB-servers and coordinators can be removed, not ${server.name}`);
@@ -76,7 +72,6 @@ fn remove(options) {
 ///
 /// Errors: those of `server.request`.
 /// arangosh equivalent: `instanceManager.debugCanUseFailAt()`.
-fn supports_fail_points() { this.supports_fail_points(#{}) }
 fn supports_fail_points(options) { this.request("GET", global::FAIL_POINTS_PATH, options).body == "true" }
 
 /// Sets a failure point: the server fails whenever it reaches that point in its code.
@@ -85,7 +80,6 @@ fn supports_fail_points(options) { this.request("GET", global::FAIL_POINTS_PATH,
 ///
 /// Errors: `cluster.unsupported` if the server has no failure points; `cluster.refused`.
 /// arangosh equivalent: `instanceManager.debugSetFailAt(point, role, url)`.
-fn fail_at(point) { this.fail_at(point, #{}) }
 fn fail_at(point, options) { fail_point_request(this, "PUT", fail_point_path(point), options); () }
 
 /// Clears a failure point of a server, or all of them.
@@ -110,7 +104,6 @@ fn clear_fail_at(point, options) {
 ///
 /// Errors: as for `fail_at`.
 /// arangosh equivalent: `instance.debugGetFailurePoints()`.
-fn fail_points() { this.fail_points(#{}) }
 fn fail_points(options) { json::parse(fail_point_request(this, "GET", `${global::FAIL_POINTS_PATH}/all`, options)) }
 
 private fn reboot_id_path(server) { `Current/ServersKnown/${server.id}/rebootId` }

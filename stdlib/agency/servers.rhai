@@ -4,7 +4,6 @@
 
 import "agency/support/operation" as operation;
 import "agency/support/store" as store;
-import "options" as options;
 
 const ROLES_IN_START_ORDER = ["agent", "dbserver", "coordinator"];
 const MAINTENANCE = "Supervision/Maintenance";
@@ -15,8 +14,9 @@ const ROLLING_RESTART_SECONDS = 3600;
 ///
 /// `servers::set_maintenance(on: boolean, options?: map) -> ()`
 ///
-/// The mode ends by itself after an hour. Options: `wait` (true), until the supervision has changed its mode; `timeout`
-/// (120 s); `cluster` (the current one).
+/// The mode ends by itself after an hour.
+/// Option `wait: boolean = true`: returns when the supervision has changed its mode.
+/// Options of `revive_all`.
 /// Errors: those of `agency.set` and `wait::poll`.
 /// arangosh equivalent: PUT `/_admin/cluster/maintenance`.
 ///
@@ -25,9 +25,7 @@ const ROLLING_RESTART_SECONDS = 3600;
 /// cluster::current().find("dbserver1").restart();
 /// servers::set_maintenance(false);
 /// ```
-fn set_maintenance(on) { set_maintenance(on, #{}) }
 fn set_maintenance(on, options) {
-    let options = options::checked(options, operation::CHANGE_OPTIONS + #{ cluster: () });
     if type_of(on) != "bool" {
         throw errors::of_kind("argument.type", `set_maintenance takes true or false, not ${term::compact(on)}`);
     }
@@ -55,9 +53,10 @@ fn set_maintenance(on, options) {
 /// A DB-server first resigns its leaderships if another one can take them, and maintenance mode is on while an agent or
 /// a DB-server is down. Both steps are left out if the mode is on already. However the call ends, the mode is put back,
 /// and a server that it has stopped is started.
-/// Options: `roles` (`["agent", "dbserver", "coordinator"]`); `upgrade` (false), to run a real arangod with
-/// `--database.auto-upgrade` before it starts again; `timeout`, without which each wait may take 120 s and the whole
-/// call an hour; `cluster` (the current one).
+/// Option `roles: array = ["agent", "dbserver", "coordinator"]`.
+/// Option `upgrade: boolean = false`: runs a real arangod with `--database.auto-upgrade` before it starts again.
+/// Option `timeout: seconds`: without it, each wait may take 120 s, and the whole call an hour.
+/// Option `cluster: Cluster`: the current one by default.
 /// Errors: `cluster.not_ours`, before anything is changed; `cluster.upgrade_failed`; those of `server.restart` and
 /// `job.wait_until_finished`.
 /// arangosh equivalent: `instanceManager.upgradeCycleInstance()`.
@@ -66,10 +65,7 @@ fn set_maintenance(on, options) {
 /// servers::rolling_restart(#{ roles: ["coordinator"] });
 /// assert(cluster::current().find("coordinator1").reboot_id() > 1);
 /// ```
-fn rolling_restart() { rolling_restart(#{}) }
 fn rolling_restart(options) {
-    let defaults = #{ roles: global::ROLES_IN_START_ORDER, upgrade: false, timeout: (), cluster: () };
-    let options = options::checked(options, defaults);
     let limit = #{ timeout: options.timeout };
 
     let check = || {
@@ -97,7 +93,8 @@ fn rolling_restart(options) {
 ///
 /// `servers::revive_all(options?: map) -> array`
 ///
-/// Options: `timeout` (120 s); `cluster` (the current one).
+/// Option `timeout: seconds = 120`.
+/// Option `cluster: Cluster`: the current one by default.
 /// Errors: those of `wait::poll`, `server.resume` and `server.restart`.
 /// arangosh equivalent: `instanceManager.reStartInstance()`, `instanceManager.continueServerWaitOk()`.
 ///
@@ -106,10 +103,7 @@ fn rolling_restart(options) {
 /// server.kill();
 /// assert::equal(servers::revive_all(), [server]);
 /// ```
-fn revive_all() { revive_all(#{}) }
 fn revive_all(options) {
-    let options = options::checked(options, operation::WAIT_OPTIONS + #{ cluster: () });
-
     let check = || {
         let states = operation::cluster_in(options).servers().map(|server| server.state());
         let down = states.filter(|state| state != "running");

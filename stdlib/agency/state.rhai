@@ -9,15 +9,16 @@
 
 import "agency/support/operation" as operation;
 import "agency/support/store" as store;
-import "options" as options;
 
 /// Applies changes in one transaction, and returns its log index; throws if one of the `preconditions` fails.
 ///
 /// `state::update(changes: map, options?: map) -> integer`
 ///
 /// `changes` maps paths to values, or to operations such as `#{ op: "delete" }`.
-/// Options: `bump`, an array of the paths of versions to increment; `preconditions`, which maps paths to expected
-/// values, or to conditions such as `#{ oldEmpty: true }`; `timeout` (120 s); `cluster` (the current one).
+/// Option `bump: array = []`: the paths of versions to increment.
+/// Option `preconditions: map = {}`: maps paths to expected values, or to conditions such as `#{ oldEmpty: true }`.
+/// Option `timeout: seconds = 120`.
+/// Option `cluster: Cluster`: the current one by default.
 /// Errors: `agency.precondition_failed`, whose context lists the failed paths in `failed`; `agency.not_applied` if the
 /// agency rejects an operation; those of `agency.write`.
 /// arangosh equivalent: `agencyMgr.set(…)` followed by `agencyMgr.increaseVersion(…)`.
@@ -26,9 +27,7 @@ import "options" as options;
 /// state::update(#{ "Shop/owner": "Ada" }, #{ bump: ["Shop/Version"] });
 /// assert::equal(agency::current().get("Shop"), #{ owner: "Ada", Version: 1 });
 /// ```
-fn update(changes) { update(changes, #{}) }
 fn update(changes, options) {
-    let options = options::checked(options, operation::WAIT_OPTIONS + #{ bump: [], preconditions: #{}, cluster: () });
     operation::changing("the transaction", options, || {
         store::commit(options.cluster?.agency() ?? agency::current(), changes, options.bump, options.preconditions)
     })

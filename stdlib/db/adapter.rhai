@@ -2,19 +2,8 @@
 //!
 //! ```rhai
 //! import "db/adapter" as adapter;
-//! assert::equal(adapter::options(#{ return_new: true }, ["return_new"]), #{ returnNew: true });
+//! assert::equal(adapter::options(#{ return_new: true, silent: (), timeout: 5 }), #{ returnNew: true });
 //! ```
-
-// These are recognized among the options even without a capital letter, such as `write_concern`.
-const COMMON_PROPERTIES = [
-    "numberOfShards", "replicationFactor", "replicationVersion", "schema", "shardKeys", "sharding", "type",
-    "waitForSync", "writeConcern",
-];
-
-const QUERY_OPTIONS = [
-    "allow_dirty_reads", "batch_size", "cache", "count", "fail_on_warning", "full_count", "max_runtime", "memory_limit",
-    "optimizer", "profile", "stream", "ttl",
-];
 
 /// Calls a method on an arangosh object, and returns the result as maps and arrays.
 ///
@@ -41,13 +30,12 @@ fn handle(object, method, arguments) {
 }
 fn handle(object, method, arguments, limit) { within(limit, || handle(object, method, take(arguments))) }
 
-/// Calls `action` once; the only option in `limit` is a `timeout` for all its requests together.
+/// Calls `action` once, with the `timeout` in `limit` for all its requests together.
 ///
 /// `adapter::within(limit: map, action: function) -> any`
 ///
-/// Errors: `argument.invalid` for another option; those of `action`.
+/// Errors: those of `action`.
 fn within(limit, action) {
-    errors::check_options(limit, ["timeout"]);
     if limit.timeout == () {
         return action.call();
     }
@@ -58,21 +46,21 @@ fn within(limit, action) {
         arango::set_timeout(limit.timeout);
         errors::finally(action, || arango::set_timeout(usual))
     };
-    wait::retry(attempt, limit + #{ attempts: 1 })
+    wait::retry(attempt, #{ timeout: limit.timeout, attempts: 1 })
 }
 
-/// Returns the part of an operation's options that `within` takes.
+/// Returns the options for another operation that has only the `timeout`.
 ///
 /// `adapter::limit_of(given: map) -> map`
 fn limit_of(given) { #{ timeout: given.timeout } }
 
-/// Checks that a call has ArangoDB's properties in one map, and the options in `known` and `timeout` in the other.
+/// Checks that the map for ArangoDB's properties has none of the options of a call, and only ArangoDB's spelling.
 ///
-/// `adapter::check_maps(usage: string, properties: map | (), given: map, known: array) -> ()`
+/// `adapter::check_maps(usage: string, properties: map | (), given: map) -> ()`
 ///
 /// Errors: `argument.invalid`, which quotes `usage`. A server would ignore a misplaced key.
-fn check_maps(usage, properties, given, known) {
-    let option_names = (known + ["timeout"]).map(|name| camel_case(name));
+fn check_maps(usage, properties, given) {
+    let option_names = given.keys().map(|name| camel_case(name));
     let invalid = |problem| errors::of_kind("argument.invalid", `${problem} of ${usage}`);
 
     for key in properties?.keys() ?? [] {
@@ -81,13 +69,6 @@ fn check_maps(usage, properties, given, known) {
         }
         if key != camel_case(key) {
             throw invalid.call(`'${key}' is not ArangoDB's spelling: write '${camel_case(key)}' in the properties`);
-        }
-    }
-
-    for key in given.keys() {
-        let is_property = key != key.to_lower() || camel_case(key) in global::COMMON_PROPERTIES;
-        if is_property && !(camel_case(key) in option_names) {
-            throw invalid.call(`'${key}' is no option: write '${camel_case(key)}' in the properties`);
         }
     }
 }
@@ -104,30 +85,28 @@ fn collection(object) {
 ///
 /// `adapter::cursor(owner: Object, method: string, text: string, bind_vars: map, given_options: map) -> Cursor`
 fn cursor(owner, method, text, bind_vars, given_options) {
-    let arguments = [text, take(bind_vars), options(given_options, global::QUERY_OPTIONS)];
-    new_handle("Cursor", "cursor", #{ _handle: handle(owner, method, take(arguments), limit_of(given_options)) })
+    let arguments = [text, take(bind_vars), options(given_options)];
+    new_handle("Cursor", "cursor", #{ _handle: handle(owner, method, take(arguments), given_options) })
 }
 
 /// Like `cursor`, but returns all rows; the timeout covers all batches.
 ///
 /// `adapter::rows(owner: Object, method: string, text: string, bind_vars: map, given_options: map) -> array`
 fn rows(owner, method, text, bind_vars, given_options) {
-    within(limit_of(given_options), || cursor(owner, method, text, take(bind_vars), given_options).rest())
+    within(given_options, || cursor(owner, method, text, take(bind_vars), given_options).rest())
 }
 
 /// Returns a map of options with the names that ArangoDB has for them: `returnNew` for `return_new`.
 ///
-/// `adapter::options(given: map, known: array) -> map`
+/// `adapter::options(given: map) -> map`
 ///
-/// `timeout` is left out, because it is not meant for the server.
-/// Errors: `argument.invalid` for another option that is not in `known`.
-fn options(given, known) {
-    errors::check_options(given, known + ["timeout"]);
-    given.remove("timeout");
-
+/// Those that are `()` are left out, and so is `timeout`, which is not meant for the server.
+fn options(given) {
     let renamed = #{};
     for name in given.keys() {
-        renamed[camel_case(name)] = given[name];
+        if given[name] != () && name != "timeout" {
+            renamed[camel_case(name)] = given[name];
+        }
     }
     renamed
 }

@@ -4,9 +4,7 @@
 //! is a key, `NAME/KEY`, or a map with `_id` or `_key`; with `_rev`, the document must have this revision (1200).
 //! For an array of documents or selectors, the result is an array in the same order, in which a failed element is a map
 //! with `error`, `errorNum` and `errorMessage`.
-//!
-//! All writes have the options `wait_for_sync`, `return_old`, `silent` and `refill_index_caches`; all but `remove` also
-//! have `return_new`, `skip_document_validation` and `version_attribute`. All methods have the option `timeout`.
+//! Option `timeout: seconds`: for all requests together; by default each has `arango::timeout()`.
 //!
 //! ```rhai
 //! let orders = db::create("orders");
@@ -18,20 +16,14 @@ import "db/adapter" as adapter;
 
 const DOCUMENT_COLLECTION = 2;
 
-const REMOVE_OPTIONS = ["refill_index_caches", "return_old", "silent", "wait_for_sync"];
-const STORE_OPTIONS = REMOVE_OPTIONS + ["return_new", "skip_document_validation", "version_attribute"];
-const MERGE_OPTIONS = STORE_OPTIONS + ["keep_null", "merge_objects"];
-
 /// Inserts a document or an array of them, and returns `_id`, `_key` and `_rev`.
 ///
 /// `collection.insert(data: map | array, options?: map) -> map | array`
 ///
-/// The option `overwrite_mode` says what happens if the key exists: "conflict" (1210), "ignore", "replace", or "update"
-/// with the options of `update`.
-fn insert(data) { this.insert(data, #{}) }
+/// Option `overwrite_mode: string`: what happens if the key exists: "conflict" (1210), "ignore", "replace" or "update".
+/// Options of `update` except `overwrite`.
 fn insert(data, options) {
-    let sent = adapter::options(options, global::MERGE_OPTIONS + ["overwrite_mode"]);
-    adapter::value(this._handle, "insert", [take(data), sent], adapter::limit_of(options))
+    adapter::value(this._handle, "insert", [take(data), adapter::options(options)], options)
 }
 
 /// Returns the document for a selector, or the documents for an array of selectors.
@@ -39,52 +31,58 @@ fn insert(data, options) {
 /// `collection.get(selector: any, options?: map) -> map | array`
 ///
 /// Errors: 1202 if there is none.
-fn get(selector) { this.get(take(selector), #{}) }
 fn get(selector, options) { adapter::value(this._handle, "document", [take(selector)], options) }
 
 /// Returns whether a document exists.
 ///
 /// `collection.exists(selector: any, options?: map) -> boolean`
-fn exists(selector) { this.exists(selector, #{}) }
 fn exists(selector, options) { adapter::value(this._handle, "exists", [selector], options) != false }
 
-/// Replaces a document, or one for each selector of an array; the option `overwrite` ignores `_rev`.
+/// Replaces a document, or one for each selector of an array.
 ///
 /// `collection.replace(selector: any, data: map | array, options?: map) -> map | array`
-fn replace(selector, data) { this.replace(selector, data, #{}) }
+///
+/// Option `return_new: boolean`.
+/// Option `skip_document_validation: boolean`.
+/// Option `version_attribute: string`.
+/// Options of `remove`.
 fn replace(selector, data, options) {
-    let sent = adapter::options(options, global::STORE_OPTIONS + ["overwrite"]);
-    adapter::value(this._handle, "replace", [take(selector), take(data), sent], adapter::limit_of(options))
+    adapter::value(this._handle, "replace", [take(selector), take(data), adapter::options(options)], options)
 }
 
-/// Like `replace`, but keeps the attributes that the patch lacks; further options: `keep_null`, `merge_objects`.
+/// Like `replace`, but keeps the attributes that the patch lacks.
 ///
 /// `collection.update(selector: any, patch: map | array, options?: map) -> map | array`
-fn update(selector, patch) { this.update(selector, patch, #{}) }
+///
+/// Option `keep_null: boolean`.
+/// Option `merge_objects: boolean`.
+/// Options of `replace`.
 fn update(selector, patch, options) {
-    let sent = adapter::options(options, global::MERGE_OPTIONS + ["overwrite"]);
-    adapter::value(this._handle, "update", [take(selector), take(patch), sent], adapter::limit_of(options))
+    adapter::value(this._handle, "update", [take(selector), take(patch), adapter::options(options)], options)
 }
 
-/// Removes the document for a selector, or one for each selector in an array; the option `overwrite` ignores `_rev`.
+/// Removes the document for a selector, or one for each selector in an array.
 ///
 /// `collection.remove(selector: any, options?: map) -> map | array`
-fn remove(selector) { this.remove(selector, #{}) }
+///
+/// Option `wait_for_sync: boolean`.
+/// Option `return_old: boolean`.
+/// Option `silent: boolean`.
+/// Option `refill_index_caches: boolean`.
+/// Option `overwrite: boolean`: ignores `_rev`.
+/// Options of `get`.
 fn remove(selector, options) {
-    let sent = adapter::options(options, global::REMOVE_OPTIONS + ["overwrite"]);
-    adapter::value(this._handle, "remove", [take(selector), sent], adapter::limit_of(options))
+    adapter::value(this._handle, "remove", [take(selector), adapter::options(options)], options)
 }
 
 /// Returns all documents, in no defined order.
 ///
 /// `collection.all(options?: map) -> array`
-fn all() { this.all(#{}) }
 fn all(options) { adapter::value(this._handle, "toArray", [], options) }
 
 /// Returns the documents whose attributes equal those of an example; a dotted name refers to a nested attribute.
 ///
 /// `collection.find(example: map, options?: map) -> array`
-fn find(example) { this.find(example, #{}) }
 fn find(example, options) {
     let object = this._handle;
     adapter::within(options, || adapter::value(adapter::handle(object, "byExample", [example]), "toArray", []))
@@ -100,7 +98,6 @@ fn count(by_shard, options) { adapter::value(this._handle, "count", [by_shard], 
 /// Removes all documents.
 ///
 /// `collection.truncate(options?: map) -> ()`
-fn truncate() { this.truncate(#{}) }
 fn truncate(options) { adapter::value(this._handle, "truncate", [], options) }
 
 /// Returns the properties, after applying any `changes`; they have ArangoDB's names, such as `writeConcern`.
@@ -109,16 +106,14 @@ fn truncate(options) { adapter::value(this._handle, "truncate", [], options) }
 ///
 /// Properties that cannot change, such as `numberOfShards`, are not sent. With `()` as `changes`, nothing is changed.
 fn properties() { this.properties(()) }
-fn properties(changes) { this.properties(changes, #{}) }
 fn properties(changes, options) {
-    adapter::check_maps("collection.properties(changes, options)", changes, options, []);
+    adapter::check_maps("collection.properties(changes, options)", changes, options);
     adapter::value(this._handle, "properties", [changes], options)
 }
 
 /// Lists the shards in `cluster::current()`, each with its leader, followers and wait methods.
 ///
 /// `collection.shards(options?: map) -> array`
-fn shards() { this.shards(#{}) }
 fn shards(options) { cluster::shards(cluster::current(), this.name, this.database, options) }
 
 /// Lists the shards with a follower that counts as in sync, but whose documents differ from the leader's.
@@ -128,7 +123,6 @@ fn shards(options) { cluster::shards(cluster::current(), this.name, this.databas
 /// Each is a `Shard`. Writes in flight and followers that are not in sync do not count;
 /// `agencysh doc cluster::diverged_shards` has the details.
 /// Errors: `cluster.not_compared` if a shard does not hold still or a server does not answer.
-fn diverged_shards() { this.diverged_shards(#{}) }
 fn diverged_shards(options) { cluster::diverged_shards(cluster::current(), this.name, this.database, options) }
 
 /// Returns the shard of a document or a key in `cluster::current()`, with its leader, followers and wait methods.
@@ -136,7 +130,6 @@ fn diverged_shards(options) { cluster::diverged_shards(cluster::current(), this.
 /// `collection.shard(document: map | string, options?: map) -> Shard`
 ///
 /// The document need not exist. `agencysh doc shard` lists the methods.
-fn shard(document) { this.shard(document, #{}) }
 fn shard(document, options) {
     let collection = this;
     adapter::within(options, || cluster::shard(cluster::current(), collection.shard_of(document), options))
@@ -145,17 +138,17 @@ fn shard(document, options) {
 /// Returns the name of the shard that a document or a key belongs to.
 ///
 /// `collection.shard_of(document: map | string, options?: map) -> string`
-fn shard_of(document) { this.shard_of(document, #{}) }
 fn shard_of(document, options) { adapter::value(this._handle, "getResponsibleShard", [document], options) }
 
 /// Starts to write documents in the background; `writer.anomalies()` then checks that none was lost.
 ///
 /// `collection.start_writer(options?: map) -> Writer`
 ///
-/// Options: `operations` (`["insert"]`), to which you can add `"update"` and `"remove"`; `per_second` (10);
-/// `timeout` (5 s) of one write. `agencysh doc writer` has the details.
+/// `agencysh doc writer` has the details.
+/// Option `operations: array = ["insert"]`: you can add "update" and "remove".
+/// Option `per_second: number = 10`: the highest rate.
+/// Option `timeout: seconds = 5`: after it, the outcome of a write is unknown.
 /// Errors: `argument.invalid` unless this is a document collection that accepts the writer's keys.
-fn start_writer() { this.start_writer(#{}) }
 fn start_writer(options) {
     // Otherwise every write would fail, and a test would find that none was lost.
     let properties = this.properties((), adapter::limit_of(options));
@@ -171,35 +164,29 @@ fn start_writer(options) {
 /// Returns the statistics of the collection.
 ///
 /// `collection.figures(options?: map) -> map`
-fn figures() { this.figures(#{}) }
 fn figures(options) { adapter::value(this._handle, "figures", [], options) }
 
 /// Returns a checksum of the keys, revisions and contents of all documents.
 ///
 /// `collection.checksum(options?: map) -> string`
-fn checksum() { this.checksum(#{}) }
 fn checksum(options) { adapter::value(this._handle, "checksum", [true, true], options).checksum }
 
 /// Lists the indexes.
 ///
 /// `collection.indexes(options?: map) -> array`
-fn indexes() { this.indexes(#{}) }
 fn indexes(options) { adapter::value(this._handle, "indexes", [], options) }
 
 /// Creates an index unless it exists, and returns its description with `isNewlyCreated`.
 ///
 /// `collection.ensure_index(description: map, options?: map) -> map`
-fn ensure_index(description) { this.ensure_index(description, #{}) }
 fn ensure_index(description, options) { adapter::value(this._handle, "ensureIndex", [description], options) }
 
 /// Drops an index, given by its id, name or description.
 ///
 /// `collection.drop_index(index: string | map, options?: map) -> ()`
-fn drop_index(index) { this.drop_index(index, #{}) }
 fn drop_index(index, options) { adapter::value(this._handle, "dropIndex", [index], options); () }
 
 /// Drops the collection, which may be gone already.
 ///
 /// `collection.drop(options?: map) -> ()`
-fn drop() { this.drop(#{}) }
 fn drop(options) { adapter::value(this._handle, "drop", [], options) }

@@ -1,7 +1,7 @@
 //! The methods of the result of `db::begin`, a stream transaction. The emulator has no transactions.
 //!
 //! A transaction has the property `id`. After its end, its queries and collections fail with 1650.
-//! All methods have the option `timeout`.
+//! Option `timeout: seconds`: for all requests together; by default each has `arango::timeout()`.
 //!
 //! ```rhai
 //! fn place(order) {
@@ -17,30 +17,27 @@ import "db/adapter" as adapter;
 /// Returns a collection whose operations belong to the transaction.
 ///
 /// `transaction.collection(name: string, options?: map) -> Collection`
-fn collection(name) { this.collection(name, #{}) }
 fn collection(name, options) { adapter::collection(adapter::handle(this._handle, "collection", [name], options)) }
 
 /// Like `db::query`, in the transaction.
 ///
 /// `transaction.query(text: string, bind_vars?: map, options?: map) -> array`
+///
+/// Options of `db::query`.
 fn query(text) { this.query(text, #{}, #{}) }
-fn query(text, bind_vars) { this.query(text, bind_vars, #{}) }
 fn query(text, bind_vars, options) { adapter::rows(this._handle, "query", text, take(bind_vars), options) }
 
 /// Requests the status: "running", "committed" or "aborted".
 ///
 /// `transaction.status(options?: map) -> string`
-fn status() { this.status(#{}) }
 fn status(options) { adapter::value(this._handle, "status", [], options).status }
 
 /// Commits the transaction.
 ///
 /// `transaction.commit(options?: map) -> ()`
-fn commit() { this.commit(#{}) }
 fn commit(options) { adapter::value(this._handle, "commit", [], options); () }
 
 /// Aborts the transaction.
 ///
 /// `transaction.abort(options?: map) -> ()`
-fn abort() { this.abort(#{}) }
 fn abort(options) { adapter::value(this._handle, "abort", [], options); () }

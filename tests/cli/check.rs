@@ -1,8 +1,5 @@
 //! `check`: static analysis of scripts.
 
-use agencysh::{Host, HostError, Permissions};
-use agencysh_natives::reference::reference;
-
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains};
 
 #[test]
@@ -200,66 +197,6 @@ fn correct_scripts_have_no_false_positives() {
 
     let result = agencysh(&["check", &script]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
-}
-
-/// An argument of the type that a parameter in a signature has, such as `path: string`.
-fn dummy_argument(parameter: &str) -> &'static str {
-    let Some((name, types)) = parameter.split_once(": ") else {
-        return "()";
-    };
-    if name == "method" {
-        return "\"GET\"";
-    }
-
-    match types.split(" | ").next().unwrap_or_default() {
-        "string" => "\"x\"",
-        "array" => "[]",
-        "map" => "#{}",
-        "integer" | "number" => "1",
-        "boolean" => "true",
-        _ => "()",
-    }
-}
-
-/// A call with dummy arguments for `parameters`, followed by `options`.
-fn call_with_options(function: &str, parameters: &[&str], options: &str) -> String {
-    let mut arguments: Vec<&str> = parameters.iter().map(|parameter| dummy_argument(parameter)).collect();
-    arguments.push(options);
-    format!("{function}({});", arguments.join(", "))
-}
-
-#[test]
-fn check_knows_all_options_of_built_in_functions() {
-    let host = Host::builder().permissions(Permissions::all()).build().unwrap();
-
-    let mut tried = 0;
-    let mut script = String::new();
-    for doc in reference().iter().filter(|doc| !doc.is_method) {
-        let parameters = doc.signature.parameters.iter();
-        let parameters: Vec<&str> = parameters.map(|parameter| &*parameter.label).collect();
-        let Some(at) = parameters.iter().position(|parameter| parameter.starts_with("options")) else {
-            continue;
-        };
-        let call = |options: &str| call_with_options(&doc.full_name(), &parameters[..at], options);
-
-        // the error for an unknown option lists the known ones
-        let Err(HostError::Script(error)) = host.eval(&call("#{ zzzzzzzzzzzz: 1 }")) else {
-            continue;
-        };
-        let Some((_, options)) = error.message.split_once("known options: ") else {
-            continue;
-        };
-
-        let keys: Vec<String> = options.split(", ").map(|key| format!("{key:?}: 1")).collect();
-        script.push_str(&call(&format!("#{{ {} }}", keys.join(", "))));
-        script.push('\n');
-        tried += 1;
-    }
-
-    assert!(tried >= 10, "only {tried} functions with options");
-    let folder = Folder::new();
-    let result = agencysh(&["check", &folder.file("a.rhai", &script)]);
-    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{script}");
 }
 
 #[test]

@@ -38,9 +38,14 @@ fn the_standard_library_is_found_under_the_names_that_scripts_use() {
 
 #[test]
 fn the_declared_options_are_listed() {
-    let text = agencysh(&["doc", "process::run"]).stdout;
-    let names = "env, cwd, stdin, stdout, stderr, new_group, timeout, capture, input";
-    assert!(text.contains(&format!("Option names: {names}\n")), "{text}");
+    for (function, line) in [
+        ("process::run", "\n* `new_group: boolean = false`: "),
+        ("servers::set_maintenance", "\n* `timeout: seconds = 120`\n"),
+        ("log.set_leader", "\n* `wait: boolean = true`: "),
+    ] {
+        let text = agencysh(&["doc", function]).stdout;
+        assert!(text.contains(line) && !text.contains("Option `"), "{text}");
+    }
 }
 
 #[test]

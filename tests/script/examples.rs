@@ -179,51 +179,60 @@ fn every_function_has_all_parts_of_its_documentation() {
 }
 
 #[test]
-fn every_declared_option_is_described() {
-    for doc in reference() {
-        let Some(options) = doc.options else { continue };
+fn every_option_map_is_declared_once_and_with_valid_defaults() {
+    // The keys of these maps are up to the script, or are arangosh's.
+    let is_open = |doc: &NativeDoc| {
+        ["errors::check_options", "js::arango_error"].contains(&&*doc.full_name())
+            || doc.namespace.starts_with("arangosh/")
+    };
+    let _declares_the_handles = Host::builder().build().unwrap();
 
-        // shared options are described once: "Options as for `http::request`"
-        let is_mentioned = |other: &&NativeDoc| doc.description.contains(&format!("`{}`", other.full_name()));
-        let described: Vec<&NativeDoc> = reference().iter().filter(is_mentioned).chain([doc]).collect();
-        for key in options.keys() {
-            let quoted = format!("`{key}`");
-            let is_described = described.iter().any(|doc| doc.description.contains(&quoted));
-            assert!(is_described, "{} does not describe {quoted}", options.function);
+    for doc in all_docs()
+        .iter()
+        .filter(|doc| !doc.signature.is_empty() && !is_open(doc))
+    {
+        let has_map = doc
+            .signature
+            .parameters
+            .iter()
+            .any(|parameter| parameter.name == "options");
+        assert_eq!(has_map, !doc.options.is_empty(), "{}", doc.signature);
+
+        for option in &doc.options {
+            let place = format!("{} of {}", option.name, doc.signature);
+            assert_eq!(
+                doc.options.iter().filter(|other| other.name == option.name).count(),
+                1,
+                "{place}"
+            );
+            assert_eq!(option.default.is_some(), !option.default_value().is_unit(), "{place}");
+            option.check(&option.default_value()).expect(&place);
+
+            // The error names each known type with an article.
+            let refusal = option.check(&rhai::Dynamic::from(0..1)).err();
+            let expected = refusal
+                .as_ref()
+                .map_or("a", |error| error.message().split_once("must be ").unwrap().1);
+            assert!(expected.split(" or ").all(|noun| noun.starts_with('a')), "{place}");
         }
-    }
-}
-
-#[test]
-fn every_option_map_in_a_signature_is_declared() {
-    // they take maps whose keys are up to the script
-    let open_maps = ["errors::check_options", "js::arango_error"];
-
-    for doc in reference().iter().filter(|doc| !open_maps.contains(&&*doc.full_name())) {
-        let mut parameters = doc.signature.parameters.iter();
-        let position = parameters.position(|parameter| parameter.name.starts_with("options"));
-        assert_eq!(
-            doc.options.map(|options| options.argument),
-            position,
-            "{}",
-            doc.signature
-        );
     }
 }
 
 #[test]
 fn the_options_of_launch_are_those_that_the_launcher_reads() {
     let launch = find(reference(), "cluster::launch")[0];
-    let mut declared = launch.options.unwrap().keys();
-    declared.sort_unstable();
+    let mut read = serde_json::to_value(LaunchOptions::default()).unwrap();
+    let read = read.as_object_mut().unwrap();
+    // A launched cluster has the seed of its run.
+    read.remove("seed");
 
-    let defaults = serde_json::to_value(LaunchOptions::default()).unwrap();
-    let mut read: Vec<&String> = defaults.as_object().unwrap().keys().collect();
-    // a launched cluster has the seed of its run
-    read.retain(|key| *key != "seed");
-    read.sort_unstable();
-
-    assert_eq!(declared, read);
+    for option in &launch.options {
+        let default = read.remove(option.name).expect(option.name);
+        if let Some(declared) = option.default.filter(|_| !default.is_null()) {
+            assert_eq!(default.to_string().trim_end_matches(".0"), declared, "{}", option.name);
+        }
+    }
+    assert!(read.is_empty(), "{read:?}");
 }
 
 /// Returns the documentation of all built-in and library functions.

@@ -61,7 +61,8 @@ fn test_errors_are_maps_with_the_number_of_the_server() {
     assert::equal([type_of(error), error.error_num, error.code], ["map", 1202, 404]);
 
     assert::equal(assert::throws(|| db::collection("none"), "arango.error").error_num, 1203);
-    assert::throws(|| orders.insert(#{}, #{ returnNew: true }), "argument.invalid");
+    let misspelt = #{ returnNew: true };
+    assert::throws(|| orders.insert(#{}, misspelt), "argument.invalid");
 }
 
 fn test_mistakes_that_need_no_request() {
@@ -240,7 +241,8 @@ fn test_a_key_in_the_wrong_map_is_refused() {
 
     assert("in the options" in message.call(|| db::create("c", #{ database: "north" })));
     assert("in the options" in message.call(|| db::create_database("d", #{ timeout: 1 })));
-    assert("in the properties" in message.call(|| db::create("c", #{}, #{ numberOfShards: 2 })));
-    assert("in the properties" in message.call(|| db::create_database("d", #{}, #{ sharding: "single" })));
+    let properties = #{ replicationFactor: 2 };
+    assert("in the properties" in message.call(|| db::create("c", #{}, properties)));
+    assert("in the properties" in message.call(|| db::create_database("d", #{}, properties)));
     assert("'replicationFactor'" in message.call(|| db::create("c", #{ replication_factor: 2 })));
 }

@@ -5,7 +5,7 @@
 //! | `server`, `protocol`, `transport` | request handling, conversions to the protocol's types, message reading |
 //! | `capabilities` | what the server offers |
 //! | `workspace` | open documents and their modules |
-//! | `types`, `options` | evident types and the keys of options, even in unfinished scripts; the REPL uses them, too |
+//! | `types` | evident types and the keys of options, even in unfinished scripts; the REPL uses them, too |
 //! | `diagnostics`, `completion`, `hover`, `navigation` | results of requests |
 //! | `reference` | documentation of all functions |
 
@@ -14,7 +14,6 @@ mod completion;
 mod diagnostics;
 mod hover;
 mod navigation;
-mod options;
 mod protocol;
 mod reference;
 mod server;

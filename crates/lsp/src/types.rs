@@ -6,7 +6,6 @@ use agencysh_syntax::cursor::{self, Receiver};
 use agencysh_syntax::index::{Declaration, ScriptIndex, Target};
 use agencysh_syntax::tokens::TokenKind;
 
-use crate::options;
 use crate::reference::{REFERENCE, function_doc, result_type};
 
 /// Maximum number of variables that a type is followed through.
@@ -50,8 +49,9 @@ impl<'a> Inference<'a> {
         let function = self.callee(index.token_at(name.range.end), MAX_STEPS)?;
 
         let given = map_keys(index, index.token_at(map));
-        let mut keys = options::keys(&function, position);
-        keys.retain(|key| !given.contains(&key.as_str()));
+        let keys = function.options_at(position).into_iter().map(|option| option.name);
+        let mut keys: Vec<String> = keys.filter(|key| !given.contains(key)).map(str::to_owned).collect();
+        keys.sort();
         Some(keys)
     }
 
@@ -179,8 +179,26 @@ pub(crate) fn map_keys(index: &ScriptIndex, open: usize) -> Vec<&str> {
         return Vec::new();
     }
 
-    let starts = options::items(index, open).into_iter().map(|member| member.start);
-    let keys = starts.filter(|at| index.code[*at].kind == TokenKind::Word && index.token(at + 1) == ":");
+    // A bracket that is not closed extends to the end of the text.
+    let close = |open| {
+        index
+            .brackets
+            .iter()
+            .find(|pair| pair.0 == open)
+            .map_or(index.code.len(), |pair| pair.1)
+    };
+    let next = |at: &usize| {
+        Some(
+            if index.code.get(*at)?.kind == TokenKind::Open {
+                close(*at)
+            } else {
+                *at
+            } + 1,
+        )
+    };
+
+    let outermost = std::iter::successors(Some(open + 1), next).take_while(|at| *at < close(open));
+    let keys = outermost.filter(|at| index.code[*at].kind == TokenKind::Word && index.token(at + 1) == ":");
     keys.map(|at| index.token(at)).collect()
 }
 

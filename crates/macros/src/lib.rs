@@ -1,17 +1,13 @@
 //! `#[natives("namespace")]`: exports the functions of a module to scripts.
 //!
-//! This file expands the attribute; `options` reads `#[options(…)]` on its functions. Any file of `agencysh-natives`
-//! shows its use.
-
-mod options;
+//! Any file of `agencysh-natives` shows its use.
 
 use proc_macro::TokenStream;
 use quote::{format_ident, quote};
 use syn::{
-    Expr, FnArg, Item, ItemFn, ItemMod, LitStr, Pat, PathSegment, ReturnType, Type, parse_macro_input, parse_quote,
+    Attribute, Expr, FnArg, Item, ItemFn, ItemMod, LitStr, Pat, PathSegment, ReturnType, Type, parse_macro_input,
+    parse_quote,
 };
-
-use options::Options;
 
 /// Exports the functions and constants of a module to scripts, in a namespace.
 ///
@@ -28,9 +24,8 @@ use options::Options;
 /// errors, or a plain value. An `Option<&str>` is an optional string. Functions with `#[rhai_fn]` are exported
 /// unchanged.
 ///
-/// A function with an option map has a parameter of the type `CallOptions`, and declares the keys as strings or as
-/// constant lists: `#[options(COMMON_OPTIONS, "overwrite")]`. With `#[required_options(…)]`, scripts cannot omit the
-/// map. Other keys are rejected before the function runs. The module's `DECLARED_OPTIONS` has all declarations.
+/// A function with an option map has a parameter of the type `CallOptions`, and declares the options in its doc
+/// comment, as `agencysh_runtime::options` describes. The module's `OPTION_COMMENTS` has those comments.
 ///
 /// The functions can also be called from Rust. The engine calls wrappers in the inner module `exports`, which add the
 /// function name and position to errors.
@@ -50,17 +45,21 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
     let mut declarations = Vec::new();
     for item in content.into_iter().flat_map(|(_, items)| items) {
         match item {
-            Item::Fn(mut function) => {
-                let options = match Options::take(&mut function, &namespace) {
-                    Ok(options) => options,
-                    Err(error) => return error.into_compile_error().into(),
-                };
-                let Some(export) = exported(&function, &namespace, options.as_ref()) else {
+            Item::Fn(function) => {
+                let Some(export) = exported(&function, &namespace) else {
                     exports.push(Item::Fn(function));
                     continue;
                 };
 
-                declarations.extend(options.map(|options| options.declaration));
+                if function.sig.inputs.iter().any(is_options) {
+                    let name = format!("{namespace}::{}", function.sig.ident);
+                    let (comment, module_comment) = (comment_of(&function.attrs), comment_of(&attrs));
+                    declarations.push(quote!(::agencysh_runtime::options::OptionsComment {
+                        function: #name,
+                        comment: #comment,
+                        module_comment: #module_comment,
+                    }));
+                }
                 exports.push(Item::Fn(export));
                 items.push(Item::Fn(ItemFn {
                     vis: parse_quote!(pub),
@@ -92,7 +91,7 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
             use super::*;
             #(#items)*
 
-            pub const DECLARED_OPTIONS: &[::agencysh_runtime::DeclaredOptions] = &[#(#declarations),*];
+            pub const OPTION_COMMENTS: &[::agencysh_runtime::options::OptionsComment] = &[#(#declarations),*];
 
             #[::rhai::plugin::export_module(manifest)]
             #[allow(clippy::unwrap_used, unused_variables, reason = "generated")]
@@ -116,7 +115,7 @@ struct ExportedParameters {
 }
 
 impl ExportedParameters {
-    fn of(function: &ItemFn, options: Option<&Options>) -> Self {
+    fn of(function: &ItemFn, full_name: &str) -> Self {
         let mut exported = Self::default();
         for (index, parameter) in function.sig.inputs.iter().enumerate() {
             let FnArg::Typed(parameter) = parameter else { continue };
@@ -128,11 +127,14 @@ impl ExportedParameters {
             let argument = match &*parameter.ty {
                 Type::Reference(reference) if is_named(&reference.elem, "Call") => parse_quote!(&call_context),
                 Type::Reference(reference) if is_named(&reference.elem, "Run") => parse_quote!(run),
-                ty if let Some(Options { map_type, declaration }) = options
-                    && is_named(ty, "CallOptions") =>
-                {
+                ty if is_named(ty, "CallOptions") => {
+                    let is_optional = comment_of(&function.attrs).contains("options?: ");
+                    let map_type = if is_optional { quote!(Option<Map>) } else { quote!(Map) };
                     exported.parameters.push(parse_quote!(#name: #map_type));
-                    parse_quote!(::agencysh_runtime::CallOptions::new(#name, &#declaration.keys())?)
+                    parse_quote!({
+                        static DECLARED: ::agencysh_runtime::options::Cache = ::agencysh_runtime::options::Cache::new();
+                        ::agencysh_runtime::CallOptions::new(#name, DECLARED.get(#full_name, crate::OPTION_COMMENTS))?
+                    })
                 }
                 ty if *ty == parse_quote!(Option<&str>) => {
                     exported
@@ -154,7 +156,7 @@ impl ExportedParameters {
 }
 
 /// Returns the function that the engine calls; `None` for one that is exported unchanged.
-fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Option<ItemFn> {
+fn exported(function: &ItemFn, namespace: &str) -> Option<ItemFn> {
     if function
         .attrs
         .iter()
@@ -164,11 +166,12 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
     }
 
     let name = &function.sig.ident;
+    let full_name = format!("{namespace}::{name}");
     let ExportedParameters {
         parameters,
         arguments,
         is_method,
-    } = ExportedParameters::of(function, options);
+    } = ExportedParameters::of(function, &full_name);
 
     // Add a prefix, because some functions have the same name as a variable in the generated code.
     let exported_name = format_ident!("exported_{name}");
@@ -196,7 +199,6 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
     // Engine errors only get a position added. In the `js` crate, `Result` is an alias for an engine result.
     if returned_type == "NativeResult" || returned_type == "Result" && namespace != "js" {
         let value = returned.map(|returned| &returned.arguments);
-        let full_name = format!("{namespace}::{name}");
         output = quote!(-> ::agencysh_runtime::EngineResult #value);
         body = quote!(::agencysh_runtime::call(&call_context, #full_name, |run| #body));
     } else if context.is_some() {
@@ -207,6 +209,21 @@ fn exported(function: &ItemFn, namespace: &str, options: Option<&Options>) -> Op
     export.attrs.clone_from(&function.attrs);
     export.attrs.push(parse_quote!(#[rhai_fn(#(#flags),*)]));
     Some(export)
+}
+
+/// Returns a doc comment up to its example, without the markers of its lines.
+fn comment_of(attributes: &[Attribute]) -> String {
+    let lines = attributes
+        .iter()
+        .filter_map(|attribute| match &attribute.meta.require_name_value().ok()?.value {
+            Expr::Lit(literal) if let syn::Lit::Str(line) = &literal.lit => Some(line.value() + "\n"),
+            _ => None,
+        });
+    lines.take_while(|line| !line.contains("```")).collect()
+}
+
+fn is_options(parameter: &FnArg) -> bool {
+    matches!(parameter, FnArg::Typed(parameter) if is_named(&parameter.ty, "CallOptions"))
 }
 
 fn is_named(ty: &Type, name: &str) -> bool {

@@ -87,7 +87,8 @@ pub mod natives {
     ///
     /// Each event is a map of `index` and `last_index` in the agency's log; `time`; `kind`, such as `server-failed` or
     /// `leader-changed`; `severity` (`error`, `warning`, `notice`); `text`; and the arrays `servers` (ids),
-    /// `collections` (such as `shop/orders`) and `jobs`. Option for an agency: `timeout`.
+    /// `collections` (such as `shop/orders`) and `jobs`.
+    /// Option `timeout: seconds`: only for an agency; that of its client by default.
     /// Errors: `argument.type` (number 10); `doctor.no_log` if the leader's log cannot be read to its end; those of
     /// `agency.read` and `dump.log`.
     ///
@@ -97,7 +98,6 @@ pub mod natives {
     /// let event = doctor::events(agency).find(|event| event.kind == "lock-stale");
     /// assert::equal(event.text, "shard s17 is locked by job 9001, which is not running");
     /// ```
-    #[options("timeout")]
     fn events(run: &Run, source: Dynamic, options: CallOptions) -> Result<Dynamic> {
         if let Some(agency) = source.read_lock::<AgencyClient>() {
             crate::agency::within_timeout(&agency, &options, |agency| events_of(&Source::Live(agency.clone())))

@@ -225,7 +225,7 @@ pub(super) mod natives {
     /// Unlike a `catch` block, the cleanup also runs after a timeout, a deadline, a signal and `exit`. It may outlast
     /// these by 5 s. All cleanups after the same deadline share those 5 s, and a second signal ends them. No cleanup
     /// runs after a limit of operations, output or memory has ended the run.
-    /// The option `left_behind` is a clause for the error of a failed cleanup: what remains, and how to undo it.
+    /// Option `left_behind: string`: a clause for the error of a failed cleanup: what remains, and how to undo it.
     /// Errors: that of `action`, or else that of `cleanup`. If both fail, the message and `cleanup` in the context also
     /// tell of the second error. A cleanup that fails after `exit` makes the run fail with `cleanup.failed`.
     ///
@@ -238,7 +238,6 @@ pub(super) mod natives {
     /// assert::equal(owner, "Ada");
     /// assert(!fs::exists(file));
     /// ```
-    #[options("left_behind")]
     fn finally(ctx: &Call, run: &Run, action: FnPtr, cleanup: FnPtr, options: CallOptions) -> Result<Dynamic> {
         let left_behind = options.string("left_behind")?;
         let result = action.call_within_context::<Dynamic>(ctx, ());

@@ -200,6 +200,7 @@ fn snapshot_of_cluster(cluster: &Cluster, agency: &AgencyClient, wanted: &[Immut
     })
 }
 
+/// Option `timeout: seconds`: limits the call with all its retries; by default that of the client, usually 30.
 #[natives("model")]
 pub mod natives {
     /// A cluster at one moment.
@@ -213,7 +214,6 @@ pub mod natives {
     /// read from an agency. If the leader cannot be read, another agent's copy of the tree is used.
     /// A `Cluster` is read only from the leader, always with the state of its DB-servers and coordinators, and without
     /// that of its agents. A server that is known not to run is BAD, even before the supervision has noticed.
-    /// Option: `timeout`.
     /// Errors: `argument.type` (number 10); those of `agency.health`, `agency.read` and `dump.tree`.
     ///
     /// ```rhai
@@ -221,10 +221,9 @@ pub mod natives {
     /// assert::equal(cluster.get("Plan/Databases/_system/name"), "_system");
     /// assert::equal(model::read(agency::current(), ["Plan"]).get("Sync"), ());
     /// ```
-    #[options("timeout")]
     fn read(run: &Run, source: Dynamic, paths: Option<Dynamic>, options: CallOptions) -> Result<Model> {
         let (paths, options) = match paths {
-            Some(map) if map.is_map() => (Vec::new(), CallOptions::new(map.try_cast::<Map>(), &["timeout"])?),
+            Some(map) if map.is_map() => (Vec::new(), options.replaced_by(map)?),
             Some(paths) => (strings(&paths, "a path")?, options),
             None => (Vec::new(), options),
         };
@@ -258,17 +257,19 @@ pub mod natives {
     ///
     /// `model::read_paths(arguments: array, options?: map) -> map`
     ///
-    /// The first or the last of the `arguments` may be a dump instead of a path. Options: `dump` (a file), `at` (a log
-    /// index or a time in the dump, as a string), `agent` (whose tree to read from the dump; the leader by default),
-    /// `fallback` (the path to read if none is given; "/"), `timeout`. Returns the `paths`, a `tree` that contains at
-    /// least these paths, and `gap`: `()`, or why the tree is an agent's own copy, which may be stale.
+    /// The first or the last of the `arguments` may be a dump instead of a path. Returns the `paths`, a `tree` that
+    /// contains at least these paths, and `gap`: `()`, or why the tree is an agent's own copy, which may be stale.
+    /// Option `dump: string`: a file.
+    /// Option `at: string`: a log index or a time in the dump.
+    /// Option `agent: string`: whose tree to read from the dump; the leader's by default.
+    /// Option `fallback: string = "/"`: the path to read if none is given.
+    /// Option `timeout: seconds`: that of the client by default.
     /// Errors: `usage.dump`, `usage.at`, `usage.agent`; those of `agency.read`.
     ///
     /// ```rhai
     /// let read = model::read_paths(["Plan/Version"]);
     /// assert::equal([read.tree.arango.Plan.Version, read.gap], [1, ()]);
     /// ```
-    #[options("dump", "at", "agent", "fallback", "timeout")]
     fn read_paths(ctx: &Call, arguments: Array, options: CallOptions) -> Result<Map> {
         let run = &NativeContext::of(ctx)?;
         let at = options.string("at")?.map(|text| text.parse::<Moment>()).transpose();
@@ -280,7 +281,7 @@ pub mod natives {
         let mut paths = paths.collect::<Result<Vec<_>>>()?;
         let dump = options.string("dump")?.or_else(|| take_dump(run, &mut paths));
         if paths.is_empty() {
-            paths.push(options.string("fallback")?.unwrap_or_else(|| "/".to_owned()));
+            paths.push(options.string("fallback")?.unwrap_or_default());
         }
 
         let agent = options.string("agent")?;

@@ -1,6 +1,6 @@
 //! The documentation of one function, and the format of the doc comment that it is read from.
 
-use agencysh_runtime::DeclaredOptions;
+use agencysh_runtime::options::Declaration;
 
 use crate::example;
 use crate::signature::Signature;
@@ -16,10 +16,10 @@ pub struct NativeDoc {
     pub signature: Signature,
     /// First line: one sentence.
     pub summary: String,
-    /// Arguments, options, units and result; may be empty.
+    /// Arguments, units and result; may be empty.
     pub description: String,
-    /// The option map of a built-in function, from its declaration instead of the comment.
-    pub options: Option<DeclaredOptions>,
+    /// The keys of its parameter `options`.
+    pub options: Vec<Declaration>,
     /// Error kinds and when they occur; empty when the function cannot fail.
     pub errors: String,
     /// The arangosh functions that it replaces; may be empty.
@@ -38,11 +38,25 @@ impl NativeDoc {
         format!("{}::{}", self.namespace, self.name)
     }
 
-    /// Returns the declared keys of the option map, separated by commas; empty if there is none.
-    pub fn option_names(&self) -> String {
-        self.options
-            .map(|options| options.keys().join(", "))
-            .unwrap_or_default()
+    /// Returns the keys that a map can have as the argument at `position`, which counts from 0.
+    ///
+    /// Options may also take the place of an optional argument that is never a map.
+    pub fn options_at(&self, position: usize) -> Vec<Declaration> {
+        let parameters = self.signature.parameters.get(position..).unwrap_or_default();
+        let first = parameters.iter().find(|parameter| {
+            let types = parameter.types.as_deref().unwrap_or("any");
+            !parameter.label.contains("?:") || types.contains("map") || types.contains("any")
+        });
+        match first.map(|parameter| parameter.name.as_str()) {
+            Some("options") => self.options.clone(),
+            Some(other) => crate::declared_options(&format!("{}::checked_{other}", self.namespace)).to_vec(),
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the options as a list in Markdown, after a line of its own; empty if there are none.
+    pub fn option_list(&self) -> String {
+        self.options.iter().map(|option| format!("\n* {option}")).collect()
     }
 
     /// Returns signature, description and example as Markdown.
@@ -50,7 +64,7 @@ impl NativeDoc {
         let mut text = format!("`{}`\n\n{}\n", self.signature, self.summary);
         for (label, part) in [
             ("", &self.description),
-            ("Option names: ", &self.option_names()),
+            ("Options:", &self.option_list()),
             ("Errors: ", &self.errors),
             ("arangosh equivalent: ", &self.arangosh_equivalent),
         ] {

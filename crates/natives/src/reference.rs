@@ -5,10 +5,11 @@ use std::sync::{LazyLock, OnceLock};
 
 use agencysh_runtime::handle::HandleType;
 use agencysh_runtime::link::CLOSURE_PREFIX;
+use agencysh_runtime::options;
 use agencysh_runtime::script::stdlib;
 use rhai::Engine;
 
-use super::{DECLARED_OPTIONS, NAMESPACES, arangosh_names, errors};
+use super::{NAMESPACES, arangosh_names, declared_options, errors};
 
 pub use crate::native_doc::NativeDoc;
 pub use crate::signature::{Parameter, Signature};
@@ -42,18 +43,18 @@ fn read_reference() -> Vec<NativeDoc> {
     register_metadata(&mut engine);
     let mut docs = engine.collect_fn_metadata(None, |info| Some(function_doc(&info)), false);
     merge_overloads(&mut docs);
-
-    for doc in &mut docs {
-        let name = doc.full_name();
-        let mut declarations = DECLARED_OPTIONS.iter().copied().flatten();
-        doc.options = declarations.find(|options| options.function == name).copied();
-    }
     docs
 }
 
 fn function_doc(info: &rhai::FuncInfo) -> NativeDoc {
-    let comment = info.metadata.comments.join("\n");
-    NativeDoc::parse(&info.namespace, &info.metadata.name, &comment)
+    documented(&info.namespace, &info.metadata.name, &info.metadata.comments.join("\n"))
+}
+
+/// Reads the comment of one of our functions, whose lines about options are their declaration.
+fn documented(namespace: &str, name: &str, comment: &str) -> NativeDoc {
+    let mut doc = NativeDoc::parse(namespace, name, &options::without_declarations(comment));
+    doc.options = declared_options(&doc.full_name()).to_vec();
+    doc
 }
 
 /// Returns the constants of a namespace, sorted; `None` for an unknown namespace.
@@ -153,7 +154,7 @@ fn read_module(module: &str) -> Vec<NativeDoc> {
     let mut docs = ast
         .iter_functions()
         .filter(|function| function.access.is_public() && !function.name.starts_with(CLOSURE_PREFIX))
-        .map(|function| NativeDoc::parse(module, function.name, &function.comments.join("\n")))
+        .map(|function| documented(module, function.name, &function.comments.join("\n")))
         .collect();
     merge_overloads(&mut docs);
     docs

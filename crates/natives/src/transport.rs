@@ -58,7 +58,7 @@ pub(crate) fn read_tls_options(run: &Run, options: &CallOptions, defaults: TlsOp
     };
 
     let mut tls = given.or(defaults);
-    tls.insecure = options.bool("insecure", tls.insecure)?;
+    tls.insecure = options.bool("insecure")?.unwrap_or(tls.insecure);
     Ok(tls)
 }
 

@@ -16,9 +16,7 @@ use crate::handle::{Declaration, Handle};
 /// The number of anomalies that the report of a failure shows.
 const REPORTED_ANOMALIES: usize = 5;
 
-const DEFAULT_WRITES_PER_SECOND: FLOAT = 10.0;
 const WRITES_PER_SECOND: RangeInclusive<FLOAT> = 0.001..=1000.0;
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 const OPERATIONS: [&str; 3] = ["insert", "update", "remove"];
 
 /// The `Writer` of a script. It stops when its last copy is dropped.
@@ -43,6 +41,7 @@ impl Handle for SharedWriter {
     }
 }
 
+/// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 #[natives("writer")]
 pub mod natives {
     /// Starts to write documents in the background; `collection.start_writer()` checks its collection and calls this.
@@ -51,9 +50,8 @@ pub mod natives {
     ///
     /// The writer sends one write at a time to the server that is current now, and never retries. It runs until
     /// `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time passes. Its choices come
-    /// from the seed of the run, and do not affect `random`. Options: `operations` (`["insert"]`), to which you can add
-    /// `"update"` and `"remove"`; `per_second` (10), the highest rate; `timeout` (5 s), after which the outcome of a
-    /// write is unknown.
+    /// from the seed of the run, and do not affect `random`.
+    /// Options of `db/collection::start_writer`.
     /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
     ///
     /// ```rhai
@@ -61,20 +59,17 @@ pub mod natives {
     /// time::sleep(1);
     /// assert::equal(writer.stop().failed, []);
     /// ```
-    #[options("operations", "per_second", "timeout")]
     fn start(run: &Run, database: &str, collection: &str, options: CallOptions) -> Result<SharedWriter> {
         run.require(Permission::AgencyWrites)?;
-        let per_second = options.number("per_second")?.unwrap_or(DEFAULT_WRITES_PER_SECOND);
+        let per_second = options.number("per_second")?.unwrap_or_default();
         if !WRITES_PER_SECOND.contains(&per_second) {
             let (min, max) = WRITES_PER_SECOND.into_inner();
             bail!("per_second must be between {min} and {max}, not {per_second}");
         }
-        let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
+        let timeout = options.duration("timeout")?.unwrap_or_default();
         ensure!(!timeout.is_zero(), "timeout must be above 0");
 
-        let operations = options
-            .strings("operations")?
-            .unwrap_or_else(|| vec!["insert".to_owned()]);
+        let operations = options.strings("operations")?.unwrap_or_default();
         if let Some(unknown) = operations.iter().find(|name| !OPERATIONS.contains(&name.as_str())) {
             bail!("unknown operation '{unknown}': use insert, update or remove");
         }
@@ -132,13 +127,11 @@ pub mod natives {
     /// Each anomaly has a `kind`: `"lost"` if an acknowledged insert or update is missing, `"resurrected"` if a removed
     /// document exists, and `"unexpected"` if a failed insert or update exists. A write with an unknown outcome may
     /// take effect at any time, or never. `key`, `operation` and `number` identify the write.
-    ///
     /// `history` lists the requests for the key, each with `number`, `time` (seconds since the writer started),
     /// `operation`, `outcome` and possibly `error`. If the response showed the document before the operation, `found`
     /// has the numbers of the updates in it, or is `"missing"`.
-    ///
     /// If the test or the script fails afterwards, its report shows the first five anomalies in full.
-    /// Each call reads again, from the server that the writer wrote to. Options: `timeout`.
+    /// Each call reads again, from the server that the writer wrote to.
     /// Errors: `writer.read` (4) when a document cannot be read; `deadline.script`.
     ///
     /// ```rhai
@@ -150,7 +143,6 @@ pub mod natives {
     /// shard.wait_for_failover(leader);
     /// assert::equal(writer.anomalies(), []);
     /// ```
-    #[options("timeout")]
     fn anomalies(run: &Run, writer: &mut SharedWriter, options: CallOptions) -> Result<Dynamic> {
         options.within_timeout(&run.control, || match writer.anomalies(&run.control) {
             Ok(anomalies) => {

@@ -5,7 +5,7 @@
 //! | [`script`] | the engine with its limits, compilation, imports, the standard library |
 //! | [`rewrite`] | the pass that adapts a syntax tree before it runs |
 //! | [`prelude`] | names that most files of built-in functions use |
-//! | [`argument`], [`convert`], [`dispatch`] | arguments, JSON, the module of a namespace |
+//! | [`argument`], [`options`], [`convert`], [`dispatch`] | arguments, options, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
@@ -62,7 +62,7 @@ mod large_integer;
 mod limits;
 pub mod link;
 pub mod log;
-mod options;
+pub mod options;
 mod permissions;
 pub mod prelude;
 pub mod printing;
@@ -92,7 +92,7 @@ pub use error::{ErrorName, NativeError, NativeResult, call};
 pub use json_parser::JsonParser;
 pub use large_integer::LargeInteger;
 pub use limits::{Limits, MAX_CALL_DEPTH};
-pub use options::{CallOptions, DeclaredOptions, check_keys};
+pub use options::{CallOptions, check_keys};
 pub use permissions::{
     FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory, check_variable, resolve,
     resolve_no_follow, temp_directory,

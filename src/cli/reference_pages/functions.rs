@@ -154,9 +154,12 @@ fn add_function(page: &mut Page, function: &NativeDoc) {
     }
     page.list(parts.map(str::to_owned));
 
-    let option_keys = function.options.map(|options| options.keys());
+    if !function.options.is_empty() {
+        page.paragraph("Options:");
+        page.list(function.options.iter().map(|option| escape_html(&option.to_string())));
+    }
+
     let mut facts = vec![
-        ("Option names", code_list(option_keys.unwrap_or_default())),
         ("Errors", escape_html(&function.errors)),
         ("arangosh equivalent", escape_html(&function.arangosh_equivalent)),
     ];

@@ -1,10 +1,5 @@
 //! What all operations of the manager have in common: one timeout, retries during elections, and a known outcome.
 
-import "options" as options;
-
-export const WAIT_OPTIONS = #{ timeout: 120 };
-export const CHANGE_OPTIONS = WAIT_OPTIONS + #{ wait: true };
-
 const OUTCOMES = #{
     unchanged: "has changed nothing",
     unknown: "has an unknown outcome",
@@ -13,7 +8,7 @@ const OUTCOMES = #{
 
 /// Returns the result of a function that changes nothing. Without a `timeout`, its requests have the client's own.
 fn reading(subject, options, action) {
-    let timeout = options::checked(options, #{ timeout: () }).timeout;
+    let timeout = options.timeout;
     if timeout == () { action.call() } else { wait::retry(action, #{ label: `${subject}`, timeout: timeout }) }
 }
 

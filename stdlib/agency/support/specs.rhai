@@ -1,9 +1,5 @@
 //! Builds and checks the Target and the Plan of a replicated log (cluster-model.md §4.1, §4.2). Servers are ids here.
 
-import "options" as options;
-
-export const DEFAULT_FLAGS = #{ allowedAsLeader: true, allowedInQuorum: true, forced: false };
-
 // The attributes without which arangod cannot read a part, and their types.
 const REQUIRED = #{
     Target: #{
@@ -61,7 +57,7 @@ fn term(cluster, number, leader) {
 fn participants(servers) {
     let participants = #{};
     for server in servers {
-        participants[server] = global::DEFAULT_FLAGS;
+        participants[server] = checked_flags(#{});
     }
     participants
 }
@@ -73,7 +69,10 @@ fn participants_of(plan) { plan?.participantsConfig?.participants ?? #{} }
 fn leader_of(plan) { plan?.currentTerm?.leader?.serverId }
 
 /// Returns flags with the missing ones added, and throws for an unknown one.
-fn checked_flags(flags) { options::checked(flags, global::DEFAULT_FLAGS) }
+/// Option `allowedAsLeader: boolean = true`.
+/// Option `allowedInQuorum: boolean = true`.
+/// Option `forced: boolean = false`.
+fn checked_flags(options) { options }
 
 /// Returns a Target or Plan if it is complete. A single incomplete log keeps real servers from loading any of the Plan.
 fn checked(log, part, spec) {

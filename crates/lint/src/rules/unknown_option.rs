@@ -1,6 +1,5 @@
-//! Finds keys in an option map that the built-in function does not declare.
+//! Finds keys in an option map that the function or method does not declare.
 
-use agencysh_natives::reference::reference;
 use agencysh_runtime::nearest;
 
 use crate::diagnostic::{Diagnostic, Hint};
@@ -10,19 +9,16 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
     let (Kind::Map(keys), Some(call)) = (map.kind(), map.parent()) else {
         return Vec::new();
     };
-    let Some((Some(namespace), name)) = call.built_in_call() else {
+    let position = call.arguments().position(|argument| argument == map);
+    let Some((position, doc)) = position.and_then(|position| Some((position, call.documented_callee()?))) else {
         return Vec::new();
     };
+    let known: Vec<&str> = doc.options_at(position).iter().map(|option| option.name).collect();
+    if known.is_empty() {
+        return Vec::new();
+    }
 
-    let doc = reference()
-        .iter()
-        .find(|doc| doc.name == name && doc.namespace == namespace);
-    let known = match doc.and_then(|doc| doc.options) {
-        Some(options) if call.arguments().nth(options.argument) == Some(map) => options.keys(),
-        _ => return Vec::new(),
-    };
-
-    let function = format!("{namespace}::{name}");
+    let function = &doc.signature.callee;
     let source = map.script.source;
     let mut diagnostics = Vec::new();
     for (key, position) in keys.iter().filter(|(key, _)| !known.contains(&key.as_str())) {
@@ -39,7 +35,7 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
 
 #[cfg(test)]
 mod tests {
-    use crate::testing::{assert_fixed, assert_silent};
+    use crate::testing::{assert_fixed, assert_reported, assert_silent};
 
     #[test]
     fn a_misspelled_option_is_fixed() {
@@ -51,9 +47,26 @@ mod tests {
     }
 
     #[test]
+    fn the_standard_library_and_methods_have_options_too() {
+        assert_reported(
+            "script.unknown_option",
+            &[
+                "servers::rolling_restart(#{ rols: [] });",
+                r#"import "agency/jobs" as j; j::all(#{ stat: "ToDo" });"#,
+                r#"db::query("RETURN 1", #{}, #{ batchSize: 1 });"#,
+                r#"let agency = agency::current(); agency.increment("a", #{ timout: 1 });"#,
+                r#"db::create("c").insert(#{}, #{ returnNew: true });"#,
+                "for log in logs::all() { log.bump_term(#{ wiat: false }); }",
+            ],
+        );
+    }
+
+    #[test]
     fn other_maps_are_not_options() {
         assert_silent(&[
             r#"http::get("u", #{ headers: #{ timout: "1" } });"#,
+            r#"db::create("c", #{ numberOfShards: 1 }).insert(#{ timout: 1 });"#,
+            r#"agency::current().set("a", #{ timout: 1 });"#,
             "json::stringify(#{ timout: 1 });",
         ]);
     }

@@ -13,23 +13,6 @@ use crate::cluster_error;
 use crate::target::TargetAccess;
 use crate::transport::{read_credentials, read_tls_options};
 
-pub(super) const CONNECT_OPTIONS: &[&str] = &[
-    "endpoints",
-    "jwt_secret",
-    "jwt_secret_file",
-    "jwt_token",
-    "username",
-    "password",
-    "timeout",
-    "connect_timeout",
-    "ca_file",
-    "client_cert",
-    "client_key",
-    "insecure",
-    "learn_leaders",
-    "velocypack",
-];
-
 /// Applies the permissions of the run to a client.
 pub(crate) fn apply_run_permissions(ctx: &Call, client: AgencyClient) -> Result<AgencyClient> {
     Ok(with_permissions(&NativeContext::of(ctx)?, client))
@@ -80,20 +63,19 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
     let urls: Vec<_> = endpoints.iter().map(Endpoint::url).collect();
     let access = TargetAccess::of(run)?.access_to(&urls);
 
-    let defaults = ClientOptions::default();
     let client_options = ClientOptions {
         endpoints,
         auth: read_credentials(run, options)?.unwrap_or(access.auth),
-        timeout: options.duration("timeout")?.unwrap_or(defaults.timeout),
-        connect_timeout: options.duration("connect_timeout")?.unwrap_or(defaults.connect_timeout),
+        timeout: options.duration("timeout")?.unwrap_or_default(),
+        connect_timeout: options.duration("connect_timeout")?.unwrap_or_default(),
         tls: read_tls_options(run, options, access.tls)?,
-        learn_leaders: options.bool("learn_leaders", true)?,
+        learn_leaders: options.is_set("learn_leaders")?,
         hosts,
-        ..defaults
+        ..ClientOptions::default()
     };
 
     let client = AgencyClient::new(client_options, run.control.clone())?;
-    Ok(client.with_velocypack(options.bool("velocypack", false)?))
+    Ok(client.with_velocypack(options.is_set("velocypack")?))
 }
 
 fn endpoints(options: &CallOptions) -> Result<Vec<Endpoint>> {

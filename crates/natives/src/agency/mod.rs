@@ -19,7 +19,7 @@ use serde_json::Value;
 
 use crate::cluster::{Clusters, ServerHandle, identifier};
 use crate::handle::Handle;
-use crate::http::{MESSAGE_OPTIONS, new_request, set_body};
+use crate::http::{new_request, set_body};
 use crate::response::text_response;
 
 pub(super) use connect::{apply_run_permissions, discovered_cluster};
@@ -78,7 +78,7 @@ pub(crate) fn within_timeout<T>(
 /// Takes a map in the place of an optional agent for the options.
 fn without_agent(agent: Option<Dynamic>, options: CallOptions) -> Result<(Option<Dynamic>, CallOptions)> {
     match agent {
-        Some(map) if map.is_map() => Ok((None, CallOptions::new(map.try_cast::<Map>(), &["timeout"])?)),
+        Some(map) if map.is_map() => Ok((None, options.replaced_by(map)?)),
         agent => Ok((agent, options)),
     }
 }
@@ -106,6 +106,7 @@ fn call_with(ctx: &Call, function: &FnPtr, value: Option<&Value>) -> Result<Dyna
     Ok(function.call_within_context(ctx, (value,))?)
 }
 
+/// Option `timeout: seconds`: limits the call with all its retries; by default that of the client, usually 30.
 #[natives("agency")]
 pub mod natives {
     /// An agency client.
@@ -115,13 +116,21 @@ pub mod natives {
     ///
     /// `agency::connect(options: map) -> Agency`
     ///
-    /// Options: `endpoints` (string or array, required); `jwt_secret`, `jwt_secret_file` (a file, or a directory whose
-    /// first file is used) or `jwt_token`; `username`, `password`; `timeout` (30, seconds for one operation with all
-    /// its retries); `connect_timeout` (5, seconds); `ca_file`; `insecure`; `learn_leaders` (true; otherwise a
-    /// leader that is not among the endpoints is an error); `velocypack` (false; see `agency.with_velocypack`).
-    /// `client_cert` and `client_key` are PEM files for servers that require a client certificate. The trust
-    /// settings default to those of the run, and so do the credentials if all endpoints belong to its target. An
-    /// empty `jwt_token` sends no credentials.
+    /// The trust settings default to those of the run, and so do the credentials if all endpoints belong to its target.
+    /// Option `endpoints: string | array`: required.
+    /// Option `timeout: seconds = 30`: for one operation with all its retries.
+    /// Option `connect_timeout: seconds = 5`.
+    /// Option `learn_leaders: boolean = true`: otherwise a leader that is not among the endpoints is an error.
+    /// Option `velocypack: boolean = false`: see `agency.with_velocypack`.
+    /// Option `jwt_secret: string`: signs the tokens.
+    /// Option `jwt_secret_file: string`: a file with that secret, or a directory whose first file is used.
+    /// Option `jwt_token: string`: a finished token; an empty one sends no credentials.
+    /// Option `username: string`.
+    /// Option `password: string`.
+    /// Option `ca_file: string`: a PEM file with the certificates to trust.
+    /// Option `insecure: boolean`: accepts any certificate.
+    /// Option `client_cert: string`: a PEM file, for servers that require a client certificate.
+    /// Option `client_key: string`: the PEM file with its key.
     /// Errors: `argument.invalid`, `argument.type`, `agency.no_endpoints`, `endpoint.invalid`, `auth.empty_secret`,
     /// `auth.secret_too_long`, `auth.secret_unreadable`, `http.ca_file`, `http.client_cert` (all 10);
     /// `permission.network`, `permission.files` (11).
@@ -129,7 +138,6 @@ pub mod natives {
     /// ```rhai
     /// let agency = agency::connect(#{ endpoints: ["tcp://127.0.0.1:8531"], jwt_secret: "secret", timeout: 5 });
     /// ```
-    #[required_options(connect::CONNECT_OPTIONS)]
     fn connect(ctx: &Call, run: &Run, options: CallOptions) -> Result<Agency> {
         apply_run_permissions(ctx, connect::connect(run, &options)?)
     }
@@ -153,7 +161,6 @@ pub mod natives {
     /// `agency.config(agent?: Server | string, options?: map) -> map`
     ///
     /// `agent` is a `Server`, or its id or name; it defaults to the presumed leader.
-    /// Option: `timeout`.
     /// Errors: `agency.unknown_agent` (10), and as for `get`.
     /// arangosh equivalent: `/_api/agency/config`.
     ///
@@ -163,7 +170,6 @@ pub mod natives {
     /// print(`${config.leaderId} leads in term ${config.term}`);
     /// assert::equal(agency.config(agency.leader()).configuration.id, agency.leader());
     /// ```
-    #[options("timeout")]
     fn config(ctx: &Call, agency: &mut Agency, agent: Option<Dynamic>, options: CallOptions) -> Result<Dynamic> {
         let (agent, options) = without_agent(agent, options)?;
         within_timeout(agency, &options, |agency| {
@@ -177,7 +183,6 @@ pub mod natives {
     /// `agency.state(agent?: Server | string, options?: map) -> map`
     ///
     /// `agent` is a `Server`, or its id or name; it defaults to the presumed leader.
-    /// Option: `timeout`.
     /// Errors: `agency.unknown_agent` (10), and as for `get`.
     /// arangosh equivalent: `/_api/agency/state`, `dumpAgency`.
     ///
@@ -186,7 +191,6 @@ pub mod natives {
     /// agency.set("Shop/open", true);
     /// assert::equal(agency.state().agency.arango.Shop, #{ open: true });
     /// ```
-    #[options("timeout")]
     fn state(
         ctx: &Call,
         run: &Run,
@@ -205,14 +209,12 @@ pub mod natives {
     ///
     /// `agency.leader(options?: map) -> Server`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `get`.
     /// arangosh equivalent: `agencyMgr.leader`.
     ///
     /// ```rhai
     /// print(`the leader is ${agency::current().leader()}`);
     /// ```
-    #[options("timeout")]
     fn leader(run: &Run, agency: &mut Agency, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(agency, &options, |agency| {
             let id = agency.leader()?.id;
@@ -224,7 +226,6 @@ pub mod natives {
     ///
     /// `agency.agents(options?: map) -> array`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `get`.
     /// arangosh equivalent: `agencyMgr.agents`.
     ///
@@ -233,7 +234,6 @@ pub mod natives {
     ///     print(agent);
     /// }
     /// ```
-    #[options("timeout")]
     fn agents(run: &Run, agency: &mut Agency, options: CallOptions) -> Result<Array> {
         within_timeout(agency, &options, |agency| {
             let ids: Vec<String> = agency.agents()?.into_iter().map(|agent| agent.id).collect();
@@ -248,14 +248,12 @@ pub mod natives {
     ///
     /// Returns `healthy` (all respond and name the same leader), `leader_id` and `agents` (maps of `id`, `endpoint`,
     /// `leading`, `reachable`, `leader_id`, `term`, `commit_index`, `error`).
-    /// Option: `timeout`.
     /// Errors: as for `get`.
     ///
     /// ```rhai
     /// let health = agency::current().health();
     /// print(`the leader is ${health.leader_id}`);
     /// ```
-    #[options("timeout")]
     fn health(agency: &mut Agency, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             Ok(rhai::serde::to_dynamic(agency.health()?)?)
@@ -266,10 +264,12 @@ pub mod natives {
     ///
     /// `agency.request(method: string, path: string, options?: map) -> map`
     ///
-    /// The options `json`, `body`, `headers` and `timeout` (the client's by default) and the response are as for
-    /// `http::request`. A POST request needs a body. With the option `agent` (a `Server` or any of its names) the
-    /// request is sent once and redirects are returned as responses; without it redirects are followed and the request
-    /// is retried while there is no leader.
+    /// The response is as for `http::request`. A POST request needs a body. With the option `agent` the request is sent
+    /// once and redirects are returned as responses; without it redirects are followed and the request is retried while
+    /// there is no leader.
+    /// Options of `server::request` except `timeout`.
+    /// Option `timeout: seconds`: that of the client by default.
+    /// Option `agent: any`: a `Server`, or any of its names.
     /// Errors: `argument.invalid` (10); `agency.unknown_agent` (10); `agency.no_leader` (503), `agency.redirect_loop`
     /// (503), `agency.redirect_unknown` (600), `agency.timeout` (408), `agency.unreachable` (2001), `agency.reset`
     /// (2003).
@@ -281,7 +281,6 @@ pub mod natives {
     /// assert::equal(response.code, 200);
     /// assert::equal(agency.request("GET", "/_api/agency/config", #{ agent: agency.leader() }).code, 200);
     /// ```
-    #[options(MESSAGE_OPTIONS, "agent")]
     fn request(
         ctx: &Call,
         run: &Run,

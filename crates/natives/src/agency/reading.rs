@@ -36,13 +36,13 @@ fn take_member(map: Dynamic, key: &str) -> Option<Dynamic> {
     map.try_cast::<Map>()?.remove(key)
 }
 
+/// Option `timeout: seconds`: limits the call with all its retries; by default that of the client, usually 30.
 #[natives("agency")]
 pub mod natives {
     /// Reads several paths in one request; returns one tree with everything found, at full paths.
     ///
     /// `agency.read(paths: string | array, options?: map) -> map`
     ///
-    /// Option: `timeout`.
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
     /// (11).
     /// arangosh equivalent: `/_api/agency/read`.
@@ -52,7 +52,6 @@ pub mod natives {
     /// agency.set("Shop", #{ open: true, stock: 7, owner: "Ada" });
     /// assert::equal(agency.read(["Shop/open", "Shop/stock"]).arango.Shop, #{ open: true, stock: 7 });
     /// ```
-    #[options("timeout")]
     fn read(run: &Run, agency: &mut AgencyClient, paths: Dynamic, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let paths = strings(&paths, "each path")?;
@@ -67,7 +66,6 @@ pub mod natives {
     ///
     /// A path begins below `/arango`: `Plan/Version` is `/arango/Plan/Version`. With a leading `/` it begins at the
     /// root, so that `/Plan/Version` has no value.
-    /// The option `timeout` limits the call with all its retries; it is that of the client by default, usually 30 s.
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
     /// (11). Their context has the operation as `op`, and the absolute path as `key`.
     /// arangosh equivalent: `agencyMgr.get`, `readAgencyValueAt`.
@@ -79,7 +77,6 @@ pub mod natives {
     /// assert::equal(agency.get("/arango/Shop"), #{ stock: 7 });
     /// assert::equal(agency.get("Shop/owner"), ());
     /// ```
-    #[options("timeout")]
     fn get(run: &Run, agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let tree = read_maps(run, agency, &[path]).during("get", path)?;
@@ -93,14 +90,12 @@ pub mod natives {
     /// `agency.tree(path: string, options?: map) -> Tree | any`
     ///
     /// As `get`, but a map or an array is a `Tree`, which is passed in constant time: see `json::tree`.
-    /// Option: `timeout`.
     /// Errors: as for `get`.
     ///
     /// ```rhai
     /// let databases = agency::current().tree("Plan/Databases");
     /// assert::equal(databases.keys(), ["_system"]);
     /// ```
-    #[options("timeout")]
     fn tree(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let value = agency.read_value(&[path]).during("tree", path)?;
@@ -115,14 +110,12 @@ pub mod natives {
     /// `agency.read_tree(paths: string | array, options?: map) -> Tree`
     ///
     /// As `read`, for large values: see `json::tree`.
-    /// Option: `timeout`.
     /// Errors: as for `read`.
     ///
     /// ```rhai
     /// let tree = agency::current().read_tree(["Plan/Databases", "Current/Databases"]);
     /// assert::equal(tree.arango.Plan.Databases.keys(), ["_system"]);
     /// ```
-    #[options("timeout")]
     fn read_tree(agency: &mut AgencyClient, paths: Dynamic, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let paths = strings(&paths, "each path")?;
@@ -136,7 +129,6 @@ pub mod natives {
     /// `agency.exists(path: string, options?: map) -> boolean`
     ///
     /// The path is as for `get`.
-    /// Option: `timeout`.
     /// Errors: as for `get`.
     ///
     /// ```rhai
@@ -144,7 +136,6 @@ pub mod natives {
     /// assert(agency.exists("Plan/Databases/_system"));
     /// assert::equal(agency.exists("Plan/Databases/shop"), false);
     /// ```
-    #[options("timeout")]
     fn exists(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<bool> {
         within_timeout(agency, &options, |agency| agency.exists(path).during("exists", path))
     }

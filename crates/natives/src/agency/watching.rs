@@ -8,7 +8,7 @@ use agencysh_client::{AgencyClient, PollResult};
 use agencysh_runtime::prelude::*;
 
 use super::{During, call_with, to_int};
-use crate::wait::{Attempt, DEFAULT_TIMEOUT, Wait};
+use crate::wait::{Attempt, Wait};
 
 /// An agent responds to a poll only when its timeout is over, and that response needs time, too.
 const POLL_RESPONSE_TIME: Duration = Duration::from_secs(1);
@@ -19,8 +19,9 @@ pub mod natives {
     ///
     /// `agency.poll(index: integer, options?: map) -> map`
     ///
-    /// The option `timeout` is the time to wait, at most 60 s. Returns `commit_index`, `first_index` (`()` if
-    /// there are no new entries, 0 with a `snapshot`), `snapshot` and `log` (of `#{ index, operations }`).
+    /// Returns `commit_index`, `first_index` (`()` if there are no new entries, 0 with a `snapshot`), `snapshot` and
+    /// `log` (of `#{ index, operations }`).
+    /// Option `timeout: seconds = 60`: the time to wait; the agency waits no longer than this default.
     /// Errors: as for `get`.
     /// arangosh equivalent: `/_api/agency/poll`.
     ///
@@ -30,10 +31,9 @@ pub mod natives {
     /// let response = agency.poll(index, #{ timeout: 5 });
     /// assert::equal(response.log[0].index, index);
     /// ```
-    #[options("timeout")]
     fn poll(agency: &mut AgencyClient, index: INT, options: CallOptions) -> Result<Map> {
         let index = u64::try_from(index).map_err(|_| NativeError::bad_parameter("the index must not be negative"))?;
-        let timeout = options.timeout()?.unwrap_or(DEFAULT_TIMEOUT);
+        let timeout = options.timeout()?.unwrap_or_default();
         let PollResult {
             commit_index,
             first_index,
@@ -70,8 +70,8 @@ pub mod natives {
     /// `agency.watch(path: string, changed: function, options?: map) -> boolean`
     ///
     /// `changed` receives the value (`()` if there is none) and returns true to end the watch, false or `()` to
-    /// continue. Changes in quick succession may be reported as one. Option: `timeout` (120 s). Returns whether
-    /// `changed` ended the watch.
+    /// continue. Changes in quick succession may be reported as one. Returns whether `changed` ended the watch.
+    /// Option `timeout: seconds = 120`.
     /// Errors: `argument.invalid` if `changed` returns anything else; as for `get`; errors of `changed`.
     ///
     /// ```rhai
@@ -79,9 +79,8 @@ pub mod natives {
     /// agency.set("Shop/open", true);
     /// assert(agency.watch("Shop/open", |open| open == true, #{ timeout: 5 }));
     /// ```
-    #[options("timeout")]
     fn watch(ctx: &Call, agency: &mut AgencyClient, path: &str, changed: FnPtr, options: CallOptions) -> Result<bool> {
-        agency.watch(path, options.timeout()?.unwrap_or(DEFAULT_TIMEOUT), |value| {
+        agency.watch(path, options.timeout()?.unwrap_or_default(), |value| {
             let result = call_with(ctx, &changed, value)?;
             match result.as_bool() {
                 Ok(true) => Ok(ControlFlow::Break(())),
@@ -98,7 +97,8 @@ pub mod natives {
     ///
     /// `agency.wait_until(path: string, predicate: function, options?: map) -> any`
     ///
-    /// `predicate` receives the value (`()` if there is none) and returns a boolean. Option: `timeout` (120 s).
+    /// `predicate` receives the value (`()` if there is none) and returns a boolean.
+    /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll` and `get`; errors of `predicate`.
     /// arangosh equivalent: `waitFor` loops with `sleep`.
     ///
@@ -107,7 +107,6 @@ pub mod natives {
     /// agency.set("Shop/stock", 7);
     /// assert::equal(agency.wait_until("Shop/stock", |stock| stock > 2, #{ timeout: 5 }), 7);
     /// ```
-    #[options("timeout")]
     fn wait_until(
         ctx: &Call,
         run: &Run,

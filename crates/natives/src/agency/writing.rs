@@ -24,6 +24,7 @@ fn parse_items(items: &Array) -> Result<Vec<Value>> {
         .collect()
 }
 
+/// Option `timeout: seconds`: limits the call with all its retries; by default that of the client, usually 30.
 #[natives("agency")]
 pub mod natives {
     /// Sends write transactions; `applied` in the returned map is false if a precondition has failed.
@@ -33,7 +34,6 @@ pub mod natives {
     /// Each transaction is `[operations, preconditions?, client id?]`; client ids are generated if absent. Returns
     /// `code` (200; 412 when a precondition failed), `applied` (whether all were), `results`
     /// (a log index for each, 0 if not applied) and `client_ids`.
-    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10), `agency.unknown_outcome` (2003), and as for `get`.
     /// arangosh equivalent: `/_api/agency/write`, `writeTransaction`.
     ///
@@ -45,7 +45,6 @@ pub mod natives {
     /// // now the precondition fails
     /// assert::equal(agency.write([[operations, preconditions]]).code, 412);
     /// ```
-    #[options("timeout")]
     fn write(agency: &mut AgencyClient, transactions: Array, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let outcome = agency
@@ -69,7 +68,6 @@ pub mod natives {
     /// `after`, sorted by path; `before` or `after` is omitted if there is no such value. `lost` has the paths of data
     /// that would be lost and that no `old` precondition covers; `guarded` is the first transaction with preconditions
     /// for the values that it replaces; `undo` is a transaction, or `()` without changes.
-    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10), and as for `get`.
     ///
     /// ```rhai
@@ -79,7 +77,6 @@ pub mod natives {
     /// assert::equal(preview.changes, [#{ path: "/arango/Shop/stock", before: 7, after: 8 }]);
     /// assert::equal(agency.get("Shop/stock"), 7);
     /// ```
-    #[options("timeout")]
     fn preview(agency: &mut AgencyClient, transactions: Array, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let preview = agency
@@ -97,7 +94,6 @@ pub mod natives {
     /// tree, a log index, or the values that made a precondition fail. A write that returns a log index is committed,
     /// and so is everything that the items before it have read. Later reads may see writes of other clients that are
     /// never committed.
-    /// Option: `timeout`.
     /// Errors: `agency.forbidden` (11) for a write to `/.agency`, and as for `write`.
     /// arangosh equivalent: `/_api/agency/transact`.
     ///
@@ -107,7 +103,6 @@ pub mod natives {
     /// let response = agency.transact([[#{ "Shop/stock": #{ "op": "increment" } }], ["Shop/stock"]]);
     /// assert::equal(response.results[1].arango.Shop.stock, 7);
     /// ```
-    #[options("timeout")]
     fn transact(agency: &mut AgencyClient, items: Array, options: CallOptions) -> Result<Map> {
         within_timeout(agency, &options, |agency| {
             let (code, results) = agency.transact(&parse_items(&items)?).during("transact", None)?;
@@ -121,7 +116,6 @@ pub mod natives {
     /// `agency.transient(items: array, options?: map) -> array`
     ///
     /// Items are those of `transact`. Returns a boolean for each write and a tree for each read.
-    /// Option: `timeout`.
     /// Errors: as for `get`.
     /// arangosh equivalent: `/_api/agency/transient`.
     ///
@@ -130,7 +124,6 @@ pub mod natives {
     /// agency.transient([[#{ "/Shop/visitors": 3 }]]);
     /// assert::equal(agency.transient([["/Shop/visitors"]])[0].Shop.visitors, 3);
     /// ```
-    #[options("timeout")]
     fn transient(agency: &mut AgencyClient, items: Array, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             Ok(from_json(
@@ -147,7 +140,6 @@ pub mod natives {
     /// `agency.set(path: string, value: any, options?: map) -> integer`
     ///
     /// As for `get`, a path is relative to `/arango` unless it starts with `/`.
-    /// Option: `timeout`.
     /// Errors: `agency.forbidden` (11), `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for
     /// `get`.
     /// arangosh equivalent: `agencyMgr.set`.
@@ -157,7 +149,6 @@ pub mod natives {
     /// agency.set("Shop", #{ open: true, stock: 7 });
     /// assert::equal(agency.get("Shop/stock"), 7);
     /// ```
-    #[options("timeout")]
     fn set(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             Ok(to_int(agency.set(path, to_json(&value)?).during("set", path)?))
@@ -169,7 +160,6 @@ pub mod natives {
     /// `agency.remove(path: string, options?: map) -> integer`
     ///
     /// The path is as for `get`.
-    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: `agencyMgr.remove`.
     ///
@@ -179,7 +169,6 @@ pub mod natives {
     /// agency.remove("Shop/stock");
     /// assert::equal(agency.get("Shop"), #{ open: true });
     /// ```
-    #[options("timeout")]
     fn remove(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             Ok(to_int(agency.remove(path).during("remove", path)?))
@@ -192,7 +181,6 @@ pub mod natives {
     ///
     /// The path is as for `get`. `step` defaults to 1 and may be negative. This is a compare-and-swap that is repeated
     /// after a conflict, so no two clients get the same result.
-    /// Option: `timeout`.
     /// Errors: `agency.type_error` (17) for a value that is not a 64-bit integer, which stays unchanged;
     /// `agency.cas_exhausted` (412); as for `set`.
     /// arangosh equivalent: `agencyMgr.increaseVersion`; `agencyMgr.casValue`, which returns the former value.
@@ -203,7 +191,6 @@ pub mod natives {
     /// assert::equal(agency.increment("Shop/stock"), 8);
     /// assert::equal(agency.increment("Shop/stock", -5), 3);
     /// ```
-    #[options("timeout")]
     fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             let step = step.unwrap_or(1);
@@ -216,7 +203,6 @@ pub mod natives {
     ///
     /// `agency.push(path: string, value: any, options?: map) -> integer`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `push`.
     ///
@@ -226,7 +212,6 @@ pub mod natives {
     /// agency.push("Shop/queue", "Bob");
     /// assert::equal(agency.get("Shop/queue"), ["Ada", "Bob"]);
     /// ```
-    #[options("timeout")]
     fn push(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             Ok(to_int(agency.push(path, to_json(&value)?).during("push", path)?))
@@ -237,7 +222,6 @@ pub mod natives {
     ///
     /// `agency.pop(path: string, options?: map) -> integer`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `pop`.
     ///
@@ -247,7 +231,6 @@ pub mod natives {
     /// agency.pop("Shop/queue");
     /// assert::equal(agency.get("Shop/queue"), ["Ada"]);
     /// ```
-    #[options("timeout")]
     fn pop(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             Ok(to_int(agency.pop(path).during("pop", path)?))
@@ -258,7 +241,6 @@ pub mod natives {
     ///
     /// `agency.prepend(path: string, value: any, options?: map) -> integer`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `prepend`.
     ///
@@ -268,7 +250,6 @@ pub mod natives {
     /// agency.prepend("Shop/queue", "Bob");
     /// assert::equal(agency.get("Shop/queue"), ["Bob", "Ada"]);
     /// ```
-    #[options("timeout")]
     fn prepend(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             Ok(to_int(agency.prepend(path, to_json(&value)?).during("prepend", path)?))
@@ -279,7 +260,6 @@ pub mod natives {
     ///
     /// `agency.shift(path: string, options?: map) -> integer`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `shift`.
     ///
@@ -289,7 +269,6 @@ pub mod natives {
     /// agency.shift("Shop/queue");
     /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
-    #[options("timeout")]
     fn shift(agency: &mut AgencyClient, path: &str, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             Ok(to_int(agency.shift(path).during("shift", path)?))
@@ -300,7 +279,6 @@ pub mod natives {
     ///
     /// `agency.erase(path: string, value: any, options?: map) -> integer`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `erase`.
     ///
@@ -310,7 +288,6 @@ pub mod natives {
     /// agency.erase("Shop/queue", "Ada");
     /// assert::equal(agency.get("Shop/queue"), ["Bob"]);
     /// ```
-    #[options("timeout")]
     fn erase(agency: &mut AgencyClient, path: &str, value: Dynamic, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             Ok(to_int(agency.erase(path, to_json(&value)?).during("erase", path)?))
@@ -321,7 +298,6 @@ pub mod natives {
     ///
     /// `agency.replace(path: string, old: any, new_value: any, options?: map) -> integer`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: operator `replace`.
     ///
@@ -331,7 +307,6 @@ pub mod natives {
     /// agency.replace("Shop/queue", "Ada", "Eve");
     /// assert::equal(agency.get("Shop/queue"), ["Eve", "Bob"]);
     /// ```
-    #[options("timeout")]
     fn replace(
         agency: &mut AgencyClient,
         path: &str,
@@ -353,7 +328,6 @@ pub mod natives {
     /// `agency.cas(path: string, old: any, new_value: any, options?: map) -> boolean`
     ///
     /// `old` is `()` when there must be no value.
-    /// Option: `timeout`.
     /// Errors: as for `set`.
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///
@@ -363,7 +337,6 @@ pub mod natives {
     /// assert::equal(agency.cas("Shop/owner", "Bob", "Eve"), false);
     /// assert(agency.cas("Shop/owner", "Ada", "Eve"));
     /// ```
-    #[options("timeout")]
     fn cas(
         agency: &mut AgencyClient,
         path: &str,
@@ -381,9 +354,8 @@ pub mod natives {
     ///
     /// `agency.update(path: string, change: function, options?: map) -> any`
     ///
-    /// `change` receives the current value (`()` if there is none) and returns the new one; `()` writes nothing. Inside
-    /// it use `agency::current()`, not the variable that `update` is called on. Returns the resulting value.
-    /// Option: `timeout`.
+    /// `change` receives the current value (`()` if there is none) and returns the new one; `()` writes nothing.
+    /// Returns the resulting value.
     /// Errors: `agency.cas_exhausted` (412) if other clients changed the value during each try until the timeout; as
     /// for `set`; errors of `change`.
     /// arangosh equivalent: `agencyMgr.casValue` in a loop.
@@ -393,7 +365,6 @@ pub mod natives {
     /// agency.set("Shop/price", 20);
     /// assert::equal(agency.update("Shop/price", |price| price * 2), 40);
     /// ```
-    #[options("timeout")]
     fn update(
         ctx: &Call,
         agency: &mut AgencyClient,
@@ -415,7 +386,6 @@ pub mod natives {
     /// `agency.unique_id(count?: integer, options?: map) -> integer`
     ///
     /// `count` defaults to 1.
-    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10), `agency.cas_exhausted` (412), `agency.type_error` (17), and as for `set`.
     /// arangosh equivalent: `agencyMgr.uniqId`.
     ///
@@ -426,7 +396,6 @@ pub mod natives {
     /// let first = agency.unique_id(10);
     /// assert(agency.unique_id() >= first + 10);
     /// ```
-    #[options("timeout")]
     fn unique_id(agency: &mut AgencyClient, count: Option<INT>, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
             let max = u32::MAX.into();
@@ -439,7 +408,6 @@ pub mod natives {
     ///
     /// `agency.inquire(ids: string | array, options?: map) -> array`
     ///
-    /// Option: `timeout`.
     /// Errors: as for `get`.
     /// arangosh equivalent: `/_api/agency/inquire`.
     ///
@@ -448,7 +416,6 @@ pub mod natives {
     /// let index = agency.write([[#{ "Shop/stock": 7 }, #{}, "delivery-1"]]).results[0];
     /// assert::equal(agency.inquire(["delivery-1", "delivery-2"]), [index, 0]);
     /// ```
-    #[options("timeout")]
     fn inquire(agency: &mut AgencyClient, ids: Dynamic, options: CallOptions) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let ids: Vec<String> = strings(&ids, "each id")?.iter().map(ToString::to_string).collect();

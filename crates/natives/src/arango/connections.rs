@@ -47,7 +47,7 @@ fn details(run: &Run) -> Result<ServerDetails> {
 
 /// The credentials for `arango::reconnect`, in the order of their priority.
 fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
-    if options.bool("keep_credentials", false)? && target(run).has_server() {
+    if options.is_set("keep_credentials")? && target(run).has_server() {
         return Ok(connection(run)?.auth().clone());
     }
     if let Some(token) = options.string("jwt_token")? {
@@ -60,7 +60,7 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
     }
 
     Ok(ClientAuth::Basic {
-        username: options.string("username")?.unwrap_or_else(|| "root".to_owned()),
+        username: options.string("username")?.unwrap_or_default(),
         password: options.string("password")?.unwrap_or_default(),
     })
 }
@@ -68,9 +68,9 @@ fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
 /// The trust settings and the client certificate for `arango::reconnect`.
 fn tls_options(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<TlsOptions> {
     let mut defaults = TargetAccess::of(run)?.access_to(&[endpoint.url()]).tls;
-    let mut accepts_any = options.bool("arangosh_defaults", false)? && defaults.ca_file.is_none();
+    let mut accepts_any = options.is_set("arangosh_defaults")? && defaults.ca_file.is_none();
 
-    if options.bool("keep_credentials", false)? && target(run).has_server() {
+    if options.is_set("keep_credentials")? && target(run).has_server() {
         let current = connection(run)?;
         let is_verified = current.endpoint().is_tls() && !current.tls().insecure;
         ensure!(
@@ -374,15 +374,21 @@ pub mod natives {
     ///
     /// `arango::reconnect(endpoint: string, options?: map) -> boolean`
     ///
-    /// `endpoint` is for example `tcp://127.0.0.1:8529`. Options: `database` ("_system"), `jwt_token`,
-    /// `jwt_secret` (signs tokens for the user `arangosh`), `username` ("root"), `password` (""), `warn` (true: a
-    /// failure is logged). `jwt_token` has priority over `jwt_secret`, and both over a user name. With a user name
-    /// one token is requested at `/_open/auth`; servers without tokens get Basic authentication. There is never a
-    /// prompt on the terminal. The server must respond to `/_api/version`, within 30 seconds. With `keep_credentials`
-    /// (false) the credentials of the current connection, if there is one, have priority over all others.
-    /// Each call logs in anew. The certificate is verified with the settings of the run, which `insecure`, `ca_file`,
-    /// `client_cert` and `client_key` replace as for `agency::connect`. With `arangosh_defaults` (false), any
-    /// certificate is accepted unless there is a CA file.
+    /// `endpoint` is for example `tcp://127.0.0.1:8529`. `jwt_token` has priority over `jwt_secret`, and both over a
+    /// user name. With a user name one token is requested at `/_open/auth`; servers without tokens get Basic
+    /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30
+    /// seconds. Each call logs in anew. The certificate is verified with the settings of the run, unless options
+    /// replace them.
+    /// Option `database: string`: "_system" by default.
+    /// Option `jwt_token: string`.
+    /// Option `jwt_secret: string`: signs tokens for the user `arangosh`.
+    /// Option `username: string = "root"`.
+    /// Option `password: string = ""`.
+    /// Option `keep_credentials: boolean = false`: the credentials of the current connection, if there is one, have
+    ///   priority over all others.
+    /// Options of `agency::connect` only `ca_file`, `insecure`, `client_cert` and `client_key`.
+    /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file.
+    /// Option `warn: boolean = true`: logs a failure.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
     /// `arango.refused` with the server's message and its status as `code`; `argument.invalid`. Also
     /// `permission.network` (11); `deadline.script` (36). The previous connection stays current then.
@@ -392,23 +398,9 @@ pub mod natives {
     /// arango::reconnect(arango::endpoint(), #{ username: "root", password: "" });
     /// assert::equal(arango::user(), "root");
     /// ```
-    #[options(
-        "database",
-        "username",
-        "password",
-        "jwt_secret",
-        "jwt_token",
-        "keep_credentials",
-        "insecure",
-        "ca_file",
-        "client_cert",
-        "client_key",
-        "arangosh_defaults",
-        "warn"
-    )]
     fn reconnect(run: &Run, endpoint: &str, options: CallOptions) -> Result<bool> {
         let hosts = run.hosts()?;
-        let warn = options.bool("warn", true)?;
+        let warn = options.is_set("warn")?;
         run.control.check()?;
 
         let target = target(run);

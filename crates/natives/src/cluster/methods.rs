@@ -22,8 +22,6 @@ use crate::{cluster_error, dump};
 
 /// Timeout of a request to one server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-/// Default timeout of a shutdown, for all servers together.
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(666);
 
 /// Settings of agents: our option, its name in `PUT /_api/agency/config`, and its name in the response to `GET`.
 const AGENT_SETTINGS: [(&str, &str, &str); 5] = [
@@ -240,6 +238,7 @@ fn inject(run: &Run, cluster: &Cluster, fault: Fault) -> Result<()> {
     Activity::change(run, change, || cluster.inject(fault)).map_err(cluster_error)
 }
 
+/// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 #[natives("cluster")]
 pub mod natives {
     /// Returns the agency client of a cluster, whose servers are started on first use.
@@ -266,7 +265,6 @@ pub mod natives {
     /// until it is known), `short_name` (such as `DBServer0001`; `()` for agents), `url`, `endpoint`, `port`,
     /// `data_dir`, `log_file` and `cluster`. It equals each of its names. A server that is down and has been removed
     /// from the agency is omitted.
-    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not
     /// start.
     /// arangosh equivalent: `global.instanceManager.arangods`.
@@ -276,7 +274,6 @@ pub mod natives {
     /// assert::equal(cluster.servers().len(), 5);
     /// assert::equal(cluster.servers("agent").map(|agent| agent.name), ["agent1", "agent2", "agent3"]);
     /// ```
-    #[options("timeout")]
     fn servers(run: &Run, cluster: &mut Cluster, role: Option<&str>, options: CallOptions) -> Result<Array> {
         options.within_timeout(&run.control, || {
             let servers = match role {
@@ -301,7 +298,6 @@ pub mod natives {
     ///
     /// `server` is a `Server`, a name, a short name, an id, a URL or an endpoint, or the name of a host or a Kubernetes
     /// pod on which no other server runs.
-    /// Option: `timeout`.
     /// Errors: `cluster.unknown_server` (10).
     /// arangosh equivalent: a loop over `global.instanceManager.arangods`.
     ///
@@ -311,7 +307,6 @@ pub mod natives {
     /// assert::equal(cluster.find(dbserver.id).name, "dbserver1");
     /// assert::equal(cluster.find("DBServer0001").name, "dbserver1");
     /// ```
-    #[options("timeout")]
     fn find(run: &Run, cluster: &mut Cluster, server: Dynamic, options: CallOptions) -> Result<ServerHandle> {
         options.within_timeout(&run.control, || {
             let server = cluster.find(&identifier(&server)?).map_err(cluster_error)?;
@@ -323,7 +318,6 @@ pub mod natives {
     ///
     /// `cluster.leader(options?: map) -> Server`
     ///
-    /// Option: `timeout`.
     /// Errors: those of `agency.leader`.
     ///
     /// ```rhai
@@ -332,7 +326,6 @@ pub mod natives {
     /// former.kill();
     /// assert(cluster.leader() != former);
     /// ```
-    #[options("timeout")]
     fn leader(cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let leader = agency.leader()?;
@@ -350,7 +343,6 @@ pub mod natives {
     ///
     /// `database` defaults to `_system`. A `Shard` has the properties `name`, `collection`, `database` and `cluster`,
     /// and the methods in `agencysh doc shard`, which read the agency at each call.
-    /// Option: `timeout`.
     /// Errors: `cluster.unknown_shard` (1203) when there is no such collection; those of `agency.read`.
     ///
     /// ```rhai
@@ -358,7 +350,6 @@ pub mod natives {
     /// let leaders = cluster::current().shards("orders").map(|shard| shard.leader().name);
     /// assert::equal(leaders, ["dbserver1", "dbserver1"]);
     /// ```
-    #[options("timeout")]
     fn shards(cluster: &mut Cluster, collection: &str, database: Option<&str>, options: CallOptions) -> Result<Array> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let shards = shards_of(cluster, agency, collection, database)?;
@@ -372,7 +363,7 @@ pub mod natives {
     ///
     /// Each is a `Shard`. The DB-servers are asked for checksums of all keys, revisions and contents. Followers that
     /// are not in sync are left out. A difference counts once it has held still for 3 s with no write in flight.
-    /// Option: `timeout`; without it, a shard that has no verdict is tried again for 15 s.
+    /// Option `timeout: seconds`: without it, a shard that has no verdict is tried again for 15 s.
     /// Errors: `cluster.not_compared` (4) if a shard does not hold still or has no leader, or if a server does not
     /// answer; those of `cluster.shards`.
     ///
@@ -380,7 +371,6 @@ pub mod natives {
     /// db::create("orders").insert(#{ coins: 3 });
     /// assert::equal(cluster::current().diverged_shards("orders"), []);
     /// ```
-    #[options("timeout")]
     fn diverged_shards(
         ctx: &Call,
         cluster: &mut Cluster,
@@ -400,14 +390,12 @@ pub mod natives {
     /// `cluster.shard(name: string, options?: map) -> Shard`
     ///
     /// `collection.shard(key)` of the module `db` returns the shard of a document.
-    /// Option: `timeout`.
     /// Errors: `cluster.unknown_shard` (1203); those of `agency.read`.
     ///
     /// ```rhai
     /// let name = db::create("orders").shard_of("first");
     /// assert::equal(cluster::current().shard(name).collection, "orders");
     /// ```
-    #[options("timeout")]
     fn shard(cluster: &mut Cluster, name: &str, options: CallOptions) -> Result<Shard> {
         within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
@@ -424,8 +412,9 @@ pub mod natives {
     ///
     /// `cluster.wait_until_healthy(options?: map) -> ()`
     ///
-    /// All agents, and the DB-servers and coordinators in the Plan, must be healthy as for
-    /// `server.wait_until_healthy`, so restart or resume them first. Option: `timeout` (120 s).
+    /// All agents, and the DB-servers and coordinators in the Plan, must be healthy as for `server.wait_until_healthy`,
+    /// so restart or resume them first.
+    /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`.
     ///
     /// ```rhai
@@ -433,7 +422,6 @@ pub mod natives {
     /// cluster.find("dbserver1").restart();
     /// cluster.wait_until_healthy();
     /// ```
-    #[options("timeout")]
     fn wait_until_healthy(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<()> {
         wait_for(run, cluster, "the cluster to be healthy", &options, |seen| {
             seen.check_cluster()
@@ -469,13 +457,11 @@ pub mod natives {
     ///
     /// `cluster.add_dbserver(options?: map) -> Server`
     ///
-    /// Option: `timeout`.
     /// Errors: `cluster.not_ours` (11) when another process has started the cluster; `cluster.start` (4).
     ///
     /// ```rhai
     /// assert::equal(cluster::current().add_dbserver().name, "dbserver2");
     /// ```
-    #[options("timeout")]
     fn add_dbserver(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<ServerHandle> {
         options.within_timeout(&run.control, || {
             require_control(run, cluster)?;
@@ -624,14 +610,14 @@ pub mod natives {
     ///
     /// `cluster.shutdown(options?: map) -> map`
     ///
-    /// Options: `maintenance` (true: a coordinator switches the supervision to maintenance mode first), `dump` (true:
-    /// the agency is dumped, unless the cluster was launched with dumps disabled) and `timeout` (666, seconds until the
-    /// remaining servers are killed). Coordinators are stopped first, then DB-servers, then agents, each in reverse
-    /// start order.
+    /// Coordinators are stopped first, then DB-servers, then agents, each in reverse start order.
     /// Returns `clean` (no crash, no killed server, no crash files), `crash_files` (core files and sanitizer reports,
     /// moved to the output directory), `exits` (the `exit_status` by name), `killed` (names of the servers that had to
     /// be killed), `crashes` (as `check_alive` returns them), `dump` (the archive, `()`, or the error of a failed dump)
     /// and `maintenance` (whether it was switched on). Clusters that are not shut down end with the run.
+    /// Option `maintenance: boolean = true`: a coordinator switches the supervision to maintenance mode first.
+    /// Option `dump: boolean = true`: dumps the agency, unless the cluster was launched with dumps disabled.
+    /// Option `timeout: seconds = 666`: after it, the remaining servers are killed.
     /// Errors: `cluster.not_ours` (11) for a cluster that this run does not control.
     /// arangosh equivalent: `global.instanceManager.shutdownInstance()`.
     ///
@@ -641,12 +627,11 @@ pub mod natives {
     /// assert(cluster.shutdown(#{ dump: false }).clean);
     /// assert::equal(cluster.servers()[0].state(), "stopped");
     /// ```
-    #[options("dump", "maintenance", "timeout")]
     fn shutdown(run: &Run, cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
         require_control(run, cluster)?;
-        let with_dump = options.bool("dump", true)?;
-        let maintenance = options.bool("maintenance", true)?;
-        let timeout = options.duration("timeout")?.unwrap_or(SHUTDOWN_TIMEOUT);
+        let with_dump = options.is_set("dump")?;
+        let maintenance = options.is_set("maintenance")?;
+        let timeout = options.duration("timeout")?.unwrap_or_default();
 
         let backend = cluster.backend();
         backend.check_shutdown_allowed().map_err(cluster_error)?;
@@ -671,8 +656,9 @@ pub mod natives {
     ///
     /// `cluster.snapshot(options?: map) -> map`
     ///
-    /// Option `secrets` (false) includes secrets, which are masked otherwise. The keys are those of arangosh's instance
-    /// manager, and `version` and `instanceCount`; `arangods` lists the servers.
+    /// The keys are those of arangosh's instance manager, and `version` and `instanceCount`; `arangods` lists the
+    /// servers.
+    /// Option `secrets: boolean = false`: includes secrets, which are masked otherwise.
     /// Errors: `cluster.start` (4) and others when the cluster does not start.
     /// arangosh equivalent: `instanceManager.getStructure()`, `instance.getStructure()`, `agencyMgr.getStructure()`.
     ///
@@ -684,9 +670,8 @@ pub mod natives {
     /// let again = cluster::adopt(taken);
     /// assert::equal(again.snapshot().arangods, taken.arangods);
     /// ```
-    #[options("secrets")]
     fn snapshot(cluster: &mut Cluster, options: CallOptions) -> Result<Dynamic> {
-        let with_secrets = options.bool("secrets", false)?;
+        let with_secrets = options.is_set("secrets")?;
         Ok(from_json(snapshot::snapshot(cluster, with_secrets)?))
     }
 
@@ -699,7 +684,6 @@ pub mod natives {
     /// `supervision_failed_leader_adds_follower`; or it is the result of an earlier call, which is
     /// restored. Returns the previous values by agent name. To delay the replacement of a failed follower, set both
     /// delays, because either job replaces it.
-    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10) before any agent is changed; `cluster.not_configured` (4) after all were tried,
     /// with `failures` and `previous` in its `context`.
     /// arangosh equivalent: `agencyMgr.delaySupervisionFailoverActions(value)`, which stopped at the first failure.
@@ -710,7 +694,6 @@ pub mod natives {
     /// assert::equal(before.agent1.supervision_delay_add_follower, 0);
     /// assert::equal(cluster.configure_agents(before).agent1.supervision_delay_add_follower, 7);
     /// ```
-    #[options("timeout")]
     fn configure_agents(run: &Run, cluster: &mut Cluster, changes: Map, options: CallOptions) -> Result<Map> {
         options.within_timeout(&run.control, || {
             run.require(Permission::AgencyWrites)?;
@@ -750,7 +733,6 @@ pub mod natives {
     ///
     /// `role` is `()` for all; `topic` is a log topic such as `agency`; `level` one of its levels, such as `trace`.
     /// Returns the previous levels by server name.
-    /// Option: `timeout`.
     /// Errors: `argument.invalid` (10) for another role; `cluster.not_configured` (4) after all were tried.
     /// arangosh equivalent: `instance.setLogLevel(level)` and PUT `/_admin/log/level`.
     ///
@@ -760,7 +742,6 @@ pub mod natives {
     /// assert::equal(before.keys(), ["agent1", "agent2", "agent3"]);
     /// cluster.set_log_level((), "supervision", before.agent1);
     /// ```
-    #[options("timeout")]
     fn set_log_level(
         run: &Run,
         cluster: &mut Cluster,

@@ -31,35 +31,6 @@ use crate::cluster_error;
 
 pub use handles::{ClusterLauncher, ClusterSource, Clusters, ServerHandle, Shard};
 
-/// The option names of `cluster::launch`. The run's [`ClusterLauncher`] reads their values.
-const LAUNCH_OPTIONS: &[&str] = &[
-    "agents",
-    "dbservers",
-    "coordinators",
-    "backend",
-    "arangod",
-    "program",
-    "empty_agency",
-    "supervision",
-    "supervision_grace_period",
-    "supervision_ok_threshold",
-    "supervision_frequency",
-    "wait_for_sync",
-    "arguments",
-    "jwt_secret",
-    "jwt_secret_file",
-    "tls",
-    "root",
-    "name",
-    "ports",
-    "memory",
-    "output_directory",
-    "dump_agency_on_error",
-    "dump_agency_on_shutdown",
-    "cleanup",
-    "on_crash",
-];
-
 /// Reads an argument that is a `Server` or one of its names, as a string for [`Cluster::find`].
 pub(crate) fn identifier(server: &Dynamic) -> Result<String> {
     if let Some(handle) = server.read_lock::<ServerHandle>() {
@@ -78,19 +49,35 @@ pub mod natives {
     ///
     /// `cluster::launch(options: map) -> Cluster`
     ///
-    /// Options: `agents` (3, an odd number), `dbservers` (0), `coordinators` (0); `backend`: "processes", "embedded" or
-    /// "simulated" (in a simulated run "simulated", else "processes"); `arangod`, a program to start in place of the
-    /// emulator, such as a real arangod; `program`, the agencysh binary that starts the emulator when this program is
-    /// not one (default: `AGENCYSH_PROGRAM`); `supervision` (true), `supervision_grace_period` (10),
-    /// `supervision_ok_threshold` (5, or half of the grace period if that is less), `supervision_frequency` (1), all in
-    /// seconds; `empty_agency` (false), for an agency without the tree of a new cluster; `wait_for_sync` (false);
-    /// `arguments`, additional command-line options by role, such as `#{ agent: ["--log.level", "agency=trace"] }`;
-    /// `jwt_secret` or `jwt_secret_file`, which makes the servers require authentication;
-    /// `tls` (false); `root`, the directory for all files (by default a temporary directory whose name contains `name`;
-    /// it is removed unless a server crashed or `cleanup` is false); `ports`, such as `[20000, 20100]` (any); `memory`,
-    /// bytes for all servers together; `output_directory` ("out"), `dump_agency_on_error` (true),
-    /// `dump_agency_on_shutdown` (true), `cleanup` (true); `on_crash`: "report" or "deadline" ("report"). Returns when
-    /// the agency has a leader and all servers are registered and healthy.
+    /// Returns when the agency has a leader and all servers are registered and healthy.
+    /// Option `agents: integer = 3`: an odd number.
+    /// Option `dbservers: integer = 0`.
+    /// Option `coordinators: integer = 0`.
+    /// Option `backend: string`: "processes", "embedded" or "simulated"; by default "simulated" in a simulated run,
+    ///   else "processes".
+    /// Option `arangod: string`: a program to start in place of the emulator, such as a real arangod.
+    /// Option `program: string`: the agencysh binary that starts the emulator when this program is not one;
+    ///   `AGENCYSH_PROGRAM` by default.
+    /// Option `supervision: boolean = true`.
+    /// Option `supervision_grace_period: seconds = 10`.
+    /// Option `supervision_ok_threshold: seconds`: by default 5, or half of the grace period if that is less.
+    /// Option `supervision_frequency: seconds = 1`.
+    /// Option `empty_agency: boolean = false`: starts the agency without the tree of a new cluster.
+    /// Option `wait_for_sync: boolean = false`.
+    /// Option `arguments: map`: additional command-line options by role, such as
+    ///   `#{ agent: ["--log.level", "agency=trace"] }`.
+    /// Option `jwt_secret: string`: makes the servers require authentication.
+    /// Option `jwt_secret_file: string`: a file with that secret.
+    /// Option `tls: boolean = false`.
+    /// Option `root: string`: the directory for all files; by default a temporary one.
+    /// Option `name: string`: a part of the name of that temporary directory.
+    /// Option `cleanup: boolean = true`: removes that temporary directory unless a server has crashed.
+    /// Option `ports: array`: a range, such as `[20000, 20100]`; any ports by default.
+    /// Option `memory: integer`: bytes for all servers together.
+    /// Option `output_directory: string = "out"`.
+    /// Option `dump_agency_on_error: boolean = true`.
+    /// Option `dump_agency_on_shutdown: boolean = true`.
+    /// Option `on_crash: string = "report"`: or "deadline".
     /// Errors: `argument.invalid` for an unknown option, `usage.options` for a bad value, `usage.agency_size` (all 10);
     /// `cluster.unsupported` (9) for an option that servers inside this process do not support; `cluster.start`,
     /// `cluster.not_ready`, `cluster.ended_at_start` and others (4); `permission.processes` (11).
@@ -102,7 +89,6 @@ pub mod natives {
     /// assert::equal(cluster.servers("dbserver").len(), 1);
     /// assert(cluster.agency().exists("Plan/Version"));
     /// ```
-    #[required_options(LAUNCH_OPTIONS)]
     fn launch(run: &Run, options: CallOptions) -> Result<Cluster> {
         run.require(Permission::Processes)?;
         run.control.check()?;

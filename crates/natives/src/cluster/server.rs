@@ -10,7 +10,7 @@ use nix::sys::signal::Signal;
 use super::wait::{Observation, Verdict, wait_for};
 use super::{Action, Role, ServerHandle, status_json};
 use crate::agency::within_timeout;
-use crate::http::{DEFAULT_TIMEOUT, MESSAGE_OPTIONS, new_request, set_body};
+use crate::http::{new_request, set_body};
 use crate::response::text_response;
 
 /// Changes the state of a server, if the run has permission to.
@@ -59,13 +59,13 @@ fn wait_for_member(
     })?
 }
 
+/// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 #[natives("server")]
 pub mod natives {
     /// Suspends a server, as SIGSTOP does: it sends nothing, and requests to it wait.
     ///
     /// `server.suspend(options?: map) -> ()`
     ///
-    /// Option: `timeout`.
     /// Errors: `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11) when this run cannot control
     /// it.
     /// arangosh equivalent: `instance.suspend()`.
@@ -75,7 +75,6 @@ pub mod natives {
     /// dbserver.suspend();
     /// assert::equal(dbserver.state(), "suspended");
     /// ```
-    #[options("timeout")]
     fn suspend(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
         act(run, server, &options, Action::Suspend)
     }
@@ -84,7 +83,6 @@ pub mod natives {
     ///
     /// `server.resume(options?: map) -> ()`
     ///
-    /// Option: `timeout`.
     /// Errors: `cluster.wrong_state` (10) when it is not suspended; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.resume()`.
     ///
@@ -94,7 +92,6 @@ pub mod natives {
     /// dbserver.resume();
     /// assert::equal(dbserver.state(), "running");
     /// ```
-    #[options("timeout")]
     fn resume(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
         act(run, server, &options, Action::Resume)
     }
@@ -105,7 +102,6 @@ pub mod natives {
     ///
     /// `signal` defaults to `process::SIGKILL`; servers inside this process treat all signals alike. The server does
     /// not unregister from the agency.
-    /// Option: `timeout`.
     /// Errors: `cluster.wrong_state` (10) when it is not running; `argument.invalid` (10) for an unknown signal;
     /// `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.killWithCoreDump()`, and signal 9 to its process.
@@ -116,7 +112,6 @@ pub mod natives {
     /// assert::equal(dbserver.state(), "stopped");
     /// assert(agency::current().exists("Current/DBServers/" + dbserver.id));
     /// ```
-    #[options("timeout")]
     fn kill(run: &Run, server: &mut ServerHandle, signal: Option<INT>, options: CallOptions) -> Result<()> {
         let number = i32::try_from(signal.unwrap_or(Signal::SIGKILL as INT)).unwrap_or_default();
         act(run, server, &options, Action::Kill(number))
@@ -128,7 +123,6 @@ pub mod natives {
     ///
     /// A DB-server loses the entries of replicated logs that it got without `waitForSync` in the last 5 s. An agent
     /// loses only writes that it has not confirmed. `restart` starts it again.
-    /// Option: `timeout`.
     /// Errors: `cluster.unsupported` (9) unless it is inside this process; `cluster.wrong_state` (10) when it is not
     /// running.
     ///
@@ -138,7 +132,6 @@ pub mod natives {
     /// assert::equal(dbserver.state(), "stopped");
     /// dbserver.restart();
     /// ```
-    #[options("timeout")]
     fn power_off(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
         act(run, server, &options, Action::PowerOff)
     }
@@ -148,7 +141,6 @@ pub mod natives {
     /// `server.stop(options?: map) -> ()`
     ///
     /// A DB-server or coordinator unregisters from the agency.
-    /// Option: `timeout`.
     /// Errors: `cluster.wrong_state` (10) when it is not running; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.shutdownArangod(false)`.
     ///
@@ -157,7 +149,6 @@ pub mod natives {
     /// dbserver.stop();
     /// assert::equal(dbserver.state(), "stopped");
     /// ```
-    #[options("timeout")]
     fn stop(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
         act(run, server, &options, Action::Stop)
     }
@@ -169,7 +160,6 @@ pub mod natives {
     /// `arguments` are command-line options that replace those with the same names, such as
     /// `["--log.level", "agency=trace"]`; they also apply to later restarts. A running server is stopped first.
     /// Waits up to 60 s until the server responds and, if it is a DB-server or coordinator, has registered again.
-    /// Option: `timeout`.
     /// Errors: `cluster.not_ready` and `cluster.ended_at_start` (4) when it does not come back; `cluster.unsupported`
     /// (9) for arguments of a server inside this process; `cluster.not_ours` (11).
     /// arangosh equivalent: `instance.restartOneInstance(moreArgs)`.
@@ -181,7 +171,6 @@ pub mod natives {
     /// assert(dbserver.status().pid != before.pid && dbserver.port == before.port);
     /// assert::equal(agency::current().get("Current/ServersKnown/" + dbserver.id + "/rebootId"), 2);
     /// ```
-    #[options("timeout")]
     fn restart(run: &Run, server: &mut ServerHandle, arguments: Option<Array>, options: CallOptions) -> Result<()> {
         let arguments = arguments.unwrap_or_default();
         let arguments = arguments
@@ -201,13 +190,11 @@ pub mod natives {
     ///
     /// It is `()` for an agent, and for a server without a record. A server stays GOOD for some seconds after a fault;
     /// `server.wait_until_healthy` is not misled by that.
-    /// Option: `timeout`.
     /// Errors: those of `agency.get`.
     ///
     /// ```rhai
     /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
     /// ```
-    #[options("timeout")]
     fn health(server: &mut ServerHandle, options: CallOptions) -> Result<Dynamic> {
         within_timeout(&server.cluster().agency().map_err(cluster_error)?, &options, |agency| {
             let status = server.status()?;
@@ -224,7 +211,7 @@ pub mod natives {
     ///
     /// `server.wait_until_failed(options?: map) -> ()`
     ///
-    /// Option: `timeout` (120 s).
+    /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`; `cluster.unknown_server` once it is removed; `usage.role` (10) for an agent.
     ///
     /// ```rhai
@@ -232,7 +219,6 @@ pub mod natives {
     /// dbserver.suspend();
     /// dbserver.wait_until_failed();
     /// ```
-    #[options("timeout")]
     fn wait_until_failed(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
         let goal = format!("{} to be FAILED", server.name());
         wait_for_member(run, server, &goal, &options, |seen, id| {
@@ -250,7 +236,7 @@ pub mod natives {
     ///
     /// A server stays GOOD for some seconds after a fault. So only a heartbeat that it sends during the wait counts,
     /// and the wait takes about a second at least. An agent is healthy when it responds and knows the leader.
-    /// Option: `timeout` (120 s).
+    /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`; `cluster.unknown_server` once it is removed.
     ///
     /// ```rhai
@@ -258,7 +244,6 @@ pub mod natives {
     /// dbserver.restart();
     /// dbserver.wait_until_healthy();
     /// ```
-    #[options("timeout")]
     fn wait_until_healthy(run: &Run, server: &mut ServerHandle, options: CallOptions) -> Result<()> {
         let goal = format!("{} to be healthy", server.name());
         let status = server.status()?;
@@ -336,7 +321,8 @@ pub mod natives {
     ///
     /// `server.request(method: string, path: string, options?: map) -> map`
     ///
-    /// The options `json`, `body`, `headers` and `timeout` (10 s), and the response, are those of `http::request`.
+    /// The response is that of `http::request`.
+    /// Options of `http::request` only `json`, `body`, `headers` and `timeout`.
     /// Errors: `http.unreachable`, `http.timeout` and others (2001) without a response; `permission.agency_writes`
     /// (11).
     /// arangosh equivalent: `agencyMgr.getAnyAgent(agent, path, method, body)`, which followed redirects.
@@ -347,10 +333,9 @@ pub mod natives {
     /// assert::equal(response.code, 200);
     /// assert::equal(json::parse(response.body).configuration.id, agent.id);
     /// ```
-    #[options(MESSAGE_OPTIONS)]
     fn request(run: &Run, server: &mut ServerHandle, method: &str, path: &str, options: CallOptions) -> Result<Map> {
         run.check_send_to_arangodb(method, path)?;
-        let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
+        let timeout = options.duration("timeout")?.unwrap_or_default();
         let mut request = new_request(method, path, &options)?.timeout(timeout);
         set_body(&mut request, None, &options)?;
 

@@ -131,6 +131,7 @@ fn wait_for_shard<T>(
     })?
 }
 
+/// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 #[natives("shard")]
 pub mod natives {
     /// Returns the server that leads a shard now, according to the Plan.
@@ -138,7 +139,6 @@ pub mod natives {
     /// `shard.leader(options?: map) -> Server`
     ///
     /// A server that has just failed is the leader until the failover, see `shard.wait_for_failover`.
-    /// Option: `timeout`.
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; `cluster.no_leader` (4) during an
     /// election with replication version 2; those of `agency.read`.
     ///
@@ -146,7 +146,6 @@ pub mod natives {
     /// let shard = db::create("orders").shard("first");
     /// assert::equal(shard.leader().role, "dbserver");
     /// ```
-    #[options("timeout")]
     fn leader(shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
@@ -164,14 +163,12 @@ pub mod natives {
     /// `shard.followers(options?: map) -> array`
     ///
     /// Each is a `Server`.
-    /// Option: `timeout`.
     /// Errors: `cluster.unknown_shard` (1203) when the collection has been dropped; those of `agency.read`.
     ///
     /// ```rhai
     /// let shard = db::create("orders", #{ replicationFactor: 3 }).shard("first");
     /// assert::equal(shard.followers().len(), 2);
     /// ```
-    #[options("timeout")]
     fn followers(shard: &mut Shard, options: CallOptions) -> Result<Array> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
@@ -189,7 +186,8 @@ pub mod natives {
     ///
     /// The agency does not record who has led before, so take `former` from `leader()` before the fault.
     /// It does not matter how long ago the fault was. The new leader must be healthy, as for
-    /// `server.wait_until_healthy`. Option: `timeout` (120 s).
+    /// `server.wait_until_healthy`.
+    /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`; `cluster.unknown_shard` (1203).
     ///
     /// ```rhai
@@ -199,7 +197,6 @@ pub mod natives {
     /// leader.kill();
     /// assert(shard.wait_for_failover(leader) == follower);
     /// ```
-    #[options("timeout")]
     fn wait_for_failover(run: &Run, shard: &mut Shard, former: Dynamic, options: CallOptions) -> Result<ServerHandle> {
         let former = options.within_timeout(&run.control, || {
             shard.cluster.find(&identifier(&former)?).map_err(cluster_error)
@@ -226,7 +223,8 @@ pub mod natives {
     /// `shard.wait_until_in_sync(options?: map) -> ()`
     ///
     /// Each server must be healthy as for `server.wait_until_healthy`, so that after a fault this waits until the
-    /// server is back or has been replaced. No job may be changing the shard. Option: `timeout` (120 s).
+    /// server is back or has been replaced. No job may be changing the shard.
+    /// Option `timeout: seconds = 120`.
     /// Errors: as for `shard.wait_for_failover`.
     ///
     /// ```rhai
@@ -236,7 +234,6 @@ pub mod natives {
     /// shard.wait_until_in_sync();
     /// assert(shard.followers()[0] != lost);
     /// ```
-    #[options("timeout")]
     fn wait_until_in_sync(run: &Run, shard: &mut Shard, options: CallOptions) -> Result<()> {
         let goal = format!("{shard} to be in sync");
         wait_for_shard(run, shard, &goal, &options, |seen, planned| seen.check_in_sync(planned))

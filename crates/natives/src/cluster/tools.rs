@@ -14,8 +14,6 @@ use crate::cluster_error;
 use crate::env::inherited_environment;
 use crate::program_arguments::argument_strings;
 
-const CONNECTION_OPTIONS: &[&str] = &["server", "username", "password"];
-
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Time between SIGTERM and SIGKILL.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -171,12 +169,13 @@ pub mod natives {
     /// `tool` is `arangodump`, `arangorestore`, `arangoimport`, `arangoexport` or `arangobench`, which is looked up
     /// beside the cluster's arangod and then in `PATH`; or the path of such a program. It gets the endpoint and the
     /// credentials of the cluster, unless `args` has these options; secrets are not on its command line.
-    /// Options: `server`, any name of the server to connect to (the first running coordinator); `username` and
-    /// `password` (the JWT secret for `arangodump` and `arangorestore`, else `root` with an empty password); `timeout`
-    /// (seconds; no limit by default), after which the tool is killed; `check` (true; if false, even a failed tool
-    /// gives a result).
     /// Returns `exit` and `signal` (one of them is `()`), `stopped` (false), and `output`: stdout and stderr, at most
     /// the last 16 MiB.
+    /// Option `server: string`: any name of the server to connect to; the first running coordinator by default.
+    /// Option `username: string`: by default `root`, but `arangodump` and `arangorestore` get the JWT secret.
+    /// Option `password: string`: empty by default.
+    /// Option `timeout: seconds`: after it, the tool is killed; no limit by default.
+    /// Option `check: boolean = true`: if false, even a failed tool gives a result.
     /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4), with `context.output`; `cluster.tool_not_found`
     /// (14); `cluster.tool_start` (4); `cluster.unsupported` (9) for a simulated cluster, or without a running
     /// coordinator; `argument.invalid` (10) for another program; `permission.processes` (11).
@@ -188,11 +187,10 @@ pub mod natives {
     /// print(dump.output);
     /// cluster.run_tool("arangorestore", ["--input-directory", path]);
     /// ```
-    #[options(CONNECTION_OPTIONS, "timeout", "check")]
     fn run_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let timeout = options.duration("timeout")?;
-        let check = options.bool("check", true)?;
+        let check = options.is_set("check")?;
         RunningTool::start(run, cluster, tool, &args, &options)?.finish(run, timeout, check)
     }
 
@@ -200,10 +198,11 @@ pub mod natives {
     ///
     /// `cluster.start_tool(tool: string, args: array, options?: map) -> map`
     ///
-    /// `tool`, `args` and the options `server`, `username` and `password` are those of `cluster.run_tool`.
+    /// `tool` and `args` are those of `cluster.run_tool`.
     /// Returns `tool` and `pid`; pass this map to `cluster.wait_tool` or `cluster.stop_tool`, which check how the tool
     /// has fared. A tool that is still running is killed at the end of the test file or the run, even if this process
     /// is killed.
+    /// Options of `run_tool` only `server`, `username` and `password`.
     /// Errors: those of `cluster.run_tool`, except `cluster.tool_failed` and `cluster.tool_timeout`.
     ///
     /// ```rhai
@@ -212,7 +211,6 @@ pub mod natives {
     /// cluster.find("dbserver1").restart();
     /// print(cluster.stop_tool(load).output);
     /// ```
-    #[options(CONNECTION_OPTIONS)]
     fn start_tool(run: &Run, cluster: &mut Cluster, tool: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let running = RunningTool::start(run, cluster, tool, &args, &options)?;
@@ -228,8 +226,8 @@ pub mod natives {
     ///
     /// `cluster.wait_tool(started: map, options?: map) -> map`
     ///
-    /// `started` is the result of `cluster.start_tool`. The options `timeout` and `check`, and the result, are those of
-    /// `cluster.run_tool`.
+    /// `started` is the result of `cluster.start_tool`. The result is that of `cluster.run_tool`.
+    /// Options of `run_tool` only `timeout` and `check`.
     /// Errors: `cluster.tool_failed` and `cluster.tool_timeout` (4); `argument.invalid` (10) for a tool whose result
     /// has been returned before; `permission.processes` (11).
     ///
@@ -238,11 +236,10 @@ pub mod natives {
     /// let load = cluster.start_tool("arangobench", ["--requests", 1000]);
     /// assert::equal(cluster.wait_tool(load, #{ timeout: 60 }).exit, 0);
     /// ```
-    #[options("timeout", "check")]
     fn wait_tool(run: &Run, _cluster: &mut Cluster, started: Map, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let timeout = options.duration("timeout")?;
-        let check = options.bool("check", true)?;
+        let check = options.is_set("check")?;
         RunningTool::take(run, &started)?.finish(run, timeout, check)
     }
 
@@ -250,9 +247,9 @@ pub mod natives {
     ///
     /// `cluster.stop_tool(started: map, options?: map) -> map`
     ///
-    /// `started` is the result of `cluster.start_tool`. Options: `check` (true; if false, even a tool that has failed
-    /// before this call gives a result).
-    /// Returns the map of `cluster.run_tool`; its `stopped` is true if the tool was still running.
+    /// `started` is the result of `cluster.start_tool`. Returns the map of `cluster.run_tool`; its `stopped` is true if
+    /// the tool was still running.
+    /// Option `check: boolean = true`: if false, even a tool that has failed before this call gives a result.
     /// Errors: `cluster.tool_failed` (4); `argument.invalid` (10) for a tool whose result has been returned before;
     /// `permission.processes` (11).
     ///
@@ -262,10 +259,9 @@ pub mod natives {
     /// let result = cluster.stop_tool(load);
     /// assert(result.stopped || result.exit == 0);
     /// ```
-    #[options("check")]
     fn stop_tool(run: &Run, _cluster: &mut Cluster, started: Map, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
-        let check = options.bool("check", true)?;
+        let check = options.is_set("check")?;
         RunningTool::take(run, &started)?.stop(run, check)
     }
 }

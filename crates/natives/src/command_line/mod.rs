@@ -27,7 +27,7 @@ impl CommandLine {
     /// # Errors
     /// `argument.invalid` or `argument.type` (number 10).
     pub fn from_declaration(declaration: &Map) -> Result<Self> {
-        let options = CallOptions::new(declaration.clone(), KEYS)?;
+        let options = CallOptions::with_keys(declaration.clone(), KEYS)?;
 
         let arguments = maps(&options, "arguments")?.into_iter().map(Parameter::argument);
         let named = maps(&options, "options")?.into_iter().map(Parameter::option);

@@ -24,12 +24,12 @@ enum ValueType {
 
 impl Parameter {
     pub(super) fn argument(map: Map) -> Result<Self> {
-        let options = CallOptions::new(map, &["name", "help", "required", "repeated", "trailing", "kind"])?;
+        let options = CallOptions::with_keys(map, &["name", "help", "required", "repeated", "trailing", "kind"])?;
         let parameter = Self::new(&options)?;
 
         let clap = parameter.clap.value_name(parameter.name.to_uppercase());
-        let clap = clap.required(options.bool("required", false)?);
-        let (clap, repeated) = if options.bool("trailing", false)? {
+        let clap = clap.required(options.is_set("required")?);
+        let (clap, repeated) = if options.is_set("trailing")? {
             (clap.last(true), true)
         } else {
             (clap.allow_negative_numbers(true), parameter.repeated)
@@ -52,7 +52,7 @@ impl Parameter {
         let known = &[
             "name", "short", "help", "value", "default", "values", "kind", "repeated",
         ];
-        let options = CallOptions::new(map, known)?;
+        let options = CallOptions::with_keys(map, known)?;
 
         let Self {
             name,
@@ -134,7 +134,7 @@ impl Parameter {
         Ok(Self {
             name,
             value_type,
-            repeated: options.bool("repeated", false)?,
+            repeated: options.is_set("repeated")?,
             clap,
         })
     }

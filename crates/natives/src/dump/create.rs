@@ -19,29 +19,12 @@ use serde_json::{Map as JsonMap, Value, json};
 
 use crate::cluster::identifier;
 
-/// Options of all functions that take a dump.
-pub(super) const COMMON_OPTIONS: &[&str] = &[
-    "output",
-    "number",
-    "format",
-    "request_timeout",
-    "timeout",
-    "test",
-    "secrets",
-];
-
-/// Further options of `dump::if_not_yet`.
-const IF_NOT_YET_OPTIONS: &[&str] = &["one_test_timeout", "dump_agency_on_error", "dump_agency_on_shutdown"];
-
-/// Default of `one_test_timeout`.
-const DEFAULT_TEST_TIMEOUT: Duration = Duration::from_secs(900);
-
 /// Dumps all agents, or only `agent`.
 pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options: &CallOptions) -> Result<Map> {
     let agent = agent.map(identifier).transpose()?;
     let source = DumpSource::from_dynamic(run, agency)?;
     let mut dump = dump_options(run, options, &source, options.string("reason")?)?;
-    dump.total_timeout = options.timeout()?.unwrap_or(dump.total_timeout);
+    dump.total_timeout = options.timeout()?.unwrap_or_default();
 
     // Finding the agents counts towards the timeout, and may take half of it.
     let limit = run.control.independent_after(dump.total_timeout);
@@ -71,7 +54,7 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
 
 /// Calls `dump::if_not_yet` for a cluster that is about to shut down.
 pub(crate) fn before_shutdown(run: &Run, cluster: &Cluster) -> Result<Dynamic> {
-    let defaults = CallOptions::new(None, &[COMMON_OPTIONS, IF_NOT_YET_OPTIONS].concat())?;
+    let defaults = CallOptions::new(None, crate::declared_options("dump::if_not_yet"))?;
     natives::if_not_yet(run, Dynamic::from(cluster.clone()), "shutdown", defaults)
 }
 
@@ -110,7 +93,7 @@ fn dump_options(run: &Run, options: &CallOptions, source: &DumpSource, reason: O
         number: Some(number),
         ..DumpOptions::new(destination)
     };
-    dump.request_timeout = options.duration("request_timeout")?.unwrap_or(dump.request_timeout);
+    dump.request_timeout = options.duration("request_timeout")?.unwrap_or_default();
     dump.reason = reason.unwrap_or(dump.reason);
     dump.test = options.string("test")?;
     Ok(dump)
@@ -249,11 +232,13 @@ pub mod natives {
     ///
     /// `dump::if_not_yet(cluster: Cluster | Agency, reason: string, options?: map) -> map | ()`
     ///
-    /// `reason` is `shutdown` or `forced` (one dump each), or `test_failed` (one for each `test`). Options as for
-    /// `dump::agency` without `reason`, and `one_test_timeout` (900 s; the default `timeout` is a tenth of
-    /// it, and never more than 90 s), `dump_agency_on_error` (the cluster's, or true; false disables all dumps),
-    /// `dump_agency_on_shutdown` (the cluster's, or true). Returns `()` when there is nothing to do. A failed dump may
-    /// be retried.
+    /// `reason` is `shutdown` or `forced` (one dump each), or `test_failed` (one for each `test`). Returns `()` when
+    /// there is nothing to do. A failed dump may be retried.
+    /// Options of `agency` except `reason` and `timeout`.
+    /// Option `timeout: seconds`: for the whole dump; by default a tenth of `one_test_timeout`, but at most 90.
+    /// Option `one_test_timeout: seconds = 900`.
+    /// Option `dump_agency_on_error: boolean`: false disables all dumps; by default the cluster's setting, or true.
+    /// Option `dump_agency_on_shutdown: boolean`: by default the cluster's setting, or true.
     /// Errors: `argument.invalid` (number 10) for another reason; those of `dump::agency`.
     /// arangosh equivalent: `agencyMgr.dumpAgencyIfNotYet(forceTerminate, timeoutReached)`, which did nothing after a
     /// timeout.
@@ -266,7 +251,6 @@ pub mod natives {
     /// options.dump_agency_on_error = false;
     /// assert::equal(dump::if_not_yet(agency, "forced", options), ());
     /// ```
-    #[options(COMMON_OPTIONS, IF_NOT_YET_OPTIONS)]
     fn if_not_yet(run: &Run, agency: Dynamic, reason: &str, options: CallOptions) -> Result<Dynamic> {
         let test = match reason {
             "shutdown" | "forced" => String::new(),
@@ -276,7 +260,10 @@ pub mod natives {
 
         let source = DumpSource::from_dynamic(run, &agency)?;
         let launch_options = source.options();
-        let is_enabled = |key| options.bool(key, launch_options.get(key).and_then(Value::as_bool).unwrap_or(true));
+        let is_enabled = |key| {
+            let of_cluster = launch_options.get(key).and_then(Value::as_bool);
+            options.bool(key).map(|given| given.or(of_cluster).unwrap_or(true))
+        };
 
         if !is_enabled("dump_agency_on_error")?
             || reason == "shutdown" && !is_enabled("dump_agency_on_shutdown")?
@@ -285,7 +272,7 @@ pub mod natives {
             return Ok(Dynamic::UNIT);
         }
 
-        let test_timeout = options.duration("one_test_timeout")?.unwrap_or(DEFAULT_TEST_TIMEOUT);
+        let test_timeout = options.duration("one_test_timeout")?.unwrap_or_default();
         let mut dump = dump_options(run, &options, &source, Some(reason.to_owned()))?;
         dump.total_timeout = options.timeout()?.unwrap_or_else(|| failure_dump_timeout(test_timeout));
 

@@ -17,7 +17,6 @@ use rhai::serde::to_dynamic;
 
 use crate::cluster::identifier;
 use crate::dump_error;
-use create::COMMON_OPTIONS;
 pub(super) use create::before_shutdown;
 
 /// Reads one file of a dump. `read` gets a callback that tells it when to stop.
@@ -98,12 +97,18 @@ pub mod natives {
     ///
     /// `dump::agency(cluster: Cluster | Agency, options?: map) -> map`
     ///
-    /// Options: `output` (the file to write, or its directory if the path is a directory or ends with `/`; by default
-    /// the cluster's `output_directory`, or "out"), `number` (in the file name; the cluster's, 0 for agents alone),
-    /// `format` ("zip", "gzip" or "json"), `request_timeout` (15 s, for each of three requests to an agent), `timeout`
-    /// (300 s, for the whole dump), `reason`, `test`, `secrets` (further strings to mask). Returns `archive`, its path;
-    /// `files`, the names of the files in the archive; `errors`, an array of maps with `agent`, `file`, `kind`,
-    /// `status`, `message`; `skipped`, an array of maps with `agent` and `reason`. Existing files are not overwritten.
+    /// Returns `archive`, its path; `files`, the names of the files in the archive; `errors`, an array of maps with
+    /// `agent`, `file`, `kind`, `status`, `message`; `skipped`, an array of maps with `agent` and `reason`. Existing
+    /// files are not overwritten.
+    /// Option `output: string`: the file to write, or its directory if the path is a directory or ends with `/`; by
+    ///   default the cluster's `output_directory`, or "out".
+    /// Option `number: integer`: for the file name; by default the cluster's, or 0 for agents alone.
+    /// Option `format: string = "zip"`: or "gzip" or "json".
+    /// Option `request_timeout: seconds = 15`: for each of three requests to an agent.
+    /// Option `timeout: seconds = 300`: for the whole dump.
+    /// Option `reason: string`: why the dump is taken.
+    /// Option `test: string`: the test that has caused it.
+    /// Option `secrets: array`: further strings to mask.
     /// Errors: `dump.failed` (number 15) when the archive cannot be written; `permission.files` (11). Unreachable
     /// agents are listed in the result.
     /// arangosh equivalent: `agencyMgr.dumpAgency()`, which overwrites earlier dumps.
@@ -118,7 +123,6 @@ pub mod natives {
     /// assert::equal(dump::open(taken).tree().arango.Test.password, "***");
     /// assert::equal(dump::diff(taken, taken.archive), []);
     /// ```
-    #[options(COMMON_OPTIONS, "reason")]
     fn agency(run: &Run, agency: Dynamic, options: CallOptions) -> Result<Map> {
         create::dump(run, &agency, None, &options)
     }
@@ -127,8 +131,9 @@ pub mod natives {
     ///
     /// `dump::agent(cluster: Cluster | Agency, agent: string | Server, options?: map) -> map`
     ///
-    /// `agent` is an id, a name such as `agent1`, a URL, or a server of the cluster; options and result as for
+    /// `agent` is an id, a name such as `agent1`, a URL, or a server of the cluster. The result is as for
     /// `dump::agency`.
+    /// Options of `agency`.
     /// Errors: `agency.unknown_agent` (number 10); and those of `dump::agency`.
     /// arangosh equivalent: `agencyMgr.dumpAgent(agent, path, method, name, dir)`, once for each file.
     ///
@@ -138,7 +143,6 @@ pub mod natives {
     /// assert::equal(taken.files.len(), 4);
     /// assert(fs::exists(taken.archive + "/manifest.json"));
     /// ```
-    #[options(COMMON_OPTIONS, "reason")]
     fn agent(run: &Run, agency: Dynamic, agent: Dynamic, options: CallOptions) -> Result<Map> {
         create::dump(run, &agency, Some(&agent), &options)
     }
@@ -165,8 +169,9 @@ pub mod natives {
     /// `dump::diff(before: Dump | string | map, after: Dump | string | map, options?: map) -> array`
     ///
     /// A dump may also be given as for `dump::open`.
-    /// Option `agent` selects the tree, as for `tree`. Each element is a map of `path`, `before` and `after`; `before`
-    /// or `after` is omitted if there was no such value. Arrays are compared as a whole.
+    /// Each element is a map of `path`, `before` and `after`; `before` or `after` is omitted if there was no such
+    /// value. Arrays are compared as a whole.
+    /// Option `agent: any`: selects the tree, as for `tree`.
     /// Errors: those of `dump::open` and `tree`.
     ///
     /// ```rhai
@@ -178,7 +183,6 @@ pub mod natives {
     /// assert::equal(found[0], #{ path: "/arango/a", before: 1, after: 3 });
     /// assert::equal(found[2], #{ path: "/arango/c", after: 2 });
     /// ```
-    #[options("agent")]
     fn diff(run: &Run, before: Dynamic, after: Dynamic, options: CallOptions) -> Result<Array> {
         let agent = options.value("agent")?.map(identifier).transpose()?;
         let before = tree_of(run, &before, "the first dump", agent.as_deref())?;

@@ -147,7 +147,7 @@ pub(crate) mod natives {
     ///
     /// `fs::list(path: string, options?: map) -> array`
     ///
-    /// Option `missing_ok` (false) returns `[]` for a missing directory.
+    /// Option `missing_ok: boolean = false`: returns `[]` for a missing directory.
     /// Errors: `fs.not_found` (14); `fs.not_directory` (10); `argument.invalid` (10) for an unknown option;
     /// `permission.files` (11).
     /// arangosh equivalent: `FS_LIST`, `fs.list(path)`, which was unsorted and returned `[]` for a missing directory.
@@ -158,9 +158,8 @@ pub(crate) mod natives {
     /// assert::equal(fs::list(directory), ["notes.txt"]);
     /// assert::equal(fs::list(directory + "/none", #{ missing_ok: true }), []);
     /// ```
-    #[options("missing_ok")]
     fn list(run: &Run, path: &str, options: CallOptions) -> Result<Array> {
-        let missing_ok = options.bool("missing_ok", false)?;
+        let missing_ok = options.is_set("missing_ok")?;
         let path = &resolve(run, path)?;
         if missing_ok && fs::metadata(path).is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             return Ok(Array::new());

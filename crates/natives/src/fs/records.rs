@@ -95,9 +95,10 @@ pub(crate) mod natives {
     /// `fs::each_csv_row(path: string, f: function, options?: map) -> ()`
     ///
     /// `f` receives an array of strings and, if it has a second parameter, the row number from 0; its return value is
-    /// ignored. Options: `separator` (",") and `quote` ("\""; "" disables quoting). Quoted fields may contain
-    /// separators and line breaks, and a doubled quote stands for one. Empty lines are skipped; the first row is not
-    /// treated as a header. A row has at most 1073741824 bytes.
+    /// ignored. Quoted fields may contain separators and line breaks, and a doubled quote stands for one. Empty lines
+    /// are skipped; the first row is not treated as a header. A row has at most 1073741824 bytes.
+    /// Option `separator: string = ","`.
+    /// Option `quote: string = "\""`: "" disables quoting.
     /// Errors: errors of `f`; `fs.bad_separator` (TypeError) for an option that is not one ASCII character;
     /// `fs.not_found` (14); `fs.failed` (2); `permission.files` (11).
     /// arangosh equivalent: `SYS_PROCESS_CSV_FILE`, `internal.processCsvFile(path, f, options)`.
@@ -109,7 +110,6 @@ pub(crate) mod natives {
     /// fs::each_csv_row(path, |row, index| stock[row[0]] = parse_int(row[1]), #{ separator: ";" });
     /// assert::equal(stock, #{ apples: 7, pears: 2 });
     /// ```
-    #[options("separator", "quote")]
     fn each_csv_row(ctx: &Call, run: &Run, path: &str, f: FnPtr, options: CallOptions) -> Result<()> {
         let builder = reader_builder(&options)?;
         let path = &resolve(run, path)?;

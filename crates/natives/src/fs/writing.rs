@@ -62,9 +62,11 @@ pub(crate) mod natives {
     ///
     /// `fs::write(path: string, content: string | blob, options?: map) -> ()`
     ///
-    /// Options: `sync` (false) waits until the data is on disk; `atomic` (false) replaces the file in one step, so that
-    /// no reader sees a partial one; `overwrite` (true; false creates the file in one step, unless the path exists,
-    /// even as a broken link). Otherwise symbolic links are followed.
+    /// Symbolic links are followed, unless an option says otherwise.
+    /// Option `sync: boolean = false`: waits until the data is on disk.
+    /// Option `atomic: boolean = false`: replaces the file in one step, so that no reader sees a partial one.
+    /// Option `overwrite: boolean = true`: false creates the file in one step, unless the path exists, even as a broken
+    ///   link.
     /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `fs.exists` (27); `argument.type`
     /// (TypeError) for an empty path; `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
     /// arangosh equivalent: `SYS_WRITE`, `fs.write(path, content, flush)`.
@@ -75,11 +77,10 @@ pub(crate) mod natives {
     /// fs::write(path, "new", #{ atomic: true, "sync": true });
     /// assert::equal(fs::read(path), "new");
     /// ```
-    #[options("sync", "atomic", "overwrite")]
     fn write(run: &Run, path: &str, content: Dynamic, options: CallOptions) -> Result<()> {
-        let sync = options.bool("sync", false)?;
-        let atomic = options.bool("atomic", false)?;
-        let overwrite = options.bool("overwrite", true)?;
+        let sync = options.is_set("sync")?;
+        let atomic = options.is_set("atomic")?;
+        let overwrite = options.is_set("overwrite")?;
         if !overwrite && resolve_no_follow(run, path)?.symlink_metadata().is_ok() {
             return Err(io_error("writing", path.as_ref())(Errno::EEXIST.into()));
         }

@@ -9,12 +9,12 @@ use std::io::Write;
 
 use agencysh_client::http::HttpError;
 use agencysh_runtime::prelude::*;
-use request::{BODY_OPTIONS, COMMON_OPTIONS, failure, prepare_request};
+use request::{failure, prepare_request};
 
 use super::fs::{StagedFile, cannot_write, exists, resolve};
 use crate::response::response_map;
 
-pub(crate) use request::{DEFAULT_TIMEOUT, MESSAGE_OPTIONS, new_request, set_body};
+pub(crate) use request::{DEFAULT_TIMEOUT, new_request, set_body};
 
 const DOWNLOADING: &str = "downloading to";
 
@@ -25,18 +25,28 @@ pub(super) mod natives {
     /// `http::request(method: string, url: string, options?: map) -> map`
     ///
     /// `url` may contain credentials for Basic authentication, or be a path on the current server of `arango`.
-    /// Options: `body` (string or blob), `json` (any value), `headers`, `query` (maps), `timeout` (10 s, at most what
-    /// the deadline leaves), `connect_timeout` (seconds), `follow_redirects` (true), `max_redirects` (5),
-    /// `body_on_error` (true), `as_blob` (false), `verify_depth` (6, the most intermediate authorities), `min_tls`
-    /// ("1.2", the only value), `user_agent`; and as for `agency::connect`, `jwt_secret`, `jwt_secret_file`,
-    /// `jwt_token`, `username`, `password`, `insecure`, `ca_file`, `client_cert` and `client_key`.
     /// Certificates are verified with the settings of the run. A server of the run's target gets the target's
     /// credentials, unless the call has its own or an empty `jwt_token`. After a redirect, credentials go only to the
-    /// same host or to a server of the target. With `arangosh_defaults` (false), any certificate is accepted unless
-    /// there is a CA file, and only the call's own credentials are sent, but after a redirect to any host.
+    /// same host or to a server of the target.
     /// Returns `code`, `message`, `headers`, `body` (at most 1 GiB;
     /// VelocyPack is converted to JSON), `url`, `transport_error`. If the server is unreachable or does not respond,
     /// `code` is 500 and `transport_error` is set.
+    /// Option `json: any`: the body, as JSON.
+    /// Option `body: string | blob`.
+    /// Option `headers: map`.
+    /// Option `query: map`.
+    /// Option `timeout: seconds = 10`: at most what the deadline leaves.
+    /// Option `connect_timeout: seconds`.
+    /// Option `follow_redirects: boolean = true`.
+    /// Option `max_redirects: integer = 5`.
+    /// Option `body_on_error: boolean = true`.
+    /// Option `as_blob: boolean = false`.
+    /// Option `user_agent: string`.
+    /// Options of `agency::connect` except `endpoints`, `timeout`, `connect_timeout`, `learn_leaders` and `velocypack`.
+    /// Option `verify_depth: integer`: the most intermediate authorities; 6 by default.
+    /// Option `min_tls: string = "1.2"`: the only value.
+    /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file, and sends only
+    ///   the call's own credentials, but after a redirect to any host.
     /// Errors: `http.bad_url` (SyntaxError); `argument.invalid`, `argument.type` and `http.bad_request` (number 10);
     /// `http.ca_file` and `http.client_cert` (10); `http.too_many_redirects` and `http.bad_redirect` (4);
     /// `arango.no_connection` (2001) for a path in a run without a current server; `deadline.script` (36);
@@ -48,7 +58,6 @@ pub(super) mod natives {
     /// assert::equal(response.code, 200);
     /// assert::equal(json::parse(response.body).query, "shop=north");
     /// ```
-    #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn request(run: &Run, method: &str, url: &str, options: CallOptions) -> Result<Map> {
         request::request(run, method, url, None, &options)
     }
@@ -57,7 +66,8 @@ pub(super) mod natives {
     ///
     /// `http::get(url: string, options?: map) -> map`
     ///
-    /// Options and result as for `http::request`.
+    /// The result is as for `http::request`.
+    /// Options of `request`.
     /// Errors: as for `http::request`.
     /// arangosh equivalent: `request.get(url, options)`.
     ///
@@ -67,7 +77,6 @@ pub(super) mod natives {
     /// // a status of 400 or more is returned, not thrown
     /// assert::equal(http::get(base_url + "/status/404").code, 404);
     /// ```
-    #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn get(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
         request::request(run, "GET", url, None, &options)
     }
@@ -76,14 +85,14 @@ pub(super) mod natives {
     ///
     /// `http::head(url: string, options?: map) -> map`
     ///
-    /// Options and result as for `http::request`.
+    /// The result is as for `http::request`.
+    /// Options of `request`.
     /// Errors: as for `http::request`.
     /// arangosh equivalent: `request.head(url, options)`.
     ///
     /// ```rhai
     /// assert::equal(http::head(base_url + "/json").headers["content-type"], "application/json");
     /// ```
-    #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn head(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
         request::request(run, "HEAD", url, None, &options)
     }
@@ -92,14 +101,14 @@ pub(super) mod natives {
     ///
     /// `http::delete(url: string, options?: map) -> map`
     ///
-    /// Options and result as for `http::request`.
+    /// The result is as for `http::request`.
+    /// Options of `request`.
     /// Errors: as for `http::request`.
     /// arangosh equivalent: `request.delete(url, options)`.
     ///
     /// ```rhai
     /// assert::equal(http::delete(base_url + "/echo").code, 200);
     /// ```
-    #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn delete(run: &Run, url: &str, options: CallOptions) -> Result<Map> {
         request::request(run, "DELETE", url, None, &options)
     }
@@ -108,7 +117,8 @@ pub(super) mod natives {
     ///
     /// `http::post(url: string, body: string | blob, options?: map) -> map`
     ///
-    /// `body` is sent as it is; options and result as for `http::request`.
+    /// `body` is sent as it is. The result is as for `http::request`.
+    /// Options of `request`.
     /// Errors: as for `http::request`.
     /// arangosh equivalent: `request.post(url, options)`.
     ///
@@ -116,7 +126,6 @@ pub(super) mod natives {
     /// let token = jwt::server_token("secret");
     /// assert::equal(http::post(base_url + "/echo", `{"coins": 3}`, #{ jwt_token: token }).code, 200);
     /// ```
-    #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn post(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
         request::request(run, "POST", url, Some(&body), &options)
     }
@@ -125,14 +134,14 @@ pub(super) mod natives {
     ///
     /// `http::put(url: string, body: string | blob, options?: map) -> map`
     ///
-    /// `body` is sent as it is; options and result as for `http::request`.
+    /// `body` is sent as it is. The result is as for `http::request`.
+    /// Options of `request`.
     /// Errors: as for `http::request`.
     /// arangosh equivalent: `request.put(url, options)`.
     ///
     /// ```rhai
     /// assert::equal(http::put(base_url + "/echo", `{"coins": 3}`).code, 200);
     /// ```
-    #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn put(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
         request::request(run, "PUT", url, Some(&body), &options)
     }
@@ -141,14 +150,14 @@ pub(super) mod natives {
     ///
     /// `http::patch(url: string, body: string | blob, options?: map) -> map`
     ///
-    /// `body` is sent as it is; options and result as for `http::request`.
+    /// `body` is sent as it is. The result is as for `http::request`.
+    /// Options of `request`.
     /// Errors: as for `http::request`.
     /// arangosh equivalent: `request.patch(url, options)`.
     ///
     /// ```rhai
     /// assert::equal(http::patch(base_url + "/echo", `{"paid": true}`).code, 200);
     /// ```
-    #[options(COMMON_OPTIONS, BODY_OPTIONS)]
     fn patch(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
         request::request(run, "PATCH", url, Some(&body), &options)
     }
@@ -157,9 +166,10 @@ pub(super) mod natives {
     ///
     /// `http::download(url: string, path: string, options?: map) -> map`
     ///
-    /// Options as for `http::request` without `body`, `json` and `as_blob`, and `overwrite` (false). An unsuccessful
-    /// response creates a file only with `body_on_error` (here false by default). Returns what `http::request` does,
-    /// without `body`.
+    /// Returns what `http::request` does, without `body`.
+    /// Options of `request` except `body`, `json`, `as_blob` and `body_on_error`.
+    /// Option `body_on_error: boolean = false`: creates the file for an unsuccessful response, too.
+    /// Option `overwrite: boolean = false`.
     /// Errors: `fs.exists` (number 16) before the request is sent; `fs.cannot_write` (15); `argument.invalid` (10) for
     /// an empty path; `permission.files` (11); and those of `http::request`.
     /// arangosh equivalent: `SYS_DOWNLOAD` with an output file.
@@ -169,20 +179,19 @@ pub(super) mod natives {
     /// assert::equal(http::download(base_url + "/json", path).code, 200);
     /// assert::equal(json::parse(fs::read(path)).answer, 42);
     /// ```
-    #[options(COMMON_OPTIONS, "overwrite")]
     fn download(run: &Run, url: &str, path: &str, options: CallOptions) -> Result<Map> {
         run.require(Permission::Network)?;
         ensure!(!path.is_empty(), "the path of the file must not be empty");
         let target = &resolve(run, path)?;
         let (request, client) = prepare_request(run, "GET", url, &options)?;
 
-        let overwrite = options.bool("overwrite", false)?;
+        let overwrite = options.is_set("overwrite")?;
         if !overwrite && target.symlink_metadata().is_ok() {
             return Err(exists(DOWNLOADING, target));
         }
 
         let mut staged = StagedFile::create_for(target).map_err(cannot_write(DOWNLOADING, target))?;
-        let keep_errors = options.bool("body_on_error", false)?;
+        let keep_errors = options.is_set("body_on_error")?;
         let mut keep_file = false;
         let url = request.url.clone();
 

@@ -16,35 +16,7 @@ use crate::target::TargetAccess;
 use crate::transport::{TransportError, read_credentials, read_tls_options};
 
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
-const DEFAULT_MAX_REDIRECTS: INT = 5;
 const HTTP_METHODS: [&str; 7] = ["DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT"];
-/// Options of all functions.
-pub(super) const COMMON_OPTIONS: &[&str] = &[
-    "headers",
-    "query",
-    "timeout",
-    "follow_redirects",
-    "max_redirects",
-    "body_on_error",
-    "connect_timeout",
-    "jwt_secret",
-    "jwt_secret_file",
-    "jwt_token",
-    "username",
-    "password",
-    "insecure",
-    "verify_depth",
-    "min_tls",
-    "ca_file",
-    "client_cert",
-    "client_key",
-    "user_agent",
-    "arangosh_defaults",
-];
-/// Options of all functions but `http::download`.
-pub(super) const BODY_OPTIONS: &[&str] = &["body", "json", "as_blob"];
-/// The options that `server.request` and `agency.request` share with `http::request`.
-pub(crate) const MESSAGE_OPTIONS: &[&str] = &["json", "body", "headers", "timeout"];
 /// Unreserved characters of RFC 3986 are not encoded in queries.
 const QUERY_ENCODE_SET: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
@@ -101,10 +73,10 @@ pub(super) fn prepare_request(
     append_query(&mut request.url, options.map("query")?);
 
     request.connect_timeout = options.duration("connect_timeout")?;
-    request.timeout = Some(options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT));
-    let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or(DEFAULT_MAX_REDIRECTS))
+    request.timeout = options.duration("timeout")?;
+    let max_redirects = u32::try_from(options.int("max_redirects")?.unwrap_or_default())
         .map_err(|_| NativeError::bad_parameter("option 'max_redirects' must not be negative"))?;
-    let follow = options.bool("follow_redirects", true)? && run.may_follow_redirects(&request.method);
+    let follow = options.is_set("follow_redirects")? && run.may_follow_redirects(&request.method);
     request.max_redirects = if follow { max_redirects } else { 0 };
 
     if let Some(agent) = options.string("user_agent")? {
@@ -120,7 +92,7 @@ pub(super) fn prepare_request(
 
     let target = TargetAccess::of(run)?;
     let mut access = target.access_to(&[&url]);
-    if options.bool("arangosh_defaults", false)? {
+    if options.is_set("arangosh_defaults")? {
         access.tls.insecure |= access.tls.ca_file.is_none();
     } else {
         if !has_own {
@@ -298,8 +270,8 @@ pub(super) fn request(
     let (mut request, client) = prepare_request(run, method, url, options)?;
     set_body(&mut request, body, options)?;
 
-    let body_on_error = options.bool("body_on_error", true)?;
-    let as_blob = options.bool("as_blob", false)?;
+    let body_on_error = options.is_set("body_on_error")?;
+    let as_blob = options.is_set("as_blob")?;
     let url = request.url.clone();
 
     let sent = client.send(request, &run.control).and_then(|mut response| {

@@ -109,11 +109,11 @@ pub(super) mod natives {
     ///
     /// `process::status(pid: integer, options?: map) -> map`
     ///
-    /// Options: `wait` (false) waits until the child exits; `timeout` (seconds; no limit by default) implies `wait` and
-    /// never exceeds the script's deadline. Returns `pid`, `status`, and one of `exit`, `signal`, `error_message`.
-    /// `status` is `RUNNING`, `STOPPED`, `TERMINATED` (with `exit`), `ABORTED` (with `signal`), `TIMEOUT`, `NOT-FOUND`,
-    /// or `UNKNOWN` when another part of the program has already waited for the child. Exit states are kept as long as
-    /// the host exists.
+    /// Returns `pid`, `status`, and one of `exit`, `signal`, `error_message`. `status` is `RUNNING`, `STOPPED`,
+    /// `TERMINATED` (with `exit`), `ABORTED` (with `signal`), `TIMEOUT`, `NOT-FOUND`, or `UNKNOWN` when another part of
+    /// the program has already waited for the child. Exit states are kept as long as the host exists.
+    /// Option `wait: boolean = false`: waits until the child exits.
+    /// Option `timeout: seconds`: implies `wait`, and never exceeds the script's deadline; no limit by default.
     /// Errors: `deadline.script` (36), including when the deadline passes during a wait without timeout;
     /// `permission.processes` (11); `argument.invalid`, `argument.type` (10).
     /// arangosh equivalent: `SYS_STATUS_EXTERNAL`, `internal.statusExternal(pid, wait, timeout)`, with the timeout in
@@ -126,11 +126,10 @@ pub(super) mod natives {
     /// process::kill(child.pid);
     /// assert::equal(process::status(child.pid).signal, process::SIGTERM);
     /// ```
-    #[options("wait", "timeout")]
     fn status(run: &Run, pid: INT, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let timeout = options.duration("timeout")?;
-        let waits = timeout.is_some() || options.bool("wait", false)?;
+        let waits = timeout.is_some() || options.is_set("wait")?;
         run.control.check().map_err(with_pid(pid))?;
 
         if waits {

@@ -84,10 +84,6 @@ pub(super) fn forbidden_error(pid: INT, message: &str, error: io::Error) -> Nati
     with_errno(native.with_context("pid", pid), &error)
 }
 
-/// Time until `process::kill` sends SIGKILL.
-const DEFAULT_GRACE_PERIOD: Duration = Duration::from_secs(13);
-/// Timeout of `process::kill`.
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(27);
 /// Timeout for the system to stop or continue a process.
 const STATE_CHANGE_TIMEOUT: Duration = Duration::from_millis(30);
 
@@ -210,11 +206,13 @@ pub(crate) mod natives {
     /// `process::kill(pid: integer, signal?: integer, options?: map) -> map`
     ///
     /// `pid` may be any process, not only a child; `signal` defaults to 15, and 0 only checks that the process exists.
-    /// Options: `wait` (true for all signals but SIGHUP, SIGCHLD, SIGCONT, SIGURG, SIGWINCH and those that stop a
-    /// process), `grace` (13, seconds until SIGKILL is sent) and `timeout` (27, seconds until the call returns).
     /// Returns a status as `process::status` does. A process that is not a child ends as `TERMINATED`; one that does
     /// not exist, or whose end was already reported, is `NOT-FOUND`. The script's own deadline does not apply, so that
     /// scripts can clean up after it.
+    /// Option `wait: boolean`: by default true for all signals but SIGHUP, SIGCHLD, SIGCONT, SIGURG, SIGWINCH and those
+    ///   that stop a process.
+    /// Option `grace: seconds = 13`: until SIGKILL is sent.
+    /// Option `timeout: seconds = 27`: until the call returns.
     /// Errors: `process.group` (11) for a pid of 0 or less; `process.forbidden` (11) when the system denies it;
     /// `argument.invalid` (10) for signals without a name, including real-time ones; `permission.processes` (11).
     /// arangosh equivalent: `SYS_KILL_EXTERNAL`, `internal.killExternal(pid, signal)`.
@@ -224,14 +222,13 @@ pub(crate) mod natives {
     /// assert::equal(process::kill(child.pid, process::SIGKILL).signal, 9);
     /// assert::equal(process::kill(child.pid).status, "NOT-FOUND");
     /// ```
-    #[options("wait", "grace", "timeout")]
     fn kill(run: &Run, pid: INT, signal: Option<INT>, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         let target = SignalTarget::find(run, pid)?;
         let signal = parse_signal(signal.unwrap_or(Signal::SIGTERM as INT))?;
-        let waits = options.bool("wait", signal.is_some_and(is_fatal))?;
-        let grace = options.duration("grace")?.unwrap_or(DEFAULT_GRACE_PERIOD);
-        let timeout = options.duration("timeout")?.unwrap_or(DEFAULT_TIMEOUT);
+        let waits = options.bool("wait")?.unwrap_or(signal.is_some_and(is_fatal));
+        let grace = options.duration("grace")?.unwrap_or_default();
+        let timeout = options.duration("timeout")?.unwrap_or_default();
         let Some(target) = target else {
             return Ok(unknown_process_status(pid));
         };

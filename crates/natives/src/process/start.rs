@@ -18,8 +18,6 @@ use crate::fs::resolve;
 use crate::io_error;
 use crate::program_arguments::{argument_strings, scalar_to_string};
 
-const START_OPTIONS: &[&str] = &["env", "cwd", "stdin", "stdout", "stderr", "new_group"];
-
 /// Stores our ends of a child's pipes, so that the script can use them and the child can keep writing.
 fn store_pipes(children: &Children, pid: INT, pipes: StdioPipes) {
     children.with_child(pid, |child| {
@@ -52,7 +50,7 @@ fn spawn_request(run: &Run, program: &str, arguments: Vec<String>, options: &Cal
             .transpose()?
             .map(Into::into),
         stdio: [None, None, None],
-        new_group: options.bool("new_group", false)?,
+        new_group: options.is_set("new_group")?,
     })
 }
 
@@ -156,13 +154,13 @@ impl StdioTarget {
         };
 
         if let Some(file) = value.read_lock::<Map>() {
-            let file = CallOptions::new(file.clone(), &["file", "append"])?;
+            let file = CallOptions::with_keys(file.clone(), &["file", "append"])?;
             let Some(path) = file.string("file")? else {
                 bail!("option '{key}' names no file")
             };
             return Ok(Self::File {
                 path,
-                append: file.bool("append", false)?,
+                append: file.is_set("append")?,
             });
         }
 
@@ -266,12 +264,17 @@ pub(crate) mod natives {
     ///
     /// `program` is looked up in `PATH` unless it contains a slash; `args` holds strings, numbers and booleans, or is a
     /// single string.
-    /// Options: `env` (a map, in which `()` removes a variable, or an array of `NAME=VALUE`, on top of the environment
-    /// of the run), `cwd` (the child's working directory), `stdin` ("null"), `stdout` and `stderr` ("inherit"), each
-    /// "inherit", "pipe", "null" or `#{ file: path, append: false }`, and `new_group` (false). With "pipe" for both
-    /// outputs they share one pipe. Returns `pid` and `status`. The child has default signal handlers and keeps running
-    /// after the script ends; its pipes are closed when the host ends. Ctrl-C on a terminal also interrupts children,
-    /// except those with `new_group`.
+    /// Each stream is "inherit", "pipe", "null" or `#{ file: path, append: false }`. With "pipe" for both outputs they
+    /// share one pipe. Returns `pid` and `status`. The child has default signal handlers and keeps running after the
+    /// script ends; its pipes are closed when the host ends. Ctrl-C on a terminal also interrupts children, except
+    /// those with `new_group`.
+    /// Option `env: map | array`: changes to the environment of the run: a map, in which `()` removes a variable, or an
+    ///   array of `NAME=VALUE`.
+    /// Option `cwd: string`: the child's working directory.
+    /// Option `stdin: string | map`: "null" by default.
+    /// Option `stdout: string | map`: "inherit" by default.
+    /// Option `stderr: string | map`: "inherit" by default.
+    /// Option `new_group: boolean = false`: gives the child a process group of its own.
     /// Errors: `process.not_found` (14) for a missing program or `cwd`; `process.not_started` (Error) for a file that
     /// cannot be executed; `fs.not_found` (14) and `fs.failed` (2) for a file of `stdin`, `stdout` or `stderr`, which
     /// like `cwd` also needs `permission.files` (11); `process.no_stream` (2); `process.no_thread` (4);
@@ -283,7 +286,6 @@ pub(crate) mod natives {
     /// let child = process::start("sh", ["-c", "exit 3"]);
     /// assert::equal(process::status(child.pid, #{ wait: true }).exit, 3);
     /// ```
-    #[options(START_OPTIONS)]
     fn start(run: &Run, program: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.control.check()?;
@@ -296,8 +298,9 @@ pub(crate) mod natives {
     /// `process::start_script(file: string, options?: map) -> map`
     ///
     /// `file` is Rhai or JavaScript. The child gets the server, the database and the credentials of the `arango`
-    /// functions, and the module path. Like any other child, it is not bound by the restrictions of this run. Options
-    /// and result are those of `process::start`. A program that embeds agencysh names the binary in `AGENCYSH_PROGRAM`.
+    /// functions, and the module path. Like any other child, it is not bound by the restrictions of this run. The
+    /// result is that of `process::start`. A program that embeds agencysh names the binary in `AGENCYSH_PROGRAM`.
+    /// Options of `start`.
     /// Errors: `process.simulated` (9) for simulated servers; `arango.no_connection`; those of `process::start`.
     /// arangosh equivalent: `launchInShellBG` of `@arangodb/testutils/client-tools`.
     ///
@@ -307,7 +310,6 @@ pub(crate) mod natives {
     /// process::status(process::start_script(file).pid, #{ wait: true });
     /// assert::equal(agency::current().get("Shop/open"), true);
     /// ```
-    #[options(START_OPTIONS)]
     fn start_script(run: &Run, file: &str, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.control.check()?;
@@ -320,12 +322,14 @@ pub(crate) mod natives {
     ///
     /// `process::run(program: string, args: array | string, options?: map) -> map`
     ///
-    /// Arguments are those of `process::start`; `options` also has `timeout` (seconds; no limit by default), `capture`
-    /// (false) and `input` (a string or blob for stdin). `capture` collects stdout and stderr unless these options
-    /// redirect them, at most 64 MiB each; invalid UTF-8 is replaced. Returns a status as `process::status` does;
-    /// `capture` adds `stdout` and `stderr`. After a timeout or an error the child keeps running: `process::read_pipe`
-    /// reads the rest of its output, and `context.pid` of the error is its process id. Processes started by the child
-    /// are not waited for.
+    /// Arguments are those of `process::start`. Returns a status as `process::status` does; `capture` adds `stdout` and
+    /// `stderr`. After a timeout or an error the child keeps running: `process::read_pipe` reads the rest of its
+    /// output, and `context.pid` of the error is its process id. Processes started by the child are not waited for.
+    /// Options of `start`.
+    /// Option `timeout: seconds`: no limit by default.
+    /// Option `capture: boolean = false`: collects stdout and stderr unless other options redirect them, at most 64 MiB
+    ///   each; invalid UTF-8 is replaced.
+    /// Option `input: string | blob`: for stdin.
     /// Errors: as for `process::start`; `process.too_much_output` (3).
     /// arangosh equivalent: `SYS_EXECUTE_EXTERNAL_AND_WAIT`,
     /// `internal.executeExternalAndWait(program, args, usePipes, timeout)`, with the timeout in milliseconds.
@@ -335,12 +339,11 @@ pub(crate) mod natives {
     /// assert::equal(done.status, "TERMINATED");
     /// assert::equal(done.stdout, "hello");
     /// ```
-    #[options(START_OPTIONS, "timeout", "capture", "input")]
     fn run(run: &Run, program: &str, args: Dynamic, options: CallOptions) -> Result<Map> {
         run.require(Permission::Processes)?;
         run.control.check()?;
 
-        let capture = options.bool("capture", false)?;
+        let capture = options.is_set("capture")?;
         let timeout = options.duration("timeout")?;
         let input = options
             .value("input")?

@@ -12,7 +12,7 @@ use crate::caught_error::CaughtError;
 use crate::test::{InterruptedWait, TestRegistry};
 
 /// The timeout of a wait that is given none.
-pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// If the timeout cuts an attempt off sooner than this, the attempt's error says nothing about the servers.
 const MIN_TELLING_ATTEMPT: Duration = Duration::from_secs(1);

@@ -10,18 +10,16 @@ use agencysh_runtime::compact;
 use agencysh_runtime::prelude::*;
 
 use crate::agency::current_client;
+use crate::declared_options;
 
-pub(crate) use attempts::{Attempt, DEFAULT_TIMEOUT, Wait};
-
-const WAIT_OPTIONS: &[&str] = &["timeout", "label", "attempts", "backoff", "kinds", "watch", "agency"];
-const BACKOFF_OPTIONS: &[&str] = &["initial", "factor", "max", "jitter"];
+pub(crate) use attempts::{Attempt, Wait};
 
 /// Returns `policy` with the changes in a map, whose keys are the options of `wait::set_backoff`.
 ///
 /// # Errors
 /// `argument.invalid` or `argument.type` for an unknown key or an invalid value.
 pub fn changed_backoff(policy: Backoff, changes: Map) -> Result<Backoff> {
-    let changes = CallOptions::new(changes, BACKOFF_OPTIONS)?;
+    let changes = CallOptions::new(changes, declared_options("wait::set_backoff"))?;
     let (initial, max) = (changes.duration("initial")?, changes.duration("max")?);
 
     // A bound that is not given yields to the one that is.
@@ -38,11 +36,11 @@ pub fn changed_backoff(policy: Backoff, changes: Map) -> Result<Backoff> {
         initial,
         factor,
         max,
-        jitter: changes.bool("jitter", policy.jitter)?,
+        jitter: changes.bool("jitter")?.unwrap_or(policy.jitter),
     })
 }
 
-/// Creates the wait that [`WAIT_OPTIONS`] describe.
+/// Creates the wait that the options of `wait::poll` describe.
 fn wait_with(ctx: &Call, run: &Run, default_label: &str, options: &CallOptions) -> Result<Wait> {
     let label = options.string("label")?;
     let mut wait = Wait::new(run, label.as_deref().unwrap_or(default_label), options)?;
@@ -84,10 +82,13 @@ pub mod natives {
     ///
     /// Until then, `check` returns what it sees instead, such as a value or a sentence. A temporary error, such as a
     /// missing leader, an unreachable server or status 503, also means "not yet".
-    /// Options: `timeout` (120 s), which also limits the requests and pauses of `check`; `label`, which completes
-    /// "waiting for …" in errors; `attempts`, the maximum number of calls; `backoff`, a map as for `wait::set_backoff`;
-    /// `kinds`, an array of further kinds of errors that count as temporary; `watch`, an array of paths at which a
-    /// change ends the pause; `agency`, in which to watch them (the current one).
+    /// Option `timeout: seconds = 120`: it also limits the requests and pauses of the function.
+    /// Option `label: string`: completes "waiting for …" in errors.
+    /// Option `attempts: integer`: the maximum number of calls; no limit by default.
+    /// Option `backoff: map`: options as for `wait::set_backoff`.
+    /// Option `kinds: array`: further kinds of errors that count as temporary.
+    /// Option `watch: array`: paths at which a change ends the pause.
+    /// Option `agency: Agency`: in which to watch them; the current one by default.
     /// Errors: `wait.timeout`, or the kind of the temporary error that has lasted until the timeout, or
     /// `deadline.script`, each with `label`, `elapsed` and `reason` (what was seen last) in its context. Other errors
     /// of `check` are passed on, and so is any error in the last of `attempts`.
@@ -101,7 +102,6 @@ pub mod natives {
     ///     if stock >= 5 { true } else { `only ${stock} in stock` }
     /// }, #{ label: "a delivery", timeout: 30 });
     /// ```
-    #[options(WAIT_OPTIONS)]
     fn poll(ctx: &Call, run: &Run, check: Dynamic, options: CallOptions) -> Result<()> {
         let check = expect_function(&check)?;
         wait_with(ctx, run, "the condition", &options)?.until(run, || {
@@ -117,9 +117,9 @@ pub mod natives {
     ///
     /// `wait::retry(action: function, options?: map) -> any`
     ///
-    /// A request that has timed out may still have had its effect, so `action` must be safe to repeat. The options
-    /// `timeout`, `label`, `attempts`, `backoff`, `kinds`, `watch` and `agency` are those of `wait::poll`. With a
-    /// single attempt, this gives several steps one timeout.
+    /// A request that has timed out may still have had its effect, so `action` must be safe to repeat. With a single
+    /// attempt, this gives several steps one timeout.
+    /// Options of `poll`.
     /// Errors: as for `wait::poll`.
     ///
     /// ```rhai
@@ -127,7 +127,6 @@ pub mod natives {
     /// let response = wait::retry(|| agent.request("GET", "/_api/version"), #{ attempts: 5 });
     /// assert::equal(response.code, 200);
     /// ```
-    #[options(WAIT_OPTIONS)]
     fn retry(ctx: &Call, run: &Run, action: Dynamic, options: CallOptions) -> Result<Dynamic> {
         let action = expect_function(&action)?;
         let wait = wait_with(ctx, run, "an attempt to succeed", &options)?;
@@ -138,16 +137,18 @@ pub mod natives {
     ///
     /// `wait::set_backoff(options: map) -> map`
     ///
-    /// The first pause lasts `initial` (0.01 s). Each further one is `factor` (2) times as long, up to `max` (0.5 s).
-    /// With `jitter` (true), each pause is shortened at random by up to a half, in a way that the seed of a simulation
-    /// repeats. An option that is not given stays as it is.
+    /// An option that is not given stays as it is.
+    /// Option `initial: seconds`: the first pause; 0.01 when a run starts.
+    /// Option `factor: number`: how many times as long each further pause is; 2 when a run starts.
+    /// Option `max: seconds`: the longest pause; 0.5 when a run starts.
+    /// Option `jitter: boolean`: shortens each pause at random by up to a half, in a way that the seed of a simulation
+    ///   repeats; true when a run starts.
     /// Errors: `argument.invalid` (10) unless 0 < `initial` ≤ `max` and `factor` ≥ 1.
     ///
     /// ```rhai
     /// let former = wait::set_backoff(#{ initial: 0.1, max: 2 });
     /// assert::equal(wait::set_backoff(former).max, 2.0);
     /// ```
-    #[required_options(BACKOFF_OPTIONS)]
     fn set_backoff(run: &Run, options: CallOptions) -> Result<Map> {
         let former = run.control.backoff();
         run.control.set_backoff(changed_backoff(former, options.into_map())?);

@@ -147,6 +147,8 @@ pub(crate) enum Role<'a> {
     /// The next input of a session that has these functions.
     Input(&'a Module),
     Module,
+    /// The module of the standard library with this path.
+    Library(&'a str),
     /// A text for [`Linker::run_text`].
     Text,
 }
@@ -192,12 +194,17 @@ impl Linker {
         name: &str,
         role: Role<'_>,
     ) -> Result<Prepared, ParseError> {
-        let is_text = matches!(role, Role::Text) || self.is_paused() && !matches!(role, Role::Module);
+        let is_text = matches!(role, Role::Text) || self.is_paused() && matches!(role, Role::Script | Role::Input(_));
         let destination = Destination {
             name,
             instance: if is_text { self.next_number() } else { 0 },
             session: if let Role::Input(functions) = role {
                 Some(functions)
+            } else {
+                None
+            },
+            library: if let Role::Library(path) = role {
+                Some(path)
             } else {
                 None
             },

@@ -8,6 +8,7 @@
 //! | `pointers` | closures and `Fn` refer to the functions of their own file |
 //! | `receivers` | a closure can use the handle with which its chain begins |
 //! | `membership` | `in` and `!in` do not copy their container |
+//! | `library_options` | the functions of the standard library check their options |
 //! | [`Tracker`] | the run knows its current line |
 //!
 //! `visit` knows the shape of the tree, `survey` collects facts about the whole text for the rules, and `node` makes
@@ -15,6 +16,7 @@
 
 pub(crate) mod breakpoints;
 mod key_order;
+mod library_options;
 mod map_literals;
 mod membership;
 pub(crate) mod node;
@@ -53,6 +55,8 @@ pub(crate) struct Destination<'a> {
     pub(crate) instance: usize,
     /// The functions of the session that it continues, if it is an input.
     pub(crate) session: Option<&'a Module>,
+    /// Its path, if it is a module of the standard library.
+    pub(crate) library: Option<&'a str>,
     pub(crate) tracking: Tracking,
 }
 
@@ -118,6 +122,9 @@ impl SyntaxTree {
 
         if let Some(error) = pass.error {
             return Err(error);
+        }
+        if let Some(module) = destination.library {
+            library_options::apply(module, &mut self.functions);
         }
         let ast = AST::new_with_source(self.statements, library(self.functions), destination.name);
         Ok((ast, self.survey))

@@ -140,9 +140,7 @@ impl Resolver {
         self.sources.add_text(name, text);
 
         let prepare = || self.linker.prepare(engine, self.parser.parse(scope, text)?, name, role);
-        // Scripts choose the names of texts and files, so the name alone does not prove that this is our module.
-        let embedded = name.strip_prefix(stdlib::SOURCE_PREFIX).and_then(stdlib::module_source);
-        let prepared = if matches!(role, Role::Module) && embedded == Some(text) {
+        let prepared = if matches!(role, Role::Library(_)) {
             prepared_once(name, prepare)?
         } else {
             prepare()?
@@ -346,8 +344,14 @@ impl Resolver {
         let text = self
             .read(module, &Form::Module)
             .map_err(|error| error.into_engine_error(Position::NONE))?;
+        // Scripts choose the names of their files, so the name alone does not prove that this is our module.
+        let library = module
+            .name
+            .strip_prefix(stdlib::SOURCE_PREFIX)
+            .filter(|_| module.text.is_some());
+        let role = library.map_or(Role::Module, |file| Role::Library(file.trim_end_matches(".rhai")));
         // A module does not see the variables of the importing script.
-        let Prepared { ast, .. } = self.compile(engine, &Scope::new(), (&module.name, &text), Role::Module)?;
+        let Prepared { ast, .. } = self.compile(engine, &Scope::new(), (&module.name, &text), role)?;
 
         lock(&self.loading).push(module.clone());
         let exports = self.linker.load_module(engine, &ast);

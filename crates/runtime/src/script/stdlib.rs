@@ -2,6 +2,7 @@
 
 use include_dir::{Dir, include_dir};
 
+use crate::options::OptionsComment;
 use crate::suggestion::nearest;
 
 // a symbolic link to the directory at the top of the repository, so that `cargo package` copies it into this crate
@@ -54,6 +55,9 @@ pub fn prelude_module(name: &str) -> Option<&'static str> {
 /// The modules that `build.rs` has read, each with its [`public_functions`].
 static PUBLIC_FUNCTIONS: &[(&str, &[(&str, usize)])] = include!(concat!(env!("OUT_DIR"), "/public_functions.rs"));
 
+/// The comments of the functions that have options, also from `build.rs`.
+pub(crate) static OPTION_COMMENTS: &[OptionsComment] = include!(concat!(env!("OUT_DIR"), "/option_comments.rs"));
+
 /// Returns the name and the number of parameters of each public function of a module of the prelude or of a handle.
 pub fn public_functions(module: &str) -> impl Iterator<Item = (&'static str, usize)> + use<> {
     let found = PUBLIC_FUNCTIONS.iter().find(|(name, _)| *name == module);
@@ -77,7 +81,6 @@ const INTERNAL_MODULES: &[&str] = &[
     "arangosh/support",
     "db/adapter",
     "display",
-    "options",
     "output",
     "paths",
     "transactions",
@@ -150,16 +153,24 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::link::CLOSURE_PREFIX;
+    use crate::link::{CLOSURE_PREFIX, Linker, Role};
+    use crate::rewrite::SyntaxTree;
 
     #[test]
-    fn the_public_functions_are_those_that_the_parser_finds() {
-        let mut engine = rhai::Engine::new_raw();
-        engine.set_max_expr_depths(0, 0);
+    fn the_public_functions_are_those_that_the_loader_finds() {
+        let mut parser = rhai::Engine::new_raw();
+        parser.set_max_expr_depths(0, 0);
 
         for (module, _) in PUBLIC_FUNCTIONS {
-            let ast = engine.compile(module_source(module).unwrap()).unwrap();
-            let parsed: BTreeSet<_> = ast
+            let tree = SyntaxTree::new(
+                parser.compile(module_source(module).unwrap()).unwrap(),
+                Default::default(),
+            );
+            let prepared = Linker::default()
+                .prepare(&parser, tree, module, Role::Library(module))
+                .unwrap();
+            let parsed: BTreeSet<_> = prepared
+                .ast
                 .iter_functions()
                 .filter(|function| function.access.is_public() && !function.name.starts_with(CLOSURE_PREFIX))
                 .map(|function| (function.name, function.params.len()))

@@ -201,10 +201,12 @@ pub(crate) mod natives {
     ///
     /// `fs::unzip(archive: string, out_dir: string, options?: map) -> ()`
     ///
-    /// Options: `flatten` (false) drops the directories in the archive; `overwrite` (false) replaces existing files;
-    /// `password`. An archive that contains a link or a name that is not below `out_dir` is rejected before anything is
-    /// unpacked, as is one whose stated size does not fit on the disk. Links in `out_dir` are not followed. If
-    /// unpacking fails later, complete files are kept and partial ones are not.
+    /// An archive that contains a link or a name that is not below `out_dir` is rejected before anything is unpacked,
+    /// as is one whose stated size does not fit on the disk. Links in `out_dir` are not followed. If unpacking fails
+    /// later, complete files are kept and partial ones are not.
+    /// Option `flatten: boolean = false`: drops the directories in the archive.
+    /// Option `overwrite: boolean = false`: replaces existing files.
+    /// Option `password: string`.
     /// Errors: `fs.exists` (16) for an existing file; `fs.outside_base`, `fs.not_file` and `argument.invalid` (10);
     /// `fs.bad_archive` and `fs.wrong_password` (4); `fs.cannot_write` and `fs.no_space` (15); `fs.not_found` (14);
     /// `fs.failed` (2); `permission.files` (11).
@@ -218,10 +220,9 @@ pub(crate) mod natives {
     /// fs::unzip(directory + "/logs.zip", directory + "/out");
     /// assert::equal(fs::list(directory + "/out"), ["agent.log"]);
     /// ```
-    #[options("flatten", "overwrite", "password")]
     fn unzip(run: &Run, archive: &str, out_dir: &str, options: CallOptions) -> Result<()> {
-        let flatten = options.bool("flatten", false)?;
-        let overwrite = options.bool("overwrite", false)?;
+        let flatten = options.is_set("flatten")?;
+        let overwrite = options.is_set("overwrite")?;
         let password = options.string("password")?;
         if out_dir.is_empty() {
             // Joining an empty path with a member's name would unpack into the root directory.

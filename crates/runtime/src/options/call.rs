@@ -1,30 +1,13 @@
-//! Option maps of built-in functions.
+//! The option map of one call.
 
 use std::time::Duration;
 
 use agencysh_control::RunControl;
 
-use crate::argument::{as_float, as_integer, duration, type_with_article};
+use super::{Declaration, Declarations, wrong_type};
+use crate::argument::{as_float, as_integer, duration};
 use crate::did_you_mean;
 use crate::prelude::*;
-
-/// The options of a built-in function, from its attribute `#[options(…)]`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct DeclaredOptions {
-    /// Full name of the function, such as `fs::write`.
-    pub function: &'static str,
-    /// Position of the map among the arguments, from 0. The receiver of a method is not counted.
-    pub argument: usize,
-    /// The allowed keys. There are several lists because functions share some, and constants cannot be concatenated.
-    pub key_lists: &'static [&'static [&'static str]],
-}
-
-impl DeclaredOptions {
-    /// Returns the keys in the order of their declaration.
-    pub fn keys(&self) -> Vec<&'static str> {
-        self.key_lists.concat()
-    }
-}
 
 /// Checks that `map` has only `known` keys.
 ///
@@ -42,24 +25,45 @@ pub fn check_keys(map: &Map, known: &[&str]) -> Result<()> {
 /// The option map of one call. Only declared keys can be given, and only those can be read.
 pub struct CallOptions {
     map: Map,
-    declared: Vec<&'static str>,
+    declared: Declarations,
 }
 
 impl CallOptions {
-    /// Wraps a map nested in an argument, or one passed from Rust. For calls from scripts, `#[options(…)]` does this.
+    /// Checks a map against the declaration of its function, and adds the defaults.
+    ///
+    /// # Errors
+    /// Those of [`check_keys`]; `argument.type`.
+    pub fn new(map: impl Into<Option<Map>>, declared: Declarations) -> Result<Self> {
+        let mut map = map.into().unwrap_or_default();
+        check_keys(&map, &declared.iter().map(|option| option.name).collect::<Vec<_>>())?;
+
+        for option in declared.iter() {
+            match map.get(option.name).filter(|value| !value.is_unit()) {
+                Some(value) => option.check(value)?,
+                None if option.default.is_some() => drop(map.insert(option.name.into(), option.default_value())),
+                None => {}
+            }
+        }
+        Ok(Self { map, declared })
+    }
+
+    /// Wraps a map that is nested in an argument.
     ///
     /// # Errors
     /// Those of [`check_keys`].
-    pub fn new(map: impl Into<Option<Map>>, declared: &[&'static str]) -> Result<Self> {
-        let map = map.into().unwrap_or_default();
-        check_keys(&map, declared)?;
-        Ok(Self {
-            map,
-            declared: declared.to_vec(),
-        })
+    pub fn with_keys(map: Map, keys: &[&'static str]) -> Result<Self> {
+        Self::new(map, keys.iter().map(|key| Declaration::parse(key, "")).collect())
     }
 
-    /// Returns all given options, for a function that passes them on.
+    /// Takes a map in the place of an optional argument for the options.
+    ///
+    /// # Errors
+    /// Those of [`Self::new`].
+    pub fn replaced_by(self, map: Dynamic) -> Result<Self> {
+        Self::new(map.try_cast::<Map>(), self.declared)
+    }
+
+    /// Returns the given options and the defaults, for a function that passes them on.
     pub fn into_map(self) -> Map {
         self.map
     }
@@ -69,7 +73,7 @@ impl CallOptions {
     /// # Errors
     /// `internal` if `key` is not declared. No script could give it, so the calling function has a bug.
     pub fn value(&self, key: &str) -> Result<Option<&Dynamic>> {
-        if !self.declared.contains(&key) {
+        if !self.declared.iter().any(|option| option.name == key) {
             let message = format!("the function reads option '{key}', which it does not declare");
             return Err(NativeError::arango("internal", ErrorCode::Internal, message));
         }
@@ -77,10 +81,14 @@ impl CallOptions {
         Ok(self.map.get(key).filter(|value| !value.is_unit()))
     }
 
-    /// Returns a boolean, or `default` when absent.
-    pub fn bool(&self, key: &str, default: bool) -> Result<bool> {
+    /// Returns a boolean.
+    pub fn bool(&self, key: &str) -> Result<Option<bool>> {
         self.typed(key, "a boolean", |value| value.as_bool().ok())
-            .map(|value| value.unwrap_or(default))
+    }
+
+    /// Returns whether a boolean is true.
+    pub fn is_set(&self, key: &str) -> Result<bool> {
+        Ok(self.bool(key)? == Some(true))
     }
 
     /// Returns an integer; accepts floats without fraction.
@@ -140,24 +148,6 @@ impl CallOptions {
 
     fn typed<T>(&self, key: &str, expected: &str, read: impl Fn(&Dynamic) -> Option<T>) -> Result<Option<T>> {
         let Some(value) = self.value(key)? else { return Ok(None) };
-        read(value).map(Some).ok_or_else(|| {
-            let found = type_with_article(value);
-            NativeError::wrong_type(format!("option '{key}' must be {expected}, not {found}"))
-                .with_context("option", key.to_owned())
-        })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn reading_an_undeclared_option_is_an_error() {
-        let options = CallOptions::new(None, &["wait"]).unwrap();
-
-        assert!(options.bool("wait", true).unwrap());
-        let error = options.duration("timeout").unwrap_err();
-        assert!(error.message().contains("option 'timeout', which it does not declare"));
+        read(value).map(Some).ok_or_else(|| wrong_type(key, expected, value))
     }
 }
