@@ -5,11 +5,12 @@ use std::any::TypeId;
 use rhai::plugin::*;
 use rhai::{FuncRegistration, Module};
 
+use super::argument::type_with_article;
 use super::bounded_functions::{check_array, check_string, replace};
 use super::call;
 use super::decimals::fixed;
 use super::dispatch::add_function;
-use super::tree::{of_tree, top_level};
+use super::tree::{of_tree, open_tree, top_level};
 use crate::handle::HandleType;
 use crate::prelude::*;
 
@@ -137,6 +138,27 @@ mod functions {
     #[rhai_fn(pure)]
     pub fn reversed(array: &mut Array) -> Array {
         array.iter().rev().cloned().collect()
+    }
+
+    /// Builds a map from an array of pairs `[key, value]`, whose keys may be computed.
+    ///
+    /// Of several pairs with the same key, the last one counts. As in `map[key]`, a key must be a string.
+    /// Errors: `argument.type` for an element that is not a pair, and for a key of another type.
+    ///
+    /// # Example
+    ///
+    /// ```rhai
+    /// let id = 7;
+    /// print([[`Jobs/${id}`, "done"]].to_map().keys());    // prints "["Jobs/7"]"
+    /// ```
+    #[rhai_fn(return_raw)]
+    pub fn to_map(ctx: NativeCallContext, array: Array) -> EngineResult<Map> {
+        call(&ctx, "to_map", |_| {
+            let members = array.into_iter().enumerate().map(|(index, pair)| member(index, pair));
+            members
+                .map(|member| member.map(|(key, value)| (key.into(), value)))
+                .collect()
+        })
     }
 
     /// Returns the string without blanks at its ends; `trim` changes the string itself.
@@ -277,6 +299,32 @@ fn padding(ctx: &Call, func: &'static str, text: &str, length: INT, with: &str) 
     Ok(with.chars().cycle().take(missing).collect())
 }
 
+/// Splits the pair at `index` of an array into key and value.
+fn member(index: usize, pair: Dynamic) -> Result<(ImmutableString, Dynamic)> {
+    let not_a_pair = |found: &str| {
+        NativeError::wrong_type(format!(
+            "element {index} must be a pair, as in [[key, value], …].to_map(), not {found}"
+        ))
+    };
+    let pair = open_tree(pair.flatten()).try_cast_result::<Array>();
+    let pair = pair.map_err(|other| not_a_pair(type_with_article(&other)))?;
+    let [key, value] =
+        <[Dynamic; 2]>::try_from(pair).map_err(|array| not_a_pair(&format!("an array of length {}", array.len())))?;
+
+    let key = key.flatten().try_cast_result::<ImmutableString>().map_err(|key| {
+        let advice = match HandleType::of(&key).and_then(|handle| handle.key_property) {
+            Some(property) => format!(": use its {property}"),
+            None if key.is_int() || key.is_char() => ": write `${key}`".to_owned(),
+            None => String::new(),
+        };
+        let found = type_with_article(&key);
+        NativeError::wrong_type(format!(
+            "the key of element {index} must be a string, not {found}{advice}"
+        ))
+    })?;
+    Ok((key, value))
+}
+
 fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
     let mut flat = Array::new();
     for item in array {
@@ -296,6 +344,29 @@ fn flattened(ctx: &Call, array: &Array, levels: INT) -> EngineResult<Array> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn pairs_become_a_map() {
+        let mut engine = rhai::Engine::new();
+        crate::register(&mut engine, crate::NativeContext::builder().build());
+        let script = r#"let pairs = [["b", 1], ["a", ()], ["b", [2]]];
+            pairs.to_map() == #{ a: (), b: [2] } && pairs.len() == 3 && [].to_map() == #{}"#;
+        assert!(engine.eval::<bool>(script).unwrap());
+
+        for (pairs, message) in [
+            (
+                r#"["a", 1]"#,
+                "element 0 must be a pair, as in [[key, value], …].to_map(), not a string",
+            ),
+            (r#"[["a", 1], ["b"]]"#, "not an array of length 1"),
+            ("[[7, 1]]", "must be a string, not an integer: write `${key}`"),
+            ("[[(), 1]]", "the key of element 0 must be a string, not ()"),
+        ] {
+            let script = format!("try {{ {pairs}.to_map(); }} catch (e) {{ return e.message; }}");
+            let error = engine.eval::<String>(&script).unwrap();
+            assert!(error.ends_with(message), "{error}");
+        }
+    }
+
     #[test]
     fn errors_of_padding_name_the_called_function() {
         let mut engine = rhai::Engine::new();

@@ -266,6 +266,11 @@ fn add_array_functions(module: &mut Module) {
         Ok(tree.element(index).unwrap_or_default())
     });
 
+    // This is not one of the `READERS`, because `to_map` of the other kind of tree makes a copy.
+    add_method(module, TypeId::of::<ArrayTree>(), "to_map", 0, |ctx, pairs, _| {
+        ctx.call_native_fn_raw("to_map", true, &mut [&mut top_level(&pairs)])
+    });
+
     for prefix in ["", "get$"] {
         module.set_native_fn(format!("{prefix}len"), |tree: ArrayTree| Ok(length(tree.0.len())));
         module.set_native_fn(format!("{prefix}is_empty"), |tree: ArrayTree| Ok(tree.0.is_empty()));
