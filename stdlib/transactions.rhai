@@ -115,9 +115,7 @@ private fn show(preview) {
         + preview.rejected.map(|reason| `would be rejected: ${reason}`);
     let escaped = lines.map(|line| term::escape(line));
 
-    let shown = #{};
-    for key in ["applied", "failed", "rejected", "changes", "lost"] { shown[key] = preview[key]; }
-
+    let shown = ["applied", "failed", "rejected", "changes", "lost"].map(|key| [key, preview[key]]).to_map();
     switch env::options().format {
         "json" => print(json::stringify(shown, 2)),
         "yaml" => print(json::to_yaml(shown)),

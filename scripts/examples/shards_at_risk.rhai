@@ -5,10 +5,7 @@
 let arguments = env::args();
 let cluster = model::read(if arguments.is_empty() { agency::current() } else { dump::open(arguments[0]) });
 
-let names = #{};
-for server in cluster.servers() {
-    names[server.id] = server.short_name ?? server.id;
-}
+let names = cluster.servers().map(|server| [server.id, server.short_name ?? server.id]).to_map();
 
 let at_risk = cluster.shards().filter(|shard| shard.successors.is_empty() && !shard.building);
 let rows = at_risk.map(|shard| #{

@@ -437,15 +437,14 @@ fn toArgv(options, equals) {
     let words = [];
     for name in js::keys(values::given_or(options, #{})) {
         let value = options[name];
-        let option = #{};
-        option[name] = if js::is_list(value) || name == "flatCommands" {
+        let argument = if js::is_list(value) || name == "flatCommands" {
             words_of(value)
         } else if js::is_null(value) {
             ()
         } else {
             js::text(value)
         };
-        words += process::to_argv(option, js::truthy(equals));
+        words += process::to_argv([[name, argument]].to_map(), js::truthy(equals));
     }
     js::list(words)
 }

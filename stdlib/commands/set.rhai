@@ -42,8 +42,7 @@ fn command() {
 fn main(args) {
     let agency = agency::current();
     let value = if args.string { args.value } else { output::typed_strictly(args.value) };
-    let operations = #{};
-    operations[args.path] = #{ "op": "set", "new": value };
+    let operations = [[args.path, #{ "op": "set", "new": value }]].to_map();
 
     let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
     let result = transactions::send(agency, [[operations]], options);

@@ -102,13 +102,8 @@ fn rows(owner, method, text, bind_vars, given_options) {
 ///
 /// Those that are `()` are left out, and so is `timeout`, which is not meant for the server.
 fn options(given) {
-    let renamed = #{};
-    for name in given.keys() {
-        if given[name] != () && name != "timeout" {
-            renamed[camel_case(name)] = given[name];
-        }
-    }
-    renamed
+    let sent = given.filter(|name, value| value != () && name != "timeout");
+    sent.keys().map(|name| [camel_case(name), given[name]]).to_map()
 }
 
 private fn arango_error(error) {

@@ -54,13 +54,7 @@ fn term(cluster, number, leader) {
 }
 
 /// Returns the default flags by server.
-fn participants(servers) {
-    let participants = #{};
-    for server in servers {
-        participants[server] = checked_flags(#{});
-    }
-    participants
-}
+fn participants(servers) { servers.map(|server| [server, checked_flags(#{})]).to_map() }
 
 /// Returns the participant flags in a Plan, keyed by server.
 fn participants_of(plan) { plan?.participantsConfig?.participants ?? #{} }

@@ -79,9 +79,7 @@ fn update_part(log, part, change) {
     wait::retry(|| {
         let old = read_part(log, part);
         let value = change.call(old);
-
-        let unchanged = #{};
-        unchanged[path(log, part)] = #{ old: old };
+        let unchanged = [[path(log, part), #{ old: old }]].to_map();
         write_parts(log, [part], #{ op: "set", "new": value }, unchanged);
         value
     }, #{ label: `a write to the ${part} of ${log}`, kinds: ["agency.precondition_failed"] })
@@ -173,10 +171,7 @@ private fn path(log, part) { `${part}/ReplicatedLogs/${log.database}/${log.id}` 
 private fn shard_paths(suffix) { ["Databases", "Collections", "CollectionGroups"].map(|name| `Plan/${name}${suffix}`) }
 
 private fn write_parts(log, parts, operation, preconditions) {
-    let changes = #{};
-    for part in parts {
-        changes[path(log, part)] = operation;
-    }
+    let changes = parts.map(|part| [path(log, part), operation]).to_map();
     commit(log.cluster.agency(), changes, parts.map(|part| `${part}/Version`), preconditions);
     ()
 }

@@ -76,9 +76,7 @@ fn set_part(log, part, spec) {
 
 /// Replaces attributes of the Plan. The new attributes must have an integer at the path `counter`.
 fn set_in_plan(log, attributes, counter) {
-    let types = #{};
-    types[counter] = "i64";
-    specs::check_types(log, "Plan", attributes, types);
+    specs::check_types(log, "Plan", attributes, [[counter, "i64"]].to_map());
     store::update_part(log, "Plan", |plan| plan + attributes);
     ()
 }
@@ -106,10 +104,7 @@ fn of_collection(database, collection) {
         throw errors::of_kind("recovery.collection_not_found", `database ${database} has no collection ${collection}`);
     }
 
-    let logs = #{};
-    for shard in shards {
-        logs[shard.name] = parse_int(shard.log ?? shard.name.sub_string(1));
-    }
+    let logs = shards.map(|shard| [shard.name, parse_int(shard.log ?? shard.name.sub_string(1))]).to_map();
     #{ shards: shards.map(|shard| shard.name), shardsToLogs: logs }
 }
 

@@ -93,11 +93,7 @@ private fn from_root(items) {
 }
 
 private fn with_absolute_keys(members) {
-    let result = #{};
-    for key in members.keys() {
-        result[absolute(key)] = members[key];
-    }
-    result
+    members.keys().zip(members.values(), |key, value| [absolute(key), value]).to_map()
 }
 
 private fn absolute(key) { if key.starts_with("/") { key } else { "/" + key } }

@@ -65,11 +65,7 @@ fn texts(object) {
 /// `values::headers(object: any) -> map`
 fn headers(object) {
     let given = texts(object);
-    let headers = #{};
-    for name in given.keys() {
-        headers[name.to_lower()] = given[name];
-    }
-    headers
+    given.keys().zip(given.values(), |name, value| [name.to_lower(), value]).to_map()
 }
 
 /// Returns the query of a URL with its `?`; empty if no parameter is given.
