@@ -410,6 +410,7 @@ fn links_and_dots_do_not_leave_a_permitted_folder() {
         "fs::list_tree(r + \"/to-outside\")",
         "fs::write(r + \"/to-new\", \"x\")",
         "fs::write(r + \"/to-outside/x\", \"x\", #{ atomic: true })",
+        "fs::write_gzip(r + \"/to-secret\", \"x\")",
         "fs::append(r + \"/to-secret\", \"x\")",
         "fs::create_dir(r + \"/to-outside/d\")",
         "fs::create_dir_all(r + \"/../outside/d/e\")",

@@ -82,7 +82,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
         "fs",
         &[Files],
         &[Environment],
-        "set_mode size symlink temp_dir temp_file unzip write zip",
+        "set_mode size symlink temp_dir temp_file unzip write write_gzip zip",
     ),
     ("fs", &[Environment, Files], &[], "home_dir"),
     ("http", &[Network], &[Files], "get head"),

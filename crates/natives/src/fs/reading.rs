@@ -103,10 +103,9 @@ pub(crate) mod natives {
     /// arangosh equivalent: `SYS_READ_GZIP`, `fs.readGzip(path)`.
     ///
     /// ```rhai
-    /// let path = fs::temp_dir() + "/agent.log";
-    /// fs::write(path, "started");
-    /// process::run("gzip", [path]);
-    /// assert::equal(fs::read_gzip(path + ".gz"), "started");
+    /// let path = fs::temp_dir() + "/agent.log.gz";
+    /// fs::write_gzip(path, "started");
+    /// assert::equal(fs::read_gzip(path), "started");
     /// ```
     fn read_gzip(run: &Run, path: &str) -> Result<String> {
         let path = &resolve(run, path)?;

@@ -6,6 +6,8 @@ use std::io::{self, Write};
 use agencysh_control::RunControl;
 use agencysh_runtime::argument::bytes;
 use agencysh_runtime::prelude::*;
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use nix::errno::Errno;
 
 use super::files::{StagedFile, is_named_pipe, run_until_deadline, write_to_pipe};
@@ -40,12 +42,22 @@ fn write_staged(
     directory.map_or(Ok(()), |directory| sync_to_disk(directory, control))
 }
 
-fn write_to(mut file: &File, content: &[u8], sync: bool, control: &RunControl) -> io::Result<()> {
+fn write_chunks(mut sink: impl Write, content: &[u8], control: &RunControl) -> io::Result<()> {
     for chunk in content.chunks(CHUNK_BYTES) {
         control.check_run().map_err(io::Error::other)?;
-        file.write_all(chunk)?;
+        sink.write_all(chunk)?;
     }
+    Ok(())
+}
 
+fn compress(content: &[u8], control: &RunControl) -> io::Result<Vec<u8>> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    write_chunks(&mut encoder, content, control)?;
+    encoder.finish()
+}
+
+fn write_to(file: &File, content: &[u8], sync: bool, control: &RunControl) -> io::Result<()> {
+    write_chunks(file, content, control)?;
     if sync {
         sync_to_disk(file.try_clone()?, control)?;
     }
@@ -100,6 +112,31 @@ pub(crate) mod natives {
             file.and_then(|file| write_to(&file, content, sync, control))
         };
         written.map_err(io_error("writing", path))
+    }
+
+    /// Writes a gzip file, replacing its content.
+    ///
+    /// `fs::write_gzip(path: string, content: string | blob) -> ()`
+    ///
+    /// `path` is used as it is, so it should end with `.gz`.
+    /// Errors: as for `fs::append`.
+    ///
+    /// ```rhai
+    /// let path = fs::temp_dir() + "/plan.json.gz";
+    /// fs::write_gzip(path, json::stringify(#{ Version: 7 }));
+    /// assert::equal(json::parse(fs::read_gzip(path)).Version, 7);
+    /// ```
+    fn write_gzip(run: &Run, path: &str, content: Dynamic) -> Result<()> {
+        let path = &resolve_non_empty(run, path)?;
+        let control = &run.control;
+        let content = &compress(&bytes(&content, "content")?, control).map_err(io_error("writing", path))?;
+        if is_named_pipe(path) {
+            return write_to_pipe(path, content, control);
+        }
+
+        let file = path.open(OpenOptions::new().write(true).create(true).truncate(true));
+        file.and_then(|file| write_to(&file, content, false, control))
+            .map_err(io_error("writing", path))
     }
 
     /// Appends to a file, which is created if missing.

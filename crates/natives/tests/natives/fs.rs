@@ -406,6 +406,21 @@ fn gzip_files_are_read_and_others_rejected() {
 }
 
 #[test]
+fn a_gzip_file_replaces_a_longer_file() {
+    let engine = TestEngine::new();
+    engine.assert_true(
+        r#"
+            let path = dir + "/a.gz";
+            let text = "ü".repeat(1000000);
+            fs::write(path, text);
+            fs::write_gzip(path, text);
+            fs::size(path) < 100000 && fs::read_gzip(path) == text
+        "#,
+    );
+    assert_eq!(engine.error_num(r#"fs::write_gzip(dir + "/none/a.gz", "")"#), 14);
+}
+
+#[test]
 fn d4_reading_an_empty_pipe_ends_at_the_deadline() {
     let engine = TestEngine::new();
     let pipe = engine.directory.path().join("pipe");
@@ -456,6 +471,7 @@ fn without_the_file_permission_all_functions_fail() {
         "read_lines(P)",
         "read_gzip(P)",
         r#"write(P, "")"#,
+        r#"write_gzip(P, "")"#,
         r#"append(P, "")"#,
         "create_dir(P)",
         "create_dir_all(P)",

@@ -17,6 +17,7 @@ const BLOCKING_CALLS: &[&str] = &[
     "fs::each_csv_row(PIPE, |row| ())",
     "fs::each_json_line(PIPE, |value| ())",
     r#"fs::write(PIPE, "x")"#,
+    r#"fs::write_gzip(PIPE, "x")"#,
     r#"fs::append(PIPE, "x")"#,
 ];
 
