@@ -162,11 +162,14 @@ impl Agency {
         optional(py, value.as_ref())
     }
 
-    /// Adds ``step`` to the number at a path, or to 0 if the key does not exist, and returns the log index::
+    /// Adds ``step`` to the integer at a path, or to 0 if the key does not exist, and returns the new value.
+    ///
+    /// No two clients get the same result. Errors: ``agency.type_error`` for a value that is not a 64-bit integer;
+    /// `PreconditionFailed` if other clients keep changing it::
     ///
     ///     agency.increment("Plan/Version")
     #[pyo3(signature = (path, step=1))]
-    fn increment(&self, py: Python<'_>, path: &str, step: i64) -> PyResult<u64> {
+    fn increment(&self, py: Python<'_>, path: &str, step: i64) -> PyResult<i64> {
         let path = self.path(path);
         self.run(py, |client| client.increment(&path, step))
     }

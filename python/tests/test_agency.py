@@ -17,15 +17,12 @@ def test_basic_operations(agency: agencysh.Agency) -> None:
     assert agency.get("x", ABSENT) is ABSENT
     assert agency.get("x", 7) == 7
 
-    first = agency.set("x", {"a": 1})
+    agency.set("x", {"a": 1})
     assert agency.get("x") == {"a": 1}
     assert agency.get("x/a") == 1
     assert agency.exists("x/a") and not agency.exists("x/b")
 
-    assert agency.increment("x/a") > first
-    agency.increment("x/a", 5)
-    agency.increment("x/a", step=-2)
-    assert agency.get("x/a") == 5
+    assert agency.increment("x/a", step=-2) == -1
 
     agency.push("list", 1)
     agency.push("list", [2])

@@ -241,9 +241,9 @@ impl Counter {
 }
 
 #[test]
-fn m36_cas_add_starts_at_0_and_needs_an_integer() {
+fn m36_increment_starts_at_0_and_needs_an_integer() {
     let (counter, server) = Counter::start(None, false);
-    assert_eq!(client(&[&server.url]).cas_add("Test/counter", 5).unwrap(), 0);
+    assert_eq!(client(&[&server.url]).increment("Test/counter", 5).unwrap(), 5);
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(5)));
 
     let sent = server
@@ -262,7 +262,7 @@ fn m36_cas_add_starts_at_0_and_needs_an_integer() {
         value!(u64::MAX),
     ] {
         let (counter, server) = Counter::start(Some(invalid.clone()), false);
-        let error = client(&[&server.url]).cas_add("Test/counter", 1).unwrap_err();
+        let error = client(&[&server.url]).increment("Test/counter", 1).unwrap_err();
         assert_eq!(error.kind(), "agency.type_error", "{invalid}");
         assert_eq!(counter.writes.load(Ordering::SeqCst), 0);
     }
@@ -277,15 +277,15 @@ fn m37_concurrent_additions_are_all_applied_and_return_different_values() {
             scope.spawn(|| {
                 let client = client(&[&server.url]).with_timeout(Duration::from_secs(60));
                 for _ in 0..5 {
-                    let old = client.cas_add("Test/counter", 1).unwrap();
-                    seen.lock().unwrap().push(old);
+                    let new = client.increment("Test/counter", 1).unwrap();
+                    seen.lock().unwrap().push(new);
                 }
             });
         }
     });
     let mut seen = seen.into_inner().unwrap();
     seen.sort_unstable();
-    assert_eq!(seen, (1000..1100).collect::<Vec<i64>>());
+    assert_eq!(seen, (1001..=1100).collect::<Vec<i64>>());
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(1100)));
 }
 
@@ -293,7 +293,7 @@ fn m37_concurrent_additions_are_all_applied_and_return_different_values() {
 fn m38_a_write_with_a_lost_response_is_applied_once() {
     let (counter, server) = Counter::start(Some(value!(3)), true);
     let client = client(&[&server.url]);
-    assert_eq!(client.cas_add("Test/counter", 1).unwrap(), 3);
+    assert_eq!(client.increment("Test/counter", 1).unwrap(), 4);
     assert_eq!(*counter.value.lock().unwrap(), Some(value!(4)));
     assert_eq!(counter.applied.lock().unwrap().len(), 1);
 
@@ -315,7 +315,7 @@ fn md48_additions_with_permanent_conflicts_fail() {
         }
     });
 
-    let error = network.client(&[&server.url], TIMEOUT).cas_add("x", 1).unwrap_err();
+    let error = network.client(&[&server.url], TIMEOUT).increment("x", 1).unwrap_err();
     assert_eq!((error.kind(), network.elapsed()), ("agency.cas_exhausted", TIMEOUT));
     assert!(error.to_string().contains("'/arango/x'"), "{error}");
 

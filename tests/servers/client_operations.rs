@@ -39,14 +39,9 @@ impl Leader {
         }
 
         for (path, operation) in transaction[0].as_object().unwrap() {
-            let old = self.values.get(path).and_then(Value::as_i64).unwrap_or(0);
             match operation["op"].as_str().unwrap() {
                 "set" => self.values.insert(path.clone(), operation["new"].clone()),
                 "delete" => self.values.remove(path),
-                "increment" => {
-                    let step = operation["step"].as_i64().unwrap();
-                    self.values.insert(path.clone(), json!(old + step))
-                }
                 other => panic!("unexpected operator {other}"),
             };
         }
@@ -151,17 +146,6 @@ fn start() -> AgencyClient {
         ..ClientOptions::default()
     };
     AgencyClient::new(options, RunControl::default()).unwrap()
-}
-
-#[test]
-fn values_are_set_read_incremented_and_removed() {
-    let client = start();
-    assert_eq!(client.get("a/b").unwrap(), None);
-    assert_eq!(client.set("a/b", json!({"new": [1, null]})).unwrap(), 1);
-    assert_eq!(client.get("/arango/a//b/").unwrap(), Some(json!({"new": [1, null]})));
-    assert!(client.increment("n", 5).unwrap() == 2 && client.get("n").unwrap() == Some(json!(5)));
-    client.remove("n").unwrap();
-    assert!(!client.exists("n").unwrap());
 }
 
 #[test]

@@ -153,7 +153,10 @@ fn an_agent_that_crashes_after_a_slow_response_is_skipped() {
     });
     let healthy = mocks.agent(leader_response);
 
-    assert_eq!(mocks.client(&[&crashing.url, &healthy.url]).cas_add("x", 1).unwrap(), 1);
+    assert_eq!(
+        mocks.client(&[&crashing.url, &healthy.url]).increment("x", 1).unwrap(),
+        2
+    );
     assert_eq!(
         (crashing.request_times(), healthy.request_times()),
         (vec![0], vec![6012])

@@ -36,7 +36,7 @@ fn starts_with_the_initial_tree() {
         "Target",
     ];
     assert_eq!(keys, expected);
-    assert_eq!(agency.increment("Plan/Version", 1).unwrap(), 3);
+    assert_eq!(agency.increment("Plan/Version", 1).unwrap(), 2);
 }
 
 #[test]

@@ -78,12 +78,19 @@ impl AgencyClient {
         self.apply_operation(path, json!({"op": "delete"}))
     }
 
-    /// Adds `step` to the number at a path; returns the log index.
+    /// Adds `step` to the integer at a path and returns the new value; a missing key counts as 0.
+    ///
+    /// This is a compare-and-swap that is retried after concurrent changes until the timeout, so no two clients get the
+    /// same result. The agency's own operator, [`Transaction::increment`], does not report the value.
     ///
     /// # Errors
-    /// [`ClientError`].
-    pub fn increment(&self, path: &str, step: i64) -> Result<u64> {
-        self.apply_operation(path, json!({"op": "increment", "step": step}))
+    /// [`ClientError::NotAnInteger`] if the value is not an integer, in which case nothing is written.
+    /// [`ClientError::CasExhausted`] if other writers keep changing it.
+    pub fn increment(&self, path: &str, step: i64) -> Result<i64> {
+        self.update_counter(path, |current| {
+            let new = current.map_or(Some(0), Value::as_i64)?.checked_add(step)?;
+            Some((new, new))
+        })
     }
 
     /// Appends to the array at a path; returns the log index.
@@ -252,21 +259,6 @@ impl AgencyClient {
         Ok(Value::Array(item))
     }
 
-    /// Adds `delta` to the integer at a path and returns the old value; a missing key counts as 0.
-    ///
-    /// Retries after concurrent changes until the timeout. If a response is lost, asks the agency whether the write was
-    /// applied.
-    ///
-    /// # Errors
-    /// [`ClientError::NotAnInteger`] if the value is not an integer, in which case nothing is written.
-    /// [`ClientError::CasExhausted`] if other writers keep changing it.
-    pub fn cas_add(&self, path: &str, delta: i64) -> Result<i64> {
-        self.update_counter(path, |current| {
-            let old = current.map_or(Some(0), Value::as_i64)?;
-            Some((old, old.checked_add(delta)?))
-        })
-    }
-
     /// Reserves `count` consecutive ids that are unique in the deployment; returns the first, never 0.
     ///
     /// # Errors
@@ -286,10 +278,10 @@ impl AgencyClient {
         })
     }
 
-    /// `step` returns the old and the new value, or `None` if the current value is not an integer.
+    /// `step` returns the result of the call and the new value, or `None` if the current value is not an integer.
     fn update_counter<N: Into<Value>>(&self, path: &str, step: impl Fn(Option<&Value>) -> Option<(N, N)>) -> Result<N> {
         self.swap_with_retries(path, |current| match step(current) {
-            Some((old, new)) => Ok((old, Some(new.into()))),
+            Some((result, new)) => Ok((result, Some(new.into()))),
             None => Err(ClientError::NotAnInteger {
                 path: absolute_path(path),
             }),

@@ -193,9 +193,7 @@ pub mod natives {
     /// ```
     fn increment(agency: &mut AgencyClient, path: &str, step: Option<INT>, options: CallOptions) -> Result<INT> {
         within_timeout(agency, &options, |agency| {
-            let step = step.unwrap_or(1);
-            // The client has checked that the sum does not overflow.
-            Ok(agency.cas_add(path, step).during("increment", path)? + step)
+            agency.increment(path, step.unwrap_or(1)).during("increment", path)
         })
     }
 
