@@ -27,8 +27,9 @@ fn connect(endpoints: &[String]) -> Result<AgencyClient, AnyError> {
 fn use_client(agency: &AgencyClient) -> Result<i64, AnyError> {
     agency.set("Jobs/Next", 1.into())?;
     agency.increment("Jobs/Next", 2)?;
-    assert!(agency.cas("Jobs/Owner", None, "me".into())?, "the key does not exist");
-    assert!(!agency.cas("Jobs/Owner", None, "you".into())?, "the key exists");
+    let lock = |owner: &str| agency.cas("Jobs/Owner", None, Some(owner.into()));
+    assert!(lock("me")?, "the key does not exist");
+    assert!(!lock("you")?, "the key exists");
 
     // a write with a precondition
     let done = Transaction::new().push("/arango/Jobs/Done", 7);

@@ -134,14 +134,14 @@ impl Agency {
 
     /// Compare and swap: sets ``new`` if the value at a path equals ``old``.
     ///
-    /// None and `ABSENT` as ``old`` mean that the key does not exist. Returns False if the key has another value::
+    /// None and `ABSENT` stand for no value: as ``old`` they match a missing key or null, and as ``new`` they remove
+    /// the key. Returns False if the key has another value::
     ///
     ///     if agency.cas("Target/Leader", None, "A"):
     ///         ...
     fn cas(&self, py: Python<'_>, path: &str, old: &Bound<'_, PyAny>, new: &Bound<'_, PyAny>) -> PyResult<bool> {
-        let is_absent = old.is_none() || old.is_instance_of::<Absent>();
-        let old = if is_absent { None } else { Some(argument("old", old)?) };
-        let (path, new) = (self.path(path), argument("new", new)?);
+        let path = self.path(path);
+        let (old, new) = (optional_argument("old", old)?, optional_argument("new", new)?);
         self.run(py, |client| client.cas(&path, old, new))
     }
 
@@ -439,6 +439,14 @@ fn subtree<'py>(py: Python<'py>, tree: &Value, prefix: &str) -> PyResult<Bound<'
 /// Converts an argument to JSON.
 fn argument(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
     values::json(value).map_err(|error| error.into_error(name))
+}
+
+/// Converts an argument to JSON; `ABSENT` becomes `None`.
+fn optional_argument(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Option<Value>> {
+    if value.is_instance_of::<Absent>() {
+        return Ok(None);
+    }
+    argument(name, value).map(Some)
 }
 
 /// Converts a value to Python; a missing one becomes None.

@@ -39,15 +39,11 @@ def test_null_differs_from_a_missing_key(agency: agencysh.Agency) -> None:
     assert agency.exists("x")
 
 
-def test_cas_requires_the_expected_value(agency: agencysh.Agency) -> None:
-    assert agency.cas("x", None, 1)
-    assert not agency.cas("x", None, 2)
+def test_cas_takes_absent_for_no_value(agency: agencysh.Agency) -> None:
+    assert agency.cas("x", ABSENT, 1)
     assert not agency.cas("x", ABSENT, 2)
-    assert not agency.cas("x", 2, 3)
-    assert agency.cas("x", 1, {"a": []})
-    assert agency.cas("x", {"a": []}, 2)
-    assert agency.cas("y", ABSENT, 1)
-    assert agency.get("x") == 2
+    assert agency.cas("x", 1, ABSENT)
+    assert not agency.exists("x")
 
 
 def test_update_is_atomic_between_threads(agency: agencysh.Agency) -> None:

@@ -13,8 +13,8 @@ fn command() {
                 help: "Path such as Target/Leader; relative to /arango unless it starts with `/`",
                 required: true,
             },
-            #{ name: "old", help: "Expected value, as JSON or string; null: the key does not exist", required: true },
-            #{ name: "new", help: "New value, as JSON or string", required: true },
+            #{ name: "old", help: "Expected value, as JSON or string; null: no key, or null", required: true },
+            #{ name: "new", help: "New value, as JSON or string; null removes the key", required: true },
         ],
         options: [
             #{ name: "string", short: "s", help: "Treat both values as strings, even if they are or look like JSON" },
@@ -22,9 +22,9 @@ fn command() {
             #{ name: "force", short: "f", help: "Write even if this overwrites a value at a parent path" },
             #{ name: "dry_run", short: "n", help: "Only show what would change" },
         ],
-        examples: ["Target/Leader null me", "Target/Leader me you", "Target/NumberOfDBServers 3 4"],
+        examples: ["Target/Leader null me", "Target/Leader me null", "Target/NumberOfDBServers 3 4"],
         exit_codes: #{
-            "0": "the value is replaced",
+            "0": "the value is replaced or removed",
             "2": "invalid path or JSON, or data would be lost",
             "6": "precondition failed: the key has another value",
         },
@@ -37,18 +37,22 @@ fn main(args) {
     let old = if is_string { args.old } else { output::typed_strictly(args.old) };
     let replacement = if is_string { args["new"] } else { output::typed_strictly(args["new"]) };
 
-    let operations = #{};
-    operations[args.path] = #{ "op": "set", "new": replacement };
-    let preconditions = #{};
-    // The agency treats a missing key as equal to `{}`.
-    preconditions[args.path] = if type_of(old) == "()" { #{ oldEmpty: true } } else { #{ old: old, oldEmpty: false } };
+    let operation = if replacement == () { #{ op: "delete" } } else { #{ op: "set", "new": replacement } };
+    // No precondition holds for both a missing key and null. The agency treats a missing key as equal to `{}`.
+    let condition = if old == () && !agency.exists(args.path) {
+        #{ oldEmpty: true }
+    } else {
+        #{ old: old, oldEmpty: false }
+    };
+    let transaction = [[[args.path, operation]].to_map(), [[args.path, condition]].to_map()];
 
     let options = #{ dry_run: args.dry_run, force: args.force };
-    let result = transactions::send(agency, [[operations, preconditions]], options);
+    let result = transactions::send(agency, [transaction], options);
     if args.dry_run { return if result.applied { 0 } else { 6 }; }
 
     if result.applied {
-        output::show(#{ path: args.path, applied: true }, `${args.path} is replaced`);
+        let outcome = if replacement == () { "removed" } else { "replaced" };
+        output::show(#{ path: args.path, applied: true }, `${args.path} is ${outcome}`);
         return 0;
     }
 

@@ -125,6 +125,21 @@ fn values_are_read_written_and_swapped() {
     );
     let rejected = servers.json(&["cas", "Test/new", "null", "y"]);
     assert_eq!(rejected, json!({"path": "Test/new", "applied": false, "present": "x"}));
+
+    servers.run(&["set", "Test/new", "null"]);
+    assert_output(
+        &servers.run(&["cas", "Test/new", "null", "x"]),
+        0,
+        "Test/new is replaced\n",
+        "",
+    );
+    assert_output(
+        &servers.run(&["cas", "Test/new", "x", "null"]),
+        0,
+        "Test/new is removed\n",
+        "",
+    );
+    assert_output(&servers.run(&["get", "Test/new"]), 1, "", "key not found");
 }
 
 #[test]

@@ -397,7 +397,7 @@ fn an_error_object_is_not_a_result() {
 
         let calls: [fn(&AgencyClient) -> ClientError; 5] = [
             |client| client.set("x", value!(1)).unwrap_err(),
-            |client| client.cas("x", None, value!(1)).unwrap_err(),
+            |client| client.cas("x", None, Some(value!(1))).unwrap_err(),
             |client| client.transact(&[value!([{"/x": 1}])]).unwrap_err(),
             |client| client.transient(&[value!([{"/x": 1}])]).unwrap_err(),
             |client| client.get("x").unwrap_err(),
@@ -490,7 +490,7 @@ fn a_large_response_is_read_completely() {
 #[test]
 fn pc6_a_swap_of_an_empty_object_requires_an_object() {
     let server = MockServer::start(|_| json(200, r#"{"results":[7]}"#));
-    assert!(client(&server).cas("x", Some(value!({})), value!(1)).unwrap());
+    assert!(client(&server).cas("x", Some(value!({})), Some(value!(1))).unwrap());
     let sent = body(&server.requests()[0]);
     assert_eq!(sent[0][1], value!({"/arango/x": {"old": {}, "oldEmpty": false}}));
 }

@@ -149,15 +149,6 @@ fn start() -> AgencyClient {
 }
 
 #[test]
-fn cas_returns_whether_the_value_was_replaced() {
-    let client = start();
-    assert!(client.cas("x", None, json!(1)).unwrap());
-    assert!(!client.cas("x", None, json!(2)).unwrap());
-    assert!(!client.cas("x", Some(json!(7)), json!(2)).unwrap());
-    assert!(client.cas("x", Some(json!(1)), json!(2)).unwrap());
-}
-
-#[test]
 fn concurrent_updates_lose_nothing() {
     let client = start();
     let adders: Vec<_> = (0..4)

@@ -254,7 +254,7 @@ fn a_412_with_an_error_object_is_not_a_failed_precondition() {
         )
     });
 
-    let error = client(&[&server.url]).cas("x", None, value!(1)).unwrap_err();
+    let error = client(&[&server.url]).cas("x", None, Some(value!(1))).unwrap_err();
     assert!(
         matches!(
             error,

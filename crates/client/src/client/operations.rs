@@ -141,20 +141,48 @@ impl AgencyClient {
         self.apply_operation(path, json!({"op": "replace", "val": old_element, "new": new_element}))
     }
 
-    /// Sets `new` if the current value equals `old` (`None` stands for a missing key). Returns whether it did.
+    /// Sets `new` if the current value equals `old`, and returns whether it did.
+    ///
+    /// `None` and null both stand for no value: as `old` they match a missing key or null, and as `new` they remove the
+    /// key.
     ///
     /// # Errors
     /// [`ClientError`].
-    pub fn cas(&self, path: &str, old: Option<Value>, new: Value) -> Result<bool> {
+    pub fn cas(&self, path: &str, old: Option<Value>, new: Option<Value>) -> Result<bool> {
         let path = &absolute_path(path);
+        let (old, new) = (old.filter(|old| !old.is_null()), new.unwrap_or_default());
+        let budget = self.budget();
+        let is_swapped = self.swap(path, old.as_ref(), &new)?;
+        if is_swapped || old.is_some() {
+            return Ok(is_swapped);
+        }
+
+        // No precondition holds for both a missing key and null, so look whether the key that exists is null.
+        self.within(&budget).swap_with_retries(path, |current| {
+            let is_empty = current.is_none_or(Value::is_null);
+            Ok((is_empty, is_empty.then(|| new.clone())))
+        })
+    }
+
+    /// Writes `new` if the key is exactly as [`Self::get`] has returned it in `old`. Null removes the key.
+    fn swap(&self, path: &str, old: Option<&Value>, new: &Value) -> Result<bool> {
         let condition = match old {
             None => json!({"oldEmpty": true}),
             // agents treat a missing key as an empty object
-            Some(old) if old == json!({}) => json!({"old": {}, "oldEmpty": false}),
+            Some(old) if *old == json!({}) => json!({"old": {}, "oldEmpty": false}),
             Some(old) => json!({"old": old}),
         };
-        let transaction = Transaction::new().set(path, new).when(path, condition);
-        Ok(self.apply(path, transaction)?.is_some())
+        let change = match new {
+            Value::Null => Transaction::new().delete(path),
+            new => Transaction::new().set(path, new),
+        };
+        Ok(self.apply(path, change.when(path, condition))?.is_some())
+    }
+
+    /// Returns a client with the time that is left of a budget, but at least enough for an agent that responds.
+    fn within(&self, budget: &RetryBudget<'_>) -> Self {
+        let min_timeout = MIN_ATTEMPT_TIMEOUT.min(self.timeout());
+        self.clone().with_timeout(budget.remaining().max(min_timeout))
     }
 
     /// Reads a value, computes a new one with `change` and sets it; retries after concurrent changes until the timeout.
@@ -184,16 +212,13 @@ impl AgencyClient {
     ) -> Result<T, E> {
         let path = absolute_path(path);
         let budget = self.budget();
-        // even the last try has enough time for an agent that responds
-        let min_timeout = MIN_ATTEMPT_TIMEOUT.min(self.timeout());
-        let client = || self.clone().with_timeout(budget.remaining().max(min_timeout));
 
         let mut tries = 0;
         loop {
-            let last = client().get(&path)?;
+            let last = self.within(&budget).get(&path)?;
             let (result, new) = compute(last.as_ref())?;
             let Some(new) = new else { return Ok(result) };
-            if client().cas(&path, last.clone(), new)? {
+            if self.within(&budget).swap(&path, last.as_ref(), &new)? {
                 return Ok(result);
             }
 

@@ -325,7 +325,7 @@ pub mod natives {
     ///
     /// `agency.cas(path: string, old: any, new_value: any, options?: map) -> boolean`
     ///
-    /// `old` is `()` when there must be no value.
+    /// `()` stands for no value: as `old` it matches a missing key or null, and as `new_value` it removes the key.
     /// Errors: as for `set`.
     /// arangosh equivalent: `agencyMgr.casValue`.
     ///
@@ -333,7 +333,8 @@ pub mod natives {
     /// let agency = agency::current();
     /// assert(agency.cas("Shop/owner", (), "Ada"));
     /// assert::equal(agency.cas("Shop/owner", "Bob", "Eve"), false);
-    /// assert(agency.cas("Shop/owner", "Ada", "Eve"));
+    /// assert(agency.cas("Shop/owner", "Ada", ()));
+    /// assert::equal(agency.exists("Shop/owner"), false);
     /// ```
     fn cas(
         agency: &mut AgencyClient,
@@ -343,8 +344,8 @@ pub mod natives {
         options: CallOptions,
     ) -> Result<bool> {
         within_timeout(agency, &options, |agency| {
-            let old = if old.is_unit() { None } else { Some(to_json(&old)?) };
-            agency.cas(path, old, to_json(&new_value)?).during("cas", path)
+            let (old, new) = (to_json(&old)?, to_json(&new_value)?);
+            agency.cas(path, Some(old), Some(new)).during("cas", path)
         })
     }
 
