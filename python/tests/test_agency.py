@@ -12,25 +12,11 @@ import agencysh
 from agencysh import ABSENT
 
 
-def test_basic_operations(agency: agencysh.Agency) -> None:
-    assert agency.get("x") is None
+def test_optional_arguments(agency: agencysh.Agency) -> None:
     assert agency.get("x", ABSENT) is ABSENT
     assert agency.get("x", 7) == 7
-
-    agency.set("x", {"a": 1})
-    assert agency.get("x") == {"a": 1}
-    assert agency.get("x/a") == 1
-    assert agency.exists("x/a") and not agency.exists("x/b")
-
-    assert agency.increment("x/a", step=-2) == -1
-
-    agency.push("list", 1)
-    agency.push("list", [2])
-    assert agency.get("list") == [1, [2]]
-
-    agency.remove("x")
-    agency.remove("x")
-    assert not agency.exists("x")
+    assert agency.increment("x") == 1
+    assert agency.increment("x", step=-2) == -1
 
 
 def test_null_differs_from_a_missing_key(agency: agencysh.Agency) -> None:

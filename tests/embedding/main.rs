@@ -16,6 +16,7 @@ mod host;
 mod leaks;
 mod lent;
 mod natives;
+mod operations;
 mod panics;
 mod process_state;
 mod raft_trace;
