@@ -62,6 +62,7 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
         &["^Math"],
         "write max(a, b), x.floor(), x.abs(); random:: has random numbers",
     ),
+    (&["^Object . fromEntries"], "write [[key, value], …].to_map()"),
     (&["^Object"], "maps have methods: map.keys(), map.values()"),
     (&["^Date"], "write time::now(), time::iso8601()"),
     (

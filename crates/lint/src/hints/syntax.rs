@@ -58,10 +58,33 @@ fn reserved_key_hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> 
     Some(Hint::new(text).with_fix(fix))
 }
 
+/// Returns whether the error at the token `at` comes from an expression in place of the key of a map.
+fn is_computed_key(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> bool {
+    let before = |at: usize| at.checked_sub(1).map_or("", |before| index.token(before));
+    let token = index.token(at);
+
+    match error {
+        // The expression begins like a key, as in `#{ "a" + key: 1 }`.
+        ParseErrorType::MissingToken(missing, _) if missing == ":" => ["+", ".", "[", "::"].contains(&token),
+        // JavaScript's `{ [key]: 1 }` is parsed as a block that begins with an array.
+        ParseErrorType::MissingToken(..) if (before(at), token) == ("]", ":") => {
+            index.open_index(at - 1).is_some_and(|open| before(open) == "{")
+        }
+        ParseErrorType::MissingToken(missing, _) if missing == "}" => {
+            ["#{", ","].contains(&before(at)) && token.starts_with(['[', '(', '`'])
+        }
+        ParseErrorType::PropertyExpected => token.starts_with('`'),
+        _ => false,
+    }
+}
+
 fn hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> {
     let token = index.token(at);
 
     Some(Hint::new(match error {
+        _ if is_computed_key(error, index, at) => {
+            "a map with computed keys is built from pairs: [[key, 1], [`Plan/${name}`, 2]].to_map()"
+        }
         ParseErrorType::Reserved(word) if word.starts_with(char::is_alphabetic) => {
             return Some(Hint::new(format!("'{word}' is a reserved word: use another name")));
         }
@@ -114,6 +137,21 @@ mod tests {
             "fn f(lease) { lease.until }",
             "fn f(lease) { lease[\"until\"] }",
         );
+    }
+
+    #[test]
+    fn computed_keys_are_written_as_pairs() {
+        for map in [
+            "#{ [key]: 1 }",
+            "#{ a: 1, [key]: 1 }",
+            "#{ `a/${key}`: 1 }",
+            "#{ a: 1, `a/${key}`: 1 }",
+            r#"#{ "a/" + key: 1 }"#,
+            "#{ key.id: 1 }",
+            "{ [key[0]]: 1 }",
+        ] {
+            assert_hints(&[(&format!("let key; let map = {map};"), "]].to_map()")]);
+        }
     }
 
     #[test]
