@@ -108,7 +108,15 @@ fn hint(error: &ParseErrorType, index: &ScriptIndex, at: usize) -> Option<Hint> 
         ParseErrorType::BadInput(_) if token == "try" => {
             "`try` is no value: declare the variable before it, and assign it in both blocks"
         }
-        ParseErrorType::BadInput(_) if token == "=" => "a comparison is written ==",
+        ParseErrorType::BadInput(LexError::ImproperSymbol(..)) if token == "=" => "a comparison is written ==",
+        // Rhai reads `??=` as two tokens.
+        ParseErrorType::BadInput(_)
+            if token == "="
+                && let operator @ ("??" | "||" | "&&") = index.token(at.checked_sub(1)?) =>
+        {
+            let text = format!("there is no {operator}=: write x = x {operator} value");
+            return Some(Hint::new(text));
+        }
         ParseErrorType::MissingToken(missing, _) => match (missing.as_str(), token) {
             ("{", _) => "braces are required: if x > 0 { … } else { … }",
             (",", "=") => "parameters have no default values: define fn f(a) { f(a, 1) } and fn f(a, b) { … }",
@@ -160,6 +168,9 @@ mod tests {
             ("let x = try { 1 } catch { 2 };", "`try` is no value"),
             ("let x = (); x || \"none\"", "??"),
             ("log::debug(1);", "log::at(\"debug\""),
+            ("let x; if x = 1 {}", "written =="),
+            ("let x; x ??= 1;", "x = x ?? value"),
+            ("let m; m.a ||= true;", "x = x || value"),
             ("if true print(1);", "braces"),
             ("fn f(a = 1) {}", "default values"),
             ("let a = 1; #{ a }", "a: a"),
