@@ -3,7 +3,6 @@
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_natives::handle::HandleType;
 use agencysh_natives::reference::{NativeDoc, constants, reference};
 use agencysh_runtime::DataHandle;
 use agencysh_runtime::script::stdlib;
@@ -75,9 +74,9 @@ impl Linter<'_> {
         KEYWORD_FUNCTIONS.contains(&name) || self.host_functions().contains_key(name)
     }
 
-    /// Returns whether the engine has a function that a handle can call as its method, such as `to_string`.
-    pub(crate) fn has_method(&self, handle: &HandleType, name: &str, arguments: usize) -> bool {
-        let receivers = [handle.id, TypeId::of::<Dynamic>()];
+    /// Returns whether the engine has a function that values of a type can call as a method, such as `to_string`.
+    pub(crate) fn has_method(&self, receiver: TypeId, name: &str, arguments: usize) -> bool {
+        let receivers = [receiver, TypeId::of::<Dynamic>()];
         let fitting = |info: FuncInfo<'_>| {
             let metadata = info.metadata;
             let is_global = info.namespace.is_empty() || metadata.namespace == FnNamespace::Global;

@@ -1,8 +1,10 @@
 //! Values of the wrong type, and values that are missing.
 
+use std::any::TypeId;
+
 use agencysh_natives::handle;
 use agencysh_runtime::nearest;
-use rhai::EvalAltResult;
+use rhai::{Array, Blob, EvalAltResult, FLOAT, FnPtr, INT, ImmutableString};
 
 use super::{handles, javascript};
 use crate::diagnostic::{Fix, Hint};
@@ -22,6 +24,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
             (_, "()") => UNIT,
             ("string", _) => "keys of maps are strings: map[`${key}`]",
             ("i64", "f64") => "indexes are integers: list[x.to_int()]",
+            ("i64", "string") => "only maps have keys: the value before the brackets takes an integer index",
             ("char", "string") => "a character is written in single quotes: 'a'",
             _ => return None,
         },
@@ -43,7 +46,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
             let name = &names.source.index.text[names.source.range_at(offset)];
             return Some(handles::assignment_hint(handle, name));
         }
-        EvalAltResult::ErrorDotExpr(..) => return property_hint(offset, names),
+        EvalAltResult::ErrorDotExpr(message, _) => return property_hint(message, offset, names),
         EvalAltResult::ErrorArrayBounds(..) => "list.get(index) returns () in place of an error",
         EvalAltResult::ErrorFor(_) => "for maps: for key in map.keys() { … }; for numbers: for i in 0..count { … }",
         EvalAltResult::ErrorNonPureMethodCallOnConstant(..) | EvalAltResult::ErrorAssignmentToConstant(..) => {
@@ -59,19 +62,38 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
     }))
 }
 
-fn property_hint(offset: usize, names: &Names<'_>) -> Option<Hint> {
+/// Explains a property of a value that has none of that name. `message` is the engine's, and names the type.
+fn property_hint(message: &str, offset: usize, names: &Names<'_>) -> Option<Hint> {
     let range = names.source.range_at(offset);
     let name = &names.source.index.text[range.clone()];
-    if name == "message" {
-        return Some(Hint::new(
-            "the error is a text itself; throw #{ message: text } to throw one with a message",
-        ));
-    }
+    let (type_name, _) = message.split_once("type '")?.1.split_once('\'')?;
+    let (receiver, noun) = match type_name {
+        "string" => (TypeId::of::<ImmutableString>(), "a string"),
+        "array" => (TypeId::of::<Array>(), "an array"),
+        "blob" => (TypeId::of::<Blob>(), "a blob"),
+        "char" => (TypeId::of::<char>(), "a character"),
+        "bool" => (TypeId::of::<bool>(), "a boolean"),
+        "i64" => (TypeId::of::<INT>(), "an integer"),
+        "f64" => (TypeId::of::<FLOAT>(), "a float"),
+        "Fn" => (TypeId::of::<FnPtr>(), "a function"),
+        _ => return None,
+    };
 
     let method = javascript::member_name(nearest(name, ["length"]).unwrap_or(name));
-    let call = format!("{method}()");
-    let takes_no_arguments = names.arities(&method, true)?.contains(&0);
-    takes_no_arguments.then(|| Hint::new(format!("call the method: {call}")).with_fix(Fix::replace(range, call)))
+    if names.linter.has_method(receiver, &method, 0) || names.scripted(&method).iter().any(Vec::is_empty) {
+        let call = format!("{method}()");
+        return Some(Hint::new(format!("call the method: {call}")).with_fix(Fix::replace(range, call)));
+    }
+
+    let advice = match (type_name, name) {
+        ("string", "message") => "if it is an error, it is the message itself; throw #{ message: text } has one".into(),
+        ("string", _) => "is it a name or a key, which has yet to be looked up?".into(),
+        ("array", _) => format!("take an element, list[0].{name}, or all of them, list.map(|item| item.{name})"),
+        _ => format!("it has no member '{name}'"),
+    };
+    Some(Hint::new(format!(
+        "the value before the dot is {noun}, not a map: {advice}"
+    )))
 }
 
 /// Explains why an operator does not take values of these types.
@@ -105,6 +127,11 @@ mod tests {
             ("let m = #{}; m.a * 2", "() here"),
             ("let m = #{}; let key = 1; m[key]", "keys of maps are strings"),
             ("[1].length", "len()"),
+            ("for text in [\"a\"] { print(text.name); }", "is a string, not a map"),
+            ("let n = 1; n.len", "is an integer, not a map"),
+            ("let n = 1.5; n.abs", "abs()"),
+            ("let list = []; list.name", "list[0].name"),
+            ("let list = []; list[\"name\"]", "only maps have keys"),
             ("10 / \"2\"", "parse_int"),
             ("let m = #{}; for key in m {}", "map.keys()"),
             ("const A = []; A.push(1);", "with let"),

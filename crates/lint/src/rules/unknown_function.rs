@@ -57,7 +57,7 @@ fn check_method(call: Node<'_>, handle: &HandleType, names: &Names<'_>) -> Optio
         .scripted(name)
         .iter()
         .any(|parameters| parameters.len() == arguments);
-    if handle.accepts(name, arguments) || is_scripted || names.linter.has_method(handle, name, arguments) {
+    if handle.accepts(name, arguments) || is_scripted || names.linter.has_method(handle.id, name, arguments) {
         return None;
     }
 
