@@ -1,5 +1,6 @@
 //! Calls that match no function.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use agencysh_natives::MAX_PRINT_ARGUMENTS;
@@ -15,6 +16,8 @@ use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::names::Names;
 
 const KIND: &str = "script.unknown_function";
+/// A hint lists the functions of a module only up to this number.
+const MAX_LISTED_FUNCTIONS: usize = 50;
 
 /// A call that a run or a check has rejected.
 pub(crate) struct FailedCall<'a> {
@@ -69,6 +72,7 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         .or_else(|| object_hint(call))
         .or_else(|| assertion_hint(call, names))
         .or_else(|| built_in_hint(call, names))
+        .or_else(|| module_hint(call, names))
         .or_else(|| javascript::construct_hint(&names.source.index, call.offset))
         .or_else(|| similar_name(call, names))
 }
@@ -225,6 +229,53 @@ fn signature_hint(signatures: Vec<String>) -> Option<Hint> {
     (!signatures.is_empty()).then(|| Hint::new(format!("it is {}", signatures.join("\nor "))))
 }
 
+/// Returns the hint for a name that its module does not have. Only the functions of that module are proposed, since a
+/// similar name in another one, such as `env::remove` for `fs::remove`, does something else.
+fn module_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+    let (module, written) = call.name.rsplit_once("::")?;
+    let prefix = format!("{module}::");
+    let functions: BTreeSet<&str> = names
+        .functions()
+        .filter_map(|name| name.strip_prefix(&prefix))
+        .collect();
+    if functions.is_empty() || functions.contains(written) {
+        return None;
+    }
+
+    // If the module has the first word, only the rest is compared: `list_dir` is not close to `is_dir`, nor is
+    // `read_file` to `read_lines`.
+    let name = javascript::snake_case(written);
+    let first_word = name.split('_').next()?;
+    let has_first_word = |function: &&str| function.split('_').next() == Some(first_word);
+    let related: Vec<&str> = functions.iter().copied().filter(has_first_word).collect();
+    let (common, candidates) = if related.is_empty() {
+        ("", Vec::from_iter(functions))
+    } else {
+        (first_word, related.clone())
+    };
+
+    let rest = &name[common.len()..];
+    let rests = candidates.iter().map(|function| &function[common.len()..]);
+    if let Some(near) = rests
+        .clone()
+        .find(|other| *other == rest)
+        .or_else(|| nearest(rest, rests))
+    {
+        let range = names.source.range_at(call.offset);
+        return Some(Hint::did_you_mean(range, &format!("{prefix}{common}{near}")));
+    }
+
+    Some(Hint::new(if !related.is_empty() {
+        let quoted: Vec<String> = related.iter().map(|name| format!("'{prefix}{name}'")).collect();
+        format!("did you mean {}?", quoted.join(" or "))
+    } else if candidates.len() <= MAX_LISTED_FUNCTIONS {
+        format!("the functions of {module} are {}", candidates.join(", "))
+    } else {
+        let path = names.source.index.import_path(module).unwrap_or(module);
+        format!("`agencysh doc {path}` lists the functions of {module}")
+    }))
+}
+
 fn similar_name(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     if names.host_functions().contains_key(call.name) {
         return None;
@@ -289,6 +340,13 @@ mod tests {
             ("agency::get(\"x\")", "agency.get(path"),
             ("\"a\".sub_string(1.5)", "string.sub_string("),
             ("#{}.list.push(1)", "() here"),
+            ("fs::remove(1)", "'fs::remove_dir_all' or 'fs::remove_file'?"),
+            ("fs::list_dir(1)", "'fs::list' or 'fs::list_tree'?"),
+            ("fs::readLines(1)", "mean 'fs::read_lines'?"),
+            ("fs::read_line(1)", "mean 'fs::read_lines'?"),
+            ("fs::readFile(1)", "mean 'fs::read' or"),
+            ("fs::delete(1)", "the functions of fs are"),
+            ("js::nothing_like_it(1)", "agencysh doc js"),
             ("assert::is_odd(1)", "write a condition"),
             ("assert(1)", "condition: boolean"),
             ("#{}.has(1)", "'contains'"),
