@@ -2,6 +2,7 @@
 
 use agencysh_syntax::index::ScriptIndex;
 
+use super::values::MAP_LOOP;
 use crate::diagnostic::Hint;
 
 pub(super) const PORT_ADVICE: &str = "`agencysh port FILE.js` translates JavaScript";
@@ -10,6 +11,16 @@ pub(super) const PORT_ADVICE: &str = "`agencysh port FILE.js` translates JavaScr
 ///
 /// `^` precedes the token of the error, `_` is any token, and `/` separates alternatives.
 const CONSTRUCTS: &[(&[&str], &str)] = &[
+    (
+        &[
+            "for ^[",
+            "for _ ^,",
+            "for ( ^let/const/var [",
+            "^Object . entries",
+            ". ^entries/items ( )",
+        ],
+        MAP_LOOP,
+    ),
     (
         &["for ( ^let/const/var", "for ( _ ^of/in", "for _ ^of"],
         "loops are written for x in list { … }, for i in 0..3 { … }",
@@ -138,6 +149,10 @@ mod tests {
         assert_hints(&[
             ("for (let i = 0; i < 3; i++) {}", "for i in 0..3"),
             ("for (x of [1]) {}", "for x in list"),
+            ("for [k, v] in #{} {}", "map[key]"),
+            ("for k, v in #{} {}", "map[key]"),
+            ("for (const [k, v] of m) {}", "map[key]"),
+            ("for (k, v) in #{}.entries() {}", "map[key]"),
             ("var x = 1;", "with let"),
             ("let [a, b] = [1, 2];", "no destructuring"),
             ("let a, b;", "its own let"),

@@ -4,6 +4,7 @@ use std::any::TypeId;
 
 use agencysh_natives::handle;
 use agencysh_runtime::nearest;
+use agencysh_syntax::index::ScriptIndex;
 use rhai::{Array, Blob, EvalAltResult, FLOAT, FnPtr, INT, ImmutableString};
 
 use super::{handles, javascript};
@@ -12,6 +13,8 @@ use crate::names::Names;
 
 pub(super) const CONDITION: &str = "conditions are true or false: write x != 0, x != \"\" or x != (); \
     x ?? other replaces a missing value";
+
+pub(super) const MAP_LOOP: &str = "a loop over a map is written for key in map.keys() { let value = map[key]; … }";
 
 pub(super) const UNIT: &str = "a value is () here: missing keys and paths return (), \
     and so do methods that change their value in place; x ?? other replaces ()";
@@ -48,7 +51,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
         }
         EvalAltResult::ErrorDotExpr(message, _) => return property_hint(message, offset, names),
         EvalAltResult::ErrorArrayBounds(..) => "list.get(index) returns () in place of an error",
-        EvalAltResult::ErrorFor(_) => "for maps: for key in map.keys() { … }; for numbers: for i in 0..count { … }",
+        EvalAltResult::ErrorFor(_) => return Some(loop_hint(offset, &names.source.index)),
         EvalAltResult::ErrorNonPureMethodCallOnConstant(..) | EvalAltResult::ErrorAssignmentToConstant(..) => {
             "the parts of a constant cannot be changed either: declare it with let"
         }
@@ -60,6 +63,18 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
         }
         _ => return None,
     }))
+}
+
+/// Explains a loop over the value at an offset, whose type the engine does not report.
+fn loop_hint(offset: usize, index: &ScriptIndex) -> Hint {
+    let keyword = (1..index.token_at(offset)).rfind(|at| index.token(*at) == "in");
+    let has_two_variables = keyword.is_some_and(|at| index.token(at - 1) == ")");
+
+    Hint::new(if has_two_variables {
+        format!("{MAP_LOOP}\nin for (x, i) in list, the second variable is the index")
+    } else {
+        format!("{MAP_LOOP}\na loop over numbers is written for i in 0..count {{ … }}")
+    })
 }
 
 /// Explains a property of a value that has none of that name. `message` is the engine's, and names the type.
@@ -134,6 +149,7 @@ mod tests {
             ("let list = []; list[\"name\"]", "only maps have keys"),
             ("10 / \"2\"", "parse_int"),
             ("let m = #{}; for key in m {}", "map.keys()"),
+            ("let m = #{}; for (key, value) in m {}", "is the index"),
             ("const A = []; A.push(1);", "with let"),
         ]);
     }
