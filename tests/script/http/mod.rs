@@ -753,9 +753,14 @@ fn a_ca_file_without_certificates_is_reported() {
 }
 
 #[test]
-fn a_value_as_the_body_points_to_the_option_json() {
-    for call in ["http::post(url, [1])", "http::put(url, #{ json: 1 })"] {
-        let message = run("http://127.0.0.1:1", &format!("assert::throws(|| {call}).message"));
-        assert!(message.to_string().contains("#{ json: value }"), "{message}");
+fn a_value_as_the_body_shows_the_right_calls() {
+    for (function, body) in [("http::post", "[1]"), ("http::put", "#{ json: 1 }")] {
+        let script = format!("assert::throws(|| {function}(url, {body})).message");
+        let message = run("http://127.0.0.1:1", &script).to_string();
+        assert!(
+            message.contains(&format!("{function}(url, body, options)")),
+            "{message}"
+        );
+        assert!(message.contains("#{ json: value }"), "{message}");
     }
 }

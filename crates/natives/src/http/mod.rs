@@ -141,6 +141,7 @@ pub(super) mod natives {
     ///
     /// ```rhai
     /// assert::equal(http::put(base_url + "/echo", `{"coins": 3}`).code, 200);
+    /// assert::equal(http::put(base_url + "/echo", "", #{ json: #{ coins: 3 } }).code, 200);
     /// ```
     fn put(run: &Run, url: &str, body: Dynamic, options: CallOptions) -> Result<Map> {
         request::request(run, "PUT", url, Some(&body), &options)

@@ -228,10 +228,19 @@ fn append_query(url: &mut String, query: Option<Map>) {
 
 /// Sets the body from the argument, the option `body` or the option `json`. Only one of the three may have content.
 pub(crate) fn set_body(request: &mut Request, body: Option<&Dynamic>, options: &CallOptions) -> Result<()> {
+    // JavaScript's libraries take the options in this place, or a value to send as JSON.
+    if let Some(body) = body.filter(|body| !body.is_string() && !body.is_blob()) {
+        let error = wrong_type("the body", "a string or a blob", body);
+        let function = format!("http::{}", request.method.to_ascii_lowercase());
+        return Err(NativeError::wrong_type(format!(
+            "{}; write {function}(url, body, options), or {function}(url, \"\", #{{ json: value }}) to send JSON",
+            error.message()
+        )));
+    }
+
     for body in body.into_iter().chain(options.value("body")?) {
         let content = bytes(body, "the body").map_err(|error| {
-            let advice = "the option 'json' sends any value, as in http::request(method, url, #{ json: value })";
-            NativeError::wrong_type(format!("{}; {advice}", error.message()))
+            NativeError::wrong_type(format!("{}; the option 'json' sends any value", error.message()))
         })?;
         match content {
             body if body.is_empty() => {}
