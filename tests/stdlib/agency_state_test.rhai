@@ -17,6 +17,15 @@ fn test_m31_missing_keys_and_null_are_distinguished() {
     assert(agency.exists("Test/m31/nothing"));
 }
 
+fn test_update_stores_null_and_keeps_the_key() {
+    let agency = agency::current();
+    agency.set("Test/null", 1);
+
+    agency.update("Test/null", |old| js::NULL);
+
+    assert::equal([agency.get("Test/null"), agency.exists("Test/null")], [(), true]);
+}
+
 fn test_m34_exactly_the_failed_preconditions_are_named() {
     state::update(#{ a: 1, b: [1], c: 2 });
     let options = #{ preconditions: #{ a: #{ old: 1 }, b: #{ "in": 7 }, c: #{ oldNot: 2 } } };

@@ -150,9 +150,13 @@ impl AgencyClient {
     /// [`ClientError`].
     pub fn cas(&self, path: &str, old: Option<Value>, new: Option<Value>) -> Result<bool> {
         let path = &absolute_path(path);
-        let (old, new) = (old.filter(|old| !old.is_null()), new.unwrap_or_default());
+        let old = old.filter(|old| !old.is_null());
+        let change = match new {
+            None | Some(Value::Null) => Transaction::new().delete(path),
+            Some(new) => assignment(path, &new),
+        };
         let budget = self.budget();
-        let is_swapped = self.swap(path, old.as_ref(), &new)?;
+        let is_swapped = self.swap(path, old.as_ref(), change.clone())?;
         if is_swapped || old.is_some() {
             return Ok(is_swapped);
         }
@@ -160,21 +164,17 @@ impl AgencyClient {
         // No precondition holds for both a missing key and null, so look whether the key that exists is null.
         self.within(&budget).swap_with_retries(path, |current| {
             let is_empty = current.is_none_or(Value::is_null);
-            Ok((is_empty, is_empty.then(|| new.clone())))
+            Ok((is_empty, is_empty.then(|| change.clone())))
         })
     }
 
-    /// Writes `new` if the key is exactly as [`Self::get`] has returned it in `old`. Null removes the key.
-    fn swap(&self, path: &str, old: Option<&Value>, new: &Value) -> Result<bool> {
+    /// Applies `change` if the key is exactly as [`Self::get`] has returned it in `old`.
+    fn swap(&self, path: &str, old: Option<&Value>, change: Transaction) -> Result<bool> {
         let condition = match old {
             None => json!({"oldEmpty": true}),
             // agents treat a missing key as an empty object
             Some(old) if *old == json!({}) => json!({"old": {}, "oldEmpty": false}),
             Some(old) => json!({"old": old}),
-        };
-        let change = match new {
-            Value::Null => Transaction::new().delete(path),
-            new => Transaction::new().set(path, new),
         };
         Ok(self.apply(path, change.when(path, condition))?.is_some())
     }
@@ -199,16 +199,17 @@ impl AgencyClient {
     ) -> Result<Option<Value>, E> {
         self.swap_with_retries(path, |old| {
             let new = change(old)?;
-            Ok((new.clone().or_else(|| old.cloned()), new))
+            let change = new.as_ref().map(|new| assignment(path, new));
+            Ok((new.or_else(|| old.cloned()), change))
         })
     }
 
-    /// Sets a value that `compute` derives from the current one, unless the new value is `None`. Returns the first
+    /// Applies the change that `compute` derives from the current value, if there is one. Returns the first
     /// element of the pair that `compute` returns.
     fn swap_with_retries<T, E: From<ClientError>>(
         &self,
         path: &str,
-        mut compute: impl FnMut(Option<&Value>) -> Result<(T, Option<Value>), E>,
+        mut compute: impl FnMut(Option<&Value>) -> Result<(T, Option<Transaction>), E>,
     ) -> Result<T, E> {
         let path = absolute_path(path);
         let budget = self.budget();
@@ -216,9 +217,9 @@ impl AgencyClient {
         let mut tries = 0;
         loop {
             let last = self.within(&budget).get(&path)?;
-            let (result, new) = compute(last.as_ref())?;
-            let Some(new) = new else { return Ok(result) };
-            if self.within(&budget).swap(&path, last.as_ref(), &new)? {
+            let (result, change) = compute(last.as_ref())?;
+            let Some(change) = change else { return Ok(result) };
+            if self.within(&budget).swap(&path, last.as_ref(), change)? {
                 return Ok(result);
             }
 
@@ -306,12 +307,16 @@ impl AgencyClient {
     /// `step` returns the result of the call and the new value, or `None` if the current value is not an integer.
     fn update_counter<N: Into<Value>>(&self, path: &str, step: impl Fn(Option<&Value>) -> Option<(N, N)>) -> Result<N> {
         self.swap_with_retries(path, |current| match step(current) {
-            Some((result, new)) => Ok((result, Some(new.into()))),
+            Some((result, new)) => Ok((result, Some(assignment(path, &new.into())))),
             None => Err(ClientError::NotAnInteger {
                 path: absolute_path(path),
             }),
         })
     }
+}
+
+fn assignment(path: &str, value: &Value) -> Transaction {
+    Transaction::new().set(absolute_path(path), value)
 }
 
 fn invalid_transaction(reason: &str) -> ClientError {
