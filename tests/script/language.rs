@@ -91,6 +91,7 @@ fn in_gives_the_result_of_a_plain_engine() {
         "()",
         "list.pop()",
         "next.call()",
+        "call(|x| x.list.pop(), map)",
         "map.remove(\"a\")",
         "{ list = 1..3; 2 }",
     ];
@@ -136,6 +137,14 @@ fn a_closure_can_use_the_handle_with_which_its_chain_begins() {
         ),
         (r#"agency.update("Shop/a", |old| old + agency.get("Shop/b"))"#, "3"),
         ("tree.keys().map(|key| tree[key])", "[ 1, 2 ]"),
+        (
+            "{ [1].for_each(|| this += 1); tree.keys().map(|key| tree[key]) }",
+            "[ 1, 2 ]",
+        ),
+        (
+            "{ let set = |x| this = x; let f = || tree; tree.call(set, 1 + 1); tree }",
+            "2",
+        ),
         (
             "[0].map(|zero| tree.keys().map(|key| { let value = tree[key]; tree = tree; value }))[0]",
             "[ 1, 2 ]",

@@ -6,7 +6,7 @@
 use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, Namespace, OP_CONTAINS, OP_EQUALS, Position};
 
 use super::node::{self, evaluate};
-use super::survey::{Survey, changed_variable, variable_name};
+use super::survey::{Survey, variable_name};
 use super::visit::{self, Part};
 use crate::prelude::*;
 
@@ -40,9 +40,11 @@ pub(super) fn is_in_place(call: &mut FnCallExpr, survey: &Survey) -> bool {
     let is_changed_by_calls = survey.has_dynamic_names || survey.changed_by_closures.contains(&root);
     let mut may_change = false;
     Part::Expression(item).walk(&mut |part| {
-        let is_call = matches!(part, Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _))
-            if !call.is_operator_call());
-        may_change |= is_call && is_changed_by_calls || changed_variable(part).is_some_and(|name| name == root);
+        let is_call = match &*part {
+            Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) => !call.is_operator_call(),
+            other => matches!(other, Part::Expression(Expr::InterpolatedString(..))),
+        };
+        may_change |= is_call && is_changed_by_calls || survey.changed_variable(part).is_some_and(|name| name == root);
     });
     is_item_first || !may_change
 }

@@ -1,4 +1,4 @@
-//! The one pass that adapts the syntax tree of a text before it runs. No rule changes a result that Rhai gives.
+//! The one pass that adapts the syntax tree of a text before it runs.
 //!
 //! | Module | Rule |
 //! |---|---|

@@ -15,8 +15,7 @@ use crate::{DataHandle, tree};
 
 /// Returns the captured variable with which a chain begins, if one of its methods may get a closure.
 pub(super) fn captured_root(chain: &mut Expr, survey: &Survey) -> Option<ImmutableString> {
-    // A function that assigns to `this` has to change the variable, and not a copy.
-    if survey.captured.is_empty() || survey.assigns_this {
+    if survey.captured.is_empty() {
         return None;
     }
 
@@ -24,6 +23,10 @@ pub(super) fn captured_root(chain: &mut Expr, survey: &Survey) -> Option<Immutab
     let Expr::Variable(variable, ..) = &parts[0] else {
         return None;
     };
+    // A function that assigns to `this` has to change the variable, and not a copy.
+    if matches!(&parts[1], Expr::MethodCall(call, _) if survey.may_assign_this(call)) {
+        return None;
+    }
     let may_get_closure = |part: &&mut Expr| matches!(part, Expr::MethodCall(call, _) if !call.constant_args());
     let is_captured = variable.2.is_empty() && survey.captured.contains(&variable.1);
     (is_captured && parts.iter().any(may_get_closure)).then(|| variable.1.clone())

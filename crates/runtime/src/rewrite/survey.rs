@@ -12,6 +12,9 @@ use crate::script::stdlib;
 /// A name, and a number of parameters without the receiver.
 pub(crate) type Signature = (ImmutableString, usize);
 
+/// Common built-in functions that leave their first argument as it is.
+const READING_FUNCTIONS: [&str; 6] = [rhai::OP_CONTAINS, "get", "is_empty", "keys", "len", "values"];
+
 /// The constructs that occur in a text.
 #[derive(Default)]
 pub(crate) struct Survey {
@@ -36,31 +39,45 @@ pub(crate) struct Survey {
     /// The variables that its closures may change.
     pub(super) changed_by_closures: HashSet<ImmutableString>,
     /// Whether a function replaces its receiver, with `this = …`.
-    pub(super) assigns_this: bool,
+    assigns_this: bool,
 }
 
 impl Survey {
     pub(super) fn of(statements: &mut [Stmt], functions: &mut [ScriptFuncDef]) -> Self {
-        let mut survey = Self::default();
+        let signatures = functions
+            .iter()
+            .map(|function| (function.name.clone(), function.params.len()));
+        let mut survey = Self {
+            functions: signatures.collect(),
+            ..Self::default()
+        };
         survey.add_code(statements, false);
         for function in functions {
-            survey.functions.insert((function.name.clone(), function.params.len()));
             let is_closure = function.name.starts_with(CLOSURE_PREFIX);
             survey.add_code(visit::body(function).statements_mut(), is_closure);
         }
         survey
     }
 
-    /// Adds the functions of the earlier inputs of a session. Their code has been rewritten, so this assumes the worst.
+    /// Adds the functions of the earlier inputs of a session. The code of other inputs may do anything.
     pub(super) fn add_session(&mut self, functions: &Module) {
-        self.has_objects = true;
+        (self.has_objects, self.assigns_this) = (true, true);
         for (.., function) in functions.iter_script_fn_info() {
             self.functions.insert((function.name.clone(), function.params.len()));
             if function.name.starts_with(CLOSURE_PREFIX) {
                 self.captured.extend(function.params.iter().cloned());
-                self.changed_by_closures.extend(function.params.iter().cloned());
             }
         }
+        self.changed_by_closures.extend(self.captured.iter().cloned());
+    }
+
+    /// Returns whether a method may replace its receiver. `call` takes a function from anywhere.
+    pub(super) fn may_assign_this(&self, method: &FnCallExpr) -> bool {
+        method.name == "call" || self.assigns_this && self.defines(method)
+    }
+
+    fn defines(&self, call: &FnCallExpr) -> bool {
+        self.functions.contains(&(call.name.clone(), call.args.len()))
     }
 
     /// Returns whether the code of the text may run together with that of another.
@@ -71,17 +88,14 @@ impl Survey {
 
     /// Returns whether `call` is a plain call of the built-in function with this name and number of arguments.
     pub(super) fn is_built_in(&self, call: &FnCallExpr, name: &str, arguments: usize) -> bool {
-        call.name == name
-            && call.args.len() == arguments
-            && !call.is_qualified()
-            && !self.functions.contains(&(call.name.clone(), arguments))
+        call.name == name && call.args.len() == arguments && !call.is_qualified() && !self.defines(call)
     }
 
     fn add_code(&mut self, statements: &mut [Stmt], is_closure: bool) {
         for statement in statements {
             Part::Statement(statement).walk(&mut |part| {
                 if is_closure {
-                    self.changed_by_closures.extend(changed_variable(part));
+                    self.changed_by_closures.extend(self.changed_variable(part));
                 }
                 self.add(part);
             });
@@ -119,22 +133,26 @@ impl Survey {
         self.loads_modules |= root.name == "js" || stdlib::prelude_module(&root.name).is_some();
         self.nesting = self.nesting.max(namespace.path.len() - 1);
     }
-}
 
-/// Returns the variable that this part may change, without looking at its children: by an assignment, as the receiver
-/// of a method, or as the first argument of a function, which Rhai passes by reference.
-pub(super) fn changed_variable(part: &mut Part<'_>) -> Option<ImmutableString> {
-    match part {
-        Part::Target(target) => variable_name(visit::chain(target)[0]),
-        Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) => {
-            let parts = visit::chain(chain);
-            let has_method = parts.iter().any(|part| matches!(part, Expr::MethodCall(..)));
-            variable_name(parts[0]).filter(|_| has_method)
+    /// Returns the variable that this part may change, without looking at its children: by an assignment, as the
+    /// receiver of a method, or as the first argument of a function, which Rhai passes by reference.
+    pub(super) fn changed_variable(&self, part: &mut Part<'_>) -> Option<ImmutableString> {
+        let may_change = |call: &FnCallExpr| !READING_FUNCTIONS.contains(&call.name.as_str()) || self.defines(call);
+        match part {
+            Part::Target(target) => variable_name(visit::chain(target)[0]),
+            Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) => {
+                let parts = visit::chain(chain);
+                let is_changed = parts
+                    .iter()
+                    .any(|part| matches!(part, Expr::MethodCall(call, _) if may_change(call)));
+                variable_name(parts[0]).filter(|_| is_changed)
+            }
+            Part::Expression(Expr::FnCall(call, _)) if !call.is_operator_call() && may_change(call) => {
+                // In `call(f, x)`, the first argument of `f` is `x`.
+                variable_name(call.args.get(usize::from(call.name == "call"))?)
+            }
+            _ => None,
         }
-        Part::Expression(Expr::FnCall(call, _)) if !call.is_operator_call() && call.name != rhai::OP_CONTAINS => {
-            variable_name(call.args.first()?)
-        }
-        _ => None,
     }
 }
 
