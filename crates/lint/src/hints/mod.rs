@@ -19,8 +19,9 @@ use rhai::{EvalAltResult, ParseErrorType, Position};
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::names::Names;
 
-pub(crate) const DATA_RACE_HINT: &str = "a variable is locked while a chain of methods runs on it\n\
-    put the value before the dot into another variable, or use a `for` loop; a closure of a map has `this`";
+pub(crate) const DATA_RACE_HINT: &str = "a closure cannot use the variable with which its chain of methods begins\n\
+    split the chain, as in `let keys = map.keys(); keys.map(|key| map[key])`, or use a `for` loop\n\
+    a closure that is stored in a map reaches that map as `this`";
 
 /// Explains an error at an offset of a script. `error` must be the innermost one, not a call or import wrapper.
 pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> Diagnostic {

@@ -19,6 +19,11 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
     }
 
     let function = &doc.signature.callee;
+    let takes_properties = doc
+        .signature
+        .parameters
+        .iter()
+        .any(|parameter| parameter.name == "properties");
     let source = map.script.source;
     let mut diagnostics = Vec::new();
     for (key, position) in keys.iter().filter(|(key, _)| !known.contains(&key.as_str())) {
@@ -26,6 +31,7 @@ pub(super) fn check(map: Node<'_>) -> Vec<Diagnostic> {
         let diagnostic = source.diagnostic("script.unknown_option", source.offset(*position), message);
         let hint = match nearest(key, &known) {
             Some(near) => Hint::did_you_mean(diagnostic.range.clone(), near),
+            None if takes_properties => Hint::new("ArangoDB's own properties belong in the map before the options"),
             None => Hint::new(format!("see `agencysh doc {function}`")),
         };
         diagnostics.push(diagnostic.with_hint(hint));
