@@ -49,11 +49,6 @@ fn within(limit, action) {
     wait::retry(attempt, #{ timeout: limit.timeout, attempts: 1 })
 }
 
-/// Returns the options for another operation that has only the `timeout`.
-///
-/// `adapter::limit_of(given: map) -> map`
-fn limit_of(given) { #{ timeout: given.timeout } }
-
 /// Checks that the map for ArangoDB's properties has none of the options of a call, and only ArangoDB's spelling.
 ///
 /// `adapter::check_maps(usage: string, properties: map | (), given: map) -> ()`

@@ -151,7 +151,7 @@ fn shard_of(document, options) { adapter::value(this._handle, "getResponsibleSha
 /// Errors: `argument.invalid` unless this is a document collection that accepts the writer's keys.
 fn start_writer(options) {
     // Otherwise every write would fail, and a test would find that none was lost.
-    let properties = this.properties((), adapter::limit_of(options));
+    let properties = this.properties((), #{ timeout: options.timeout });
     let accepts_keys = (properties.shardKeys ?? ["_key"]) == ["_key"] && properties.keyOptions?.allowUserKeys != false;
     if !accepts_keys || adapter::value(this._handle, "type", []) != global::DOCUMENT_COLLECTION {
         let needed = "a document collection that is sharded by _key and allows user keys";

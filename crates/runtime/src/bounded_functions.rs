@@ -323,8 +323,7 @@ mod tests {
             calls.extend(parts.map(|new| format!("replace({part}, {new})")));
             for count in [-1, 0, 1, 2, 12] {
                 calls.extend(["split", "split_rev"].map(|name| format!("{name}({part}, {count})")));
-                // Skip the empty string, with which Rhai's `pad` loops forever.
-                calls.extend((part != parts[0]).then(|| format!("pad({count}, {part})")));
+                calls.push(format!("pad({count}, {part})"));
             }
         }
 

@@ -21,7 +21,7 @@ pub mod natives {
     ///
     /// Returns `commit_index`, `first_index` (`()` if there are no new entries, 0 with a `snapshot`), `snapshot` and
     /// `log` (of `#{ index, operations }`).
-    /// Option `timeout: seconds = 60`: the time to wait; the agency waits no longer than this default.
+    /// Option `timeout: seconds = 60`: the time to wait, at most 60.
     /// Errors: as for `get`.
     /// arangosh equivalent: `/_api/agency/poll`.
     ///

@@ -55,7 +55,7 @@ impl CallOptions {
         Self::new(map, keys.iter().map(|key| Declaration::parse(key, "")).collect())
     }
 
-    /// Takes a map in the place of an optional argument for the options.
+    /// Takes the options from the place of an omitted argument, as in `increment(path, #{ timeout: 2 })`.
     ///
     /// # Errors
     /// Those of [`Self::new`].

@@ -44,7 +44,7 @@ pub struct Declaration {
     pub name: &'static str,
     /// The types of its value, such as `string | blob`.
     pub types: &'static str,
-    /// Its value in JSON if it is absent or `()`. The description has a default that is not constant.
+    /// Its value in JSON if it is absent or `()`. A default that is not constant is stated in the description.
     pub default: Option<&'static str>,
     /// What it means; may be empty.
     pub description: String,
@@ -193,7 +193,7 @@ mod tests {
     const COMMENTS: &[OptionsComment] = &[
         OptionsComment {
             function: "a::all",
-            comment: " Text.\n Option `wait: boolean = true`: one\n   `two`.\n Option `to: string | map`.\n Errors: none.\n",
+            comment: " Text.\n Option `wait: boolean = true`: one\n   `two`.\n Option `to: string | map`.\n End.\n",
             module_comment: " Option `timeout: seconds`.\n",
         },
         OptionsComment {
@@ -203,7 +203,8 @@ mod tests {
         },
         OptionsComment {
             function: "b::some",
-            comment: " Options of `a::all` except `wait`.\n Options of `a::all` only `wait`.\n Options of `a::plain`.\n",
+            comment: " Options of `a::all` except `wait`.\n Options of `a::all` only `wait`.\n \
+                Options of `a::plain`.\n",
             module_comment: "",
         },
     ];
@@ -231,7 +232,7 @@ mod tests {
                     .map(|line| format!("///{line}\n"))
                     .collect::<String>()
             ),
-            "/// Text.\n/// Errors: none.\n"
+            "/// Text.\n/// End.\n"
         );
     }
 

@@ -75,7 +75,20 @@ pub(super) fn for_parsing(
         .set_max_strings_interned(0)
         // The optimizer gains under 1 %, and would remove comparisons that assertions and `check` have to see.
         .set_optimization_level(rhai::OptimizationLevel::None);
-    register_token_hook(&mut engine, context, on_token);
+
+    // The compilation stops at the deadline.
+    let (control, tokens) = (context.control.clone(), AtomicU32::new(0));
+    #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
+    engine.on_parse_token(move |token, position, _| {
+        let number = tokens.fetch_add(1, Ordering::Relaxed);
+        let is_due = control.is_stopped() || number.is_multiple_of(TOKENS_BETWEEN_CHECKS);
+        if is_due && control.check_run().is_err() {
+            // the hook cannot fail, but an invalid token ends the parsing
+            Token::LexError(LexError::Runtime("the run has ended".to_owned()).into())
+        } else {
+            on_token(token, position)
+        }
+    });
     engine
 }
 
@@ -160,27 +173,5 @@ fn register_run_hooks(
     engine.on_var(move |name, index, mut context| {
         checks.on_variable(&context)?;
         Ok(linker.variable(name, index, &mut context))
-    });
-}
-
-/// Stops the compilation at the deadline.
-fn register_token_hook(
-    engine: &mut Engine,
-    context: &NativeContext,
-    on_token: impl Fn(Token, Position) -> Token + Send + Sync + 'static,
-) {
-    let control = context.control.clone();
-    let tokens = AtomicU32::new(0);
-
-    #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
-    engine.on_parse_token(move |token, position, _| {
-        let number = tokens.fetch_add(1, Ordering::Relaxed);
-        let is_due = control.is_stopped() || number.is_multiple_of(TOKENS_BETWEEN_CHECKS);
-        if is_due && control.check_run().is_err() {
-            // the hook cannot fail, but an invalid token ends the parsing
-            Token::LexError(LexError::Runtime("the run has ended".to_owned()).into())
-        } else {
-            on_token(token, position)
-        }
     });
 }

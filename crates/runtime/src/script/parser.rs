@@ -13,7 +13,7 @@ use crate::{NativeContext, lock};
 /// The engine that runs scripts cannot have that option: the text of `eval` would see no variables.
 pub struct Parser {
     engine: Mutex<Engine>,
-    /// Those of the text that is being parsed.
+    /// The map literals of the text that is being parsed.
     literals: Arc<Mutex<MapLiterals>>,
 }
 
