@@ -116,7 +116,8 @@ fn test_m52_md76_a_log_that_cannot_work_is_not_written() {
     assert::throws(|| logs::create(#{ replicationFactor: 4 }), "cluster.not_enough_servers");
     agency::current().pop("Target/CleanedServers");
 
-    assert::contains(assert::throws(|| logs::create(#{ database: "shop" })).message, "second map");
+    let misplaced = #{ database: "shop" };
+    assert::contains(assert::throws(|| logs::create(misplaced)).message, "second map");
     assert::throws(|| logs::create(#{}, #{ database: "_system" }), "log.unsupported");
     assert::throws(|| logs::create(#{ writeConcern: 4 }), "argument.invalid");
     for options in [
