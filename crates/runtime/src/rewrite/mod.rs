@@ -9,7 +9,7 @@
 //! | `receivers` | a closure can use the handle with which its chain begins |
 //! | `membership` | `in` and `!in` do not copy their container |
 //! | `library_options` | the functions of the standard library check their options |
-//! | [`Tracker`] | the run knows its current line |
+//! | `link::Tracker` | the run knows its current line |
 //!
 //! `visit` knows the shape of the tree, `survey` collects facts about the whole text for the rules, and `node` makes
 //! their replacements. To add a rule, write a file like `receivers`, and apply it in `Pass::expression`.
