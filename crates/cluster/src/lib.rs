@@ -8,7 +8,8 @@
 //! | `processes` | the emulator, or arangod | real | `processes/` |
 //! | `attached` | whatever someone else has started | real | `attached/`, `discovered`, `snapshot` |
 //!
-//! `error` and `options` also cover the backend `processes`, and so depend on that module.
+//! `error` and `options` also cover the backend `processes`, and so depend on that module. [`writer`] puts a cluster
+//! under load.
 
 mod attached;
 mod backend;
@@ -32,6 +33,7 @@ mod server;
 mod snapshot;
 mod tool;
 mod topology;
+pub mod writer;
 
 pub use attached::{Attachment, ServerControl};
 pub use backend::{Backend, BackendKind, Capabilities, ServerAccess, program_from_environment};

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::connection::{Anomaly, ReadBackError, Writer, WriterOptions};
+use agencysh_cluster::writer::{Anomaly, ReadBackError, Writer, WriterOptions};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::random::current_seed;
 use serde_json::json;

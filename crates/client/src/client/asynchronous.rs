@@ -17,7 +17,8 @@ use crate::http::{HttpError, Request, Response};
 use crate::log;
 use agencysh_control::{Backoff, RunControl, Stop};
 
-pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+/// The result of an operation of an [`AsyncTransport`].
+pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// Clock, randomness and network of an [`AsyncAgencyClient`], provided by the runtime of its program.
 pub trait AsyncTransport: Send + Sync {

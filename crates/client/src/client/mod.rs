@@ -53,16 +53,15 @@ use agencysh_os::OwnerProcess;
 
 use crate::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions};
 use agencysh_control::RunControl;
-pub(crate) use asynchronous::BoxFuture;
 use asynchronous::Runtime;
-pub(crate) use blocking::finish;
+pub use blocking::finish;
 use endpoints::Endpoints;
 use operations::WRONG_RESULT_COUNT;
 use response::classify;
 use retry::RetryBudget;
 use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 
-pub use asynchronous::{AsyncAgencyClient, AsyncTransport};
+pub use asynchronous::{AsyncAgencyClient, AsyncTransport, BoxFuture};
 pub use changes::ChangeSubscription;
 pub use error::ClientError;
 pub use options::{ClientAuth, ClientOptions};

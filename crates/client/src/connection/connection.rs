@@ -28,7 +28,7 @@ const VERSION_PATH: &str = "/_api/version?details=true";
 const DATABASE_PREFIX: &str = "/_db/";
 
 /// Percent-encodes all but letters, digits, `-` and `_`.
-pub(super) const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+pub const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
 
 /// One server, one database and one set of credentials; connects on first use.
 #[derive(derive_more::Debug)]
@@ -37,7 +37,8 @@ pub struct Connection {
     pub(super) options: ConnectionOptions,
     database: Mutex<String>,
     credentials: Credentials,
-    pub(super) http: HttpClient,
+    /// The client that has the connection's TLS options and permitted hosts.
+    pub http: HttpClient,
 }
 
 impl Connection {
@@ -216,7 +217,8 @@ impl Connection {
     }
 }
 
-pub(crate) fn with_database(database: &str, path: &str) -> String {
+/// Prefixes a path with `/_db/` and the name of a database.
+pub fn with_database(database: &str, path: &str) -> String {
     format!("{DATABASE_PREFIX}{}{path}", utf8_percent_encode(database, PATH_SEGMENT))
 }
 

@@ -7,28 +7,21 @@
 //! * `credentials`: result of the last login
 //! * `connection`: one connection, its options and errors
 //! * `connections`: the current connection and earlier ones
-//! * `writer`: writes documents in the background
-//! * `history`: what a writer did with one document, and the anomalies in that
 
 #[expect(clippy::module_inception, reason = "one connection, beside those that a run has")]
 mod connection;
 mod connections;
 mod credentials;
-mod history;
 mod message;
 mod settings;
-mod writer;
 
 #[cfg(test)]
 mod tests;
 
-pub(crate) use connection::with_database;
-pub use connection::{Connection, ConnectionError, ConnectionOptions};
+pub use connection::{Connection, ConnectionError, ConnectionOptions, PATH_SEGMENT, with_database};
 pub use connections::Connections;
-pub use history::Anomaly;
 pub use message::{RequestBody, ResponseContent, ServerDetails, ServerRequest, ServerResponse};
 pub use settings::SharedConnectionSettings;
-pub use writer::{ReadBackError, Writer, WriterOptions, Writes};
 
 /// Result of this module's functions, by default with [`ConnectionError`].
 type Result<T, E = ConnectionError> = std::result::Result<T, E>;

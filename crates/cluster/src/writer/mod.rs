@@ -3,11 +3,17 @@
 //! Its loop is one asynchronous function. A simulation runs the loop as a task, so that a seed reproduces it. In real
 //! time, the loop has its own thread, on which requests and sleeps block.
 
+mod history;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
+use agencysh_client::connection::{Connection, PATH_SEGMENT, with_database};
+use agencysh_client::http::{HttpClient, HttpError, Request, Response};
+use agencysh_client::{AsyncTransport, BoxFuture, ClientAuth, finish};
+use agencysh_control::{RunControl, Stop};
 use agencysh_os::detached::spawn_detached;
 use agencysh_os::lock;
 use percent_encoding::utf8_percent_encode;
@@ -15,13 +21,9 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
-use super::Connection;
-use super::connection::{PATH_SEGMENT, with_database};
-use super::history::{self, Anomaly, Event, Found, Operation, Outcome, UPDATE_PREFIX};
-use crate::client::{BoxFuture, finish};
-use crate::http::{HttpClient, HttpError, Request, Response};
-use crate::{AsyncTransport, ClientAuth};
-use agencysh_control::{RunControl, Stop};
+use history::{Event, Found, Operation, Outcome, UPDATE_PREFIX};
+
+pub use history::Anomaly;
 
 const STOP_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const KEYS_PER_READ: usize = 1000;
@@ -198,7 +200,7 @@ impl Writer {
             progress: Arc::clone(&writer.progress),
         };
 
-        if let Some(simulation) = crate::simulation::network(control) {
+        if let Some(simulation) = agencysh_client::simulation::network(control) {
             simulation.spawn_client(Box::new(|transport| Box::pin(workload.run(transport))))?;
         } else {
             let transport = Arc::new(BlockingTransport {
