@@ -4,6 +4,8 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::connection::Connection;
+use agencysh_cluster::Role;
 use agencysh_cluster::writer::{Anomaly, ReadBackError, Writer, WriterOptions};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::random::current_seed;
@@ -11,6 +13,7 @@ use serde_json::json;
 
 use crate::FailureNotes;
 use crate::arango::ArangoTarget;
+use crate::cluster::Clusters;
 use crate::handle::{Declaration, Handle};
 
 /// The number of anomalies that the report of a failure shows.
@@ -48,9 +51,10 @@ pub mod natives {
     ///
     /// `writer::start(database: string, collection: string, options?: map) -> Writer`
     ///
-    /// The writer sends one write at a time to the server that is current now, and never retries. It runs until
-    /// `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time passes. Its choices come
-    /// from the seed of the run, and do not affect `random`.
+    /// The writer keeps its rate while requests hang, with up to 64 in flight but only one for each key, and never
+    /// retries. It uses the coordinators of the current server's cluster in turn, or else only that server. It runs
+    /// until `writer.stop()`, or until no variable holds it. In a simulation it writes whenever time passes. Its
+    /// choices come from the seed of the run, and do not affect `random`.
     /// Options of `db/collection::start_writer`.
     /// Errors: `argument.invalid` (10); `arango.no_connection`; `writer.start` (4) when no thread can be started.
     ///
@@ -79,7 +83,9 @@ pub mod natives {
             "operations must include 'insert', because a writer changes only its own documents"
         );
 
+        let connection = run.extension::<ArangoTarget>().current(&run.control)?;
         let options = WriterOptions {
+            other_servers: &other_coordinators(run, &connection),
             database,
             collection,
             interval: Duration::from_secs_f64(per_second.recip()),
@@ -88,7 +94,6 @@ pub mod natives {
             removes: has("remove"),
             seed: current_seed(run),
         };
-        let connection = run.extension::<ArangoTarget>().current(&run.control)?;
         let writer = Writer::start(&connection, options, &run.control).map_err(|error| {
             let message = format!("cannot start a writer: {error}");
             NativeError::arango("writer.start", ErrorCode::Internal, message)
@@ -96,7 +101,7 @@ pub mod natives {
         Ok(Arc::new(writer))
     }
 
-    /// Stops a writer after the write in flight, and returns the key of each write by outcome.
+    /// Stops a writer after the writes in flight, and returns the key of each write by outcome.
     ///
     /// `writer.stop() -> map`
     ///
@@ -131,7 +136,7 @@ pub mod natives {
     /// `operation`, `outcome` and possibly `error`. If the response showed the document before the operation, `found`
     /// has the numbers of the updates in it, or is `"missing"`.
     /// If the test or the script fails afterwards, its report shows the first five anomalies in full.
-    /// Each call reads again, from the server that the writer wrote to.
+    /// Each call reads again, from any of the servers that the writer wrote to.
     /// Errors: `writer.read` (4) when a document cannot be read; `deadline.script`.
     ///
     /// ```rhai
@@ -151,12 +156,28 @@ pub mod natives {
             }
             Err(ReadBackError::Stopped(stop)) => Err(stop.into()),
             Err(ReadBackError::Failed(reason)) => {
-                let remedy = "its coordinator and all shards of the collection must be available";
+                let remedy = "a coordinator and all shards of the collection must be available";
                 let message = format!("cannot read the documents of the {writer}: {reason}; {remedy}");
                 Err(NativeError::arango("writer.read", ErrorCode::Internal, message))
             }
         })
     }
+}
+
+/// Returns the URLs of the other coordinators, if the server of `connection` is one in a cluster that the run knows.
+fn other_coordinators(run: &Run, connection: &Connection) -> Vec<String> {
+    // The run's own cluster comes last, because looking at it may start its servers.
+    let clusters = run.extension::<Clusters>().started_clusters();
+    let found = clusters.iter().rev().find_map(|cluster| {
+        let coordinators = cluster
+            .with_control(run.control.clone())
+            .servers_with(Role::Coordinator)
+            .ok()?;
+        let urls = coordinators.into_iter().map(|coordinator| coordinator.url);
+        let (own, others): (Vec<_>, Vec<_>) = urls.partition(|url| connection.endpoint().serves(url));
+        (!own.is_empty()).then_some(others)
+    });
+    found.unwrap_or_default()
 }
 
 /// Keeps the evidence for the report, since assertions shorten their values and `tear_down` may drop the collection.

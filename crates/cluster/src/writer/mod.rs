@@ -1,7 +1,8 @@
 //! A client that writes documents in the background, records the outcome of each write, and checks the result.
 //!
-//! Its loop is one asynchronous function. A simulation runs the loop as a task, so that a seed reproduces it. In real
-//! time, the loop has its own thread, on which requests and sleeps block.
+//! Several workers share one schedule, so that the rate holds while requests hang. Only one of them has a key at a
+//! time, which keeps its history in order. A simulation runs each worker as a task, so that a seed reproduces it. In
+//! real time, each has a thread, on which requests and sleeps block.
 
 mod history;
 
@@ -26,12 +27,16 @@ use history::{Event, Found, Operation, Outcome, UPDATE_PREFIX};
 pub use history::Anomaly;
 
 const STOP_POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The highest number of requests in flight.
+const MAX_WORKERS: u32 = 64;
 const KEYS_PER_READ: usize = 1000;
 const READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Where a [`Writer`] writes, what, and how often.
 #[derive(Debug, Clone, Copy)]
 pub struct WriterOptions<'a> {
+    /// The base URLs of the coordinators that get the requests in turn, besides the server of the connection.
+    pub other_servers: &'a [String],
     /// Name of the database.
     pub database: &'a str,
     /// Name of the collection, which must be sharded by `_key`.
@@ -107,38 +112,71 @@ fn error_message(response: &Response) -> String {
     format!("HTTP {}: {message}", response.status)
 }
 
-/// The state that a writer shares with its loop.
-#[derive(Debug, Default)]
+/// The state that a writer shares with its workers.
+#[derive(Debug)]
 struct Progress {
-    /// All requests with their keys, in order.
+    /// All requests that have ended, with their keys.
     events: Vec<(String, Event)>,
-    is_writing: bool,
+    /// The number of requests that have begun.
+    requests: u64,
+    writes_in_flight: usize,
     is_stopped: bool,
+    /// The earliest time for a write that no worker has claimed yet.
+    next_start: Instant,
+    /// Separates the keys of several writers in one collection, even if they have the same seed.
+    prefix: Option<u64>,
+    generator: StdRng,
+    /// The keys of the documents that must exist, and that no worker is changing.
+    idle_keys: Vec<String>,
 }
 
 impl Progress {
-    /// Returns false if no more writes may start.
-    fn begin_write(&mut self) -> bool {
-        self.is_writing = !self.is_stopped;
-        self.is_writing
+    /// Claims the next start, and returns the time until then. Starts that have been missed are not made up for.
+    fn claim_start(&mut self, now: Instant, interval: Duration) -> Duration {
+        let start = self.next_start.max(now);
+        self.next_start = start + interval;
+        start - now
     }
 
-    fn next_number(&self) -> u64 {
-        self.events.len() as u64 + 1
+    /// Chooses a write, and takes the key of an existing document out of the pool. Returns `None` after the stop.
+    fn begin_write(&mut self, operations: &[Operation]) -> Option<(Operation, Option<String>)> {
+        if self.is_stopped {
+            return None;
+        }
+        self.writes_in_flight += 1;
+
+        // Both are always drawn, so that an outcome does not shift the later choices.
+        let operation = operations[self.generator.random_range(0..operations.len())];
+        let choice = self.generator.random::<u32>() as usize;
+        if operation == Operation::Insert || self.idle_keys.is_empty() {
+            return Some((Operation::Insert, None));
+        }
+        Some((
+            operation,
+            Some(self.idle_keys.swap_remove(choice % self.idle_keys.len())),
+        ))
+    }
+
+    fn begin_request(&mut self) -> u64 {
+        self.requests += 1;
+        self.requests
     }
 }
 
 /// The document API of one collection.
 #[derive(Debug, Clone)]
 struct Documents {
-    url: String,
+    /// Its URL on each server.
+    urls: Vec<String>,
     auth: ClientAuth,
 }
 
 impl Documents {
-    fn request(&self, method: &'static str, suffix: &str, body: Option<Value>) -> Result<Request, String> {
+    /// Builds a request for the server whose `turn` it is.
+    fn request(&self, turn: u64, method: &'static str, suffix: &str, body: Option<Value>) -> Result<Request, String> {
         let auth = self.auth.header().map_err(|error| error.to_string())?;
-        let request = Request::new(method, format!("{}{suffix}", self.url)).auth(auth);
+        let url = &self.urls[usize::try_from(turn).unwrap_or_default() % self.urls.len()];
+        let request = Request::new(method, format!("{url}{suffix}")).auth(auth);
         Ok(match body {
             Some(body) => request
                 .header("content-type", "application/json")
@@ -148,7 +186,7 @@ impl Documents {
     }
 }
 
-/// Writes documents one at a time and without retries, until it is stopped or dropped.
+/// Writes documents at a steady rate and without retries, until it is stopped or dropped.
 #[derive(Debug)]
 pub struct Writer {
     /// `DATABASE/COLLECTION`
@@ -157,27 +195,38 @@ pub struct Writer {
     http: HttpClient,
     started: Instant,
     progress: Arc<Mutex<Progress>>,
-    /// Controls the thread's requests and sleeps.
+    /// Controls the threads' requests and sleeps.
     background: RunControl,
 }
 
 impl Writer {
-    /// Starts to write to the server of a connection, with its credentials, in the environment of `control`.
+    /// Starts to write with the credentials of a connection, in the environment of `control`.
     ///
     /// # Errors
-    /// The thread or task cannot be started.
+    /// A thread or task cannot be started.
     pub fn start(connection: &Connection, options: WriterOptions<'_>, control: &RunControl) -> io::Result<Self> {
         let collection = utf8_percent_encode(options.collection, PATH_SEGMENT);
         let path = with_database(options.database, &format!("/_api/document/{collection}"));
+        let servers = std::iter::once(connection.endpoint().url()).chain(options.other_servers.iter().cloned());
+        let started = control.environment().now();
         let writer = Self {
             name: format!("{}/{}", options.database, options.collection),
             documents: Documents {
-                url: format!("{}{path}", connection.endpoint().url()),
+                urls: servers.map(|server| format!("{server}{path}")).collect(),
                 auth: connection.auth().clone(),
             },
             http: connection.http.clone(),
-            started: control.environment().now(),
-            progress: Arc::default(),
+            started,
+            progress: Arc::new(Mutex::new(Progress {
+                events: Vec::new(),
+                requests: 0,
+                writes_in_flight: 0,
+                is_stopped: false,
+                next_start: started,
+                prefix: None,
+                generator: StdRng::seed_from_u64(options.seed),
+                idle_keys: Vec::new(),
+            })),
             background: RunControl::default(),
         };
 
@@ -193,26 +242,30 @@ impl Writer {
         let workload = Workload {
             documents: writer.documents.clone(),
             operations,
-            seed: options.seed,
             started: writer.started,
             interval: options.interval,
             timeout: options.timeout,
             progress: Arc::clone(&writer.progress),
         };
 
-        if let Some(simulation) = agencysh_client::simulation::network(control) {
-            simulation.spawn_client(Box::new(|transport| Box::pin(workload.run(transport))))?;
-        } else {
-            let transport = Arc::new(BlockingTransport {
-                http: connection.http.clone(),
-                control: writer.background.clone(),
-            });
-            spawn_detached("writer", move || finish(workload.run(transport)))?;
+        // One worker is free even if every request takes until its timeout.
+        let has_work = |earlier: &u32| options.interval * earlier.saturating_sub(1) < options.timeout;
+        for _ in (0..MAX_WORKERS).take_while(has_work) {
+            let workload = workload.clone();
+            if let Some(simulation) = agencysh_client::simulation::network(control) {
+                simulation.spawn_client(Box::new(|transport| Box::pin(workload.run(transport))))?;
+            } else {
+                let transport = Arc::new(BlockingTransport {
+                    http: connection.http.clone(),
+                    control: writer.background.clone(),
+                });
+                spawn_detached("writer", move || finish(workload.run(transport)))?;
+            }
         }
         Ok(writer)
     }
 
-    /// Waits for the write in flight, and returns all writes.
+    /// Waits for the writes in flight, and returns all writes.
     ///
     /// # Errors
     /// The deadline passes first.
@@ -236,15 +289,20 @@ impl Writer {
             histories.entry(key).or_default().push(event);
         }
 
-        let number = lock(&self.progress).next_number();
+        let number = lock(&self.progress).requests + 1;
         let mut histories: Vec<_> = histories.into_iter().collect();
         let mut anomalies = Vec::new();
         for batch in histories.chunks_mut(KEYS_PER_READ) {
             let time = seconds_between(self.started, control.environment().now());
             let keys: Vec<&str> = batch.iter().map(|(key, _)| key.as_str()).collect();
-            let states = self.read(&keys, control)?;
+            let mut states = self.read(0, &keys, control);
+            for turn in 1..self.documents.urls.len() as u64 {
+                if matches!(states, Err(ReadBackError::Failed(_))) {
+                    states = self.read(turn, &keys, control);
+                }
+            }
 
-            for ((key, events), found) in batch.iter_mut().zip(states) {
+            for ((key, events), found) in batch.iter_mut().zip(states?) {
                 events.push(Event {
                     number,
                     time,
@@ -259,18 +317,20 @@ impl Writer {
         Ok(anomalies)
     }
 
-    /// Stops the loop, and waits for the write in flight.
+    /// Stops the workers, waits for the writes in flight, and returns the requests in the order in which they began.
     fn final_events(&self, control: &RunControl) -> Result<Vec<(String, Event)>, Stop> {
         lock(&self.progress).is_stopped = true;
-        while lock(&self.progress).is_writing {
+        while lock(&self.progress).writes_in_flight > 0 {
             control.sleep(STOP_POLL_INTERVAL)?;
         }
-        Ok(lock(&self.progress).events.clone())
+        let mut events = lock(&self.progress).events.clone();
+        events.sort_by_key(|(_, event)| event.number);
+        Ok(events)
     }
 
     /// Returns one state for each key.
-    fn read(&self, keys: &[&str], control: &RunControl) -> Result<Vec<Found>, ReadBackError> {
-        let request = self.documents.request("PUT", "?onlyget=true", Some(json!(keys)));
+    fn read(&self, turn: u64, keys: &[&str], control: &RunControl) -> Result<Vec<Found>, ReadBackError> {
+        let request = self.documents.request(turn, "PUT", "?onlyget=true", Some(json!(keys)));
         let request = request.map_err(ReadBackError::Failed)?.timeout(READ_TIMEOUT);
         let response = self.http.send(request, control).map_err(|error| match error {
             HttpError::Stopped(stop) => ReadBackError::Stopped(stop),
@@ -307,11 +367,11 @@ impl Drop for Writer {
     }
 }
 
+#[derive(Clone)]
 struct Workload {
     documents: Documents,
     /// Each element is equally likely.
     operations: Vec<Operation>,
-    seed: u64,
     started: Instant,
     interval: Duration,
     timeout: Duration,
@@ -319,53 +379,50 @@ struct Workload {
 }
 
 impl Workload {
+    /// The loop of one worker.
     async fn run(self, transport: Arc<dyn AsyncTransport>) {
-        // The prefix separates the keys of several writers in one collection, even if they have the same seed.
-        let prefix = transport.random() >> 32;
-        let mut generator = StdRng::seed_from_u64(self.seed);
-        // The keys of the documents that must exist.
-        let mut keys: Vec<String> = Vec::new();
+        let transport = &*transport;
+        let prefix = *lock(&self.progress)
+            .prefix
+            .get_or_insert_with(|| transport.random() >> 32);
 
-        while lock(&self.progress).begin_write() {
-            let start = transport.now();
-            // Both are always drawn, so that an outcome does not shift the later choices.
-            let operation = self.operations[generator.random_range(0..self.operations.len())];
-            let choice = generator.random::<u32>() as usize;
+        loop {
+            let pause = lock(&self.progress).claim_start(transport.now(), self.interval);
+            transport.sleep(pause).await;
+            let Some((operation, key)) = lock(&self.progress).begin_write(&self.operations) else {
+                return;
+            };
 
-            if operation == Operation::Insert || keys.is_empty() {
-                let key = format!("{prefix:08x}-{}", lock(&self.progress).next_number());
-                if self.perform(&*transport, Operation::Insert, &key).await.outcome == Outcome::Acknowledged {
-                    keys.push(key);
-                }
-            } else {
-                let position = choice % keys.len();
-                let event = self.change(&*transport, operation, &keys[position]).await;
-                if event.may_have_removed() || event.found == Some(Found::Missing) {
-                    keys.swap_remove(position);
-                }
-            }
-            lock(&self.progress).is_writing = false;
+            let number = lock(&self.progress).begin_request();
+            let key = key.unwrap_or_else(|| format!("{prefix:08x}-{number}"));
+            let must_exist = self.write(transport, number, operation, &key).await;
 
-            let elapsed = transport.now().saturating_duration_since(start);
-            transport.sleep(self.interval.saturating_sub(elapsed)).await;
+            let mut progress = lock(&self.progress);
+            progress.idle_keys.extend(must_exist.then_some(key));
+            progress.writes_in_flight -= 1;
         }
     }
 
-    /// Updates or removes a document, and returns the last event.
-    async fn change(&self, transport: &dyn AsyncTransport, operation: Operation, key: &str) -> Event {
+    /// Makes one write, and returns whether the document must exist afterwards.
+    async fn write(&self, transport: &dyn AsyncTransport, mut number: u64, operation: Operation, key: &str) -> bool {
         // A removal with an unknown outcome would excuse an earlier loss, so the document must be seen first.
         if operation == Operation::Remove {
-            let read = self.perform(transport, Operation::Read, key).await;
+            let read = self.perform(transport, number, Operation::Read, key).await;
             if !matches!(read.found, Some(Found::Updates(_))) {
-                return read;
+                return read.found.is_none();
             }
+            number = lock(&self.progress).begin_request();
         }
-        self.perform(transport, operation, key).await
+
+        let event = self.perform(transport, number, operation, key).await;
+        match operation {
+            Operation::Insert => event.outcome == Outcome::Acknowledged,
+            _ => !event.may_have_removed() && event.found != Some(Found::Missing),
+        }
     }
 
     /// Sends one request, and records it.
-    async fn perform(&self, transport: &dyn AsyncTransport, operation: Operation, key: &str) -> Event {
-        let number = lock(&self.progress).next_number();
+    async fn perform(&self, transport: &dyn AsyncTransport, number: u64, operation: Operation, key: &str) -> Event {
         let time = seconds_between(self.started, transport.now());
         let (method, suffix, body) = match operation {
             Operation::Insert => ("POST", String::new(), Some(json!({ "_key": key }))),
@@ -377,7 +434,7 @@ impl Workload {
             Operation::Read => ("GET", format!("/{key}"), None),
         };
 
-        let (outcome, found) = match self.documents.request(method, &suffix, body) {
+        let (outcome, found) = match self.documents.request(number - 1, method, &suffix, body) {
             Ok(request) => match transport.send(request.timeout(self.timeout)).await {
                 Ok(response) => interpret(operation, key, &response),
                 Err(error) if error.may_have_arrived() => (Outcome::Unknown(error.to_string()), None),
@@ -415,7 +472,7 @@ impl AsyncTransport for BlockingTransport {
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            // The sleep is only interrupted when the writer is dropped, and then the loop ends anyway.
+            // The sleep is only interrupted when the writer is dropped, and then the worker ends anyway.
             let _ = self.control.sleep(duration);
         })
     }
