@@ -36,6 +36,7 @@ fn wait_until_ready(options) {
 /// The leader is suspended until the others have replaced it. It is resumed however the call ends. If it then wins
 /// another election, this is repeated.
 /// Options of `wait_until_ready`.
+/// Option `meanwhile: function`: called without arguments, again and again, until another agent leads.
 /// Errors: `cluster.not_enough_servers` with fewer than three agents; those of `wait_until_ready` and `server.suspend`.
 ///
 /// ```rhai
@@ -43,16 +44,17 @@ fn wait_until_ready(options) {
 /// assert(agents::elect_new_leader() != old_leader);
 /// ```
 fn elect_new_leader(options) {
+    let limits = #{ cluster: options.cluster, timeout: options.timeout };
     let find_leader = || {
         if operation::controlled_cluster_in(options, ["suspend", "resume"]).servers("agent").len() < 3 {
             throw errors::of_kind("cluster.not_enough_servers", "an election needs at least three agents");
         }
-        wait_until_ready(options)
+        wait_until_ready(limits)
     };
 
     operation::procedure("the election", options, find_leader, |leader| loop {
         suspend_until_replaced(leader, options);
-        let successor = wait_until_ready(options);
+        let successor = wait_until_ready(limits);
         if successor != leader {
             return successor;
         }
@@ -88,7 +90,9 @@ fn credentials_in(arguments) {
 
 private fn suspend_until_replaced(leader, options) {
     let replace = || {
+        let others = operation::cluster_in(options).servers("agent").filter(|agent| agent.name != leader.name);
         leader.suspend();
+        operation::keep_busy(options.meanwhile, || others.some(|agent| wait::retry(|| view_of(agent)).is_leading));
         wait_for_common_leader(options, leader);
     };
     errors::finally(replace, || if leader.state() == "suspended" { leader.resume() }, #{

@@ -94,8 +94,12 @@ fn schedule(options) {
 
 /// Injects the faults of a schedule in their order, and returns when the cluster is healthy again.
 ///
-/// `nemesis::run(steps: array, options?: map) -> ()`
+/// `nemesis::run(steps: array, work?: function, options?: map) -> ()`
 ///
+/// `work` is called without arguments, again and again with pauses of 0.05 s, while a fault is active: for its
+/// `seconds`, during an election, and while a shard moves. After a `restart` it is called once. A fault lasts until the
+/// call in progress returns, so give its requests a `timeout`. An error of `work` ends the schedule; during an
+/// election, its message also says that the outcome of that is unknown.
 /// The whole schedule is checked first. Each step is logged as it begins, and waits for a healthy cluster unless the
 /// one before it overlaps. A fault is healed however the call ends; after a deadline or an interrupt, that has to
 /// succeed within the time for cleanups. The end of a network fault also ends those that the script has injected
@@ -109,7 +113,8 @@ fn schedule(options) {
 /// nemesis::run([#{ fault: "kill", server: "dbserver1", seconds: 0.5 }]);
 /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
 /// ```
-fn run(steps, options) {
+fn run(steps, work, options) {
+    require(type_of(work) in ["Fn", "()"], `the work must be a function, not ${term::compact(work)}`);
     let limit = #{ timeout: options.timeout };
 
     let inject_all = || {
@@ -120,7 +125,7 @@ fn run(steps, options) {
 
         cluster.wait_until_healthy(limit);
         for group in groups {
-            run_group(cluster, group, steps.len(), limit);
+            run_group(cluster, group, steps.len(), work, limit);
             cluster.wait_until_healthy(limit);
         }
     };
@@ -132,6 +137,8 @@ fn run(steps, options) {
     }
     ()
 }
+fn run(steps, work) { if type_of(work) == "map" { run(steps, (), work) } else { run(steps, work, #{}) } }
+fn run(steps) { run(steps, (), #{}) }
 
 /// Returns a number below `limit` that depends only on `key`. The load may use the generator of `random` as it likes.
 private fn draw(key, limit) { parse_int(crypto::sha256(key).sub_string(0, 12), 16) % limit }
@@ -287,11 +294,13 @@ private fn source_of(step) {
     "#{ " + keys.map(|key| `${key}: ${term::compact(step[key])}`).join(", ") + " }"
 }
 
-private fn run_group(cluster, group, total, limit) {
+private fn run_group(cluster, group, total, work, limit) {
     let inject_all = || for (step, index) in group {
         log::info(`nemesis: step ${step.number} of ${total}: ${source_of(step)}`);
-        inject(cluster, step, group.extract(0, index + 1), limit);
-        time::sleep(step.seconds ?? 0);
+        inject(cluster, step, group.extract(0, index + 1), work, limit);
+        let end = time::monotonic() + (step.seconds ?? 0);
+        operation::keep_busy(work, || time::monotonic() >= end);
+        time::sleep(if work == () { step.seconds ?? 0 } else { 0 });
     };
 
     // The servers are listed now, because that may take a request to the agency, which may be down later.
@@ -327,7 +336,7 @@ private fn revive(servers) {
 }
 
 /// Begins the fault of a step, which is the last of the `active` ones.
-private fn inject(cluster, step, active, limit) {
+private fn inject(cluster, step, active, work, limit) {
     let server = if step.server != () { cluster.find(step.server) };
     switch step.fault {
         "kill" => server.kill(),
@@ -335,8 +344,8 @@ private fn inject(cluster, step, active, limit) {
         "suspend" => server.suspend(),
         "restart" => server.restart(),
         "power_off" => server.power_off(),
-        "election" => agents::elect_new_leader(limit + #{ cluster: cluster }),
-        "move_shard" => move_shard(cluster, step, limit),
+        "election" => agents::elect_new_leader(limit + #{ cluster: cluster, meanwhile: work }),
+        "move_shard" => move_shard(cluster, step, work, limit),
         "cut" => cluster.cut(server, step.to),
         "delay" => cluster.delay(server, step.latency),
         "lose_responses" => cluster.lose_responses(server, step.probability.to_float()),
@@ -348,7 +357,7 @@ private fn inject(cluster, step, active, limit) {
     }
 }
 
-private fn move_shard(cluster, step, limit) {
+private fn move_shard(cluster, step, work, limit) {
     let shards = wait::retry(|| store::planned_shards(cluster, ()), limit);
     let own = shards.filter(|shard| !shard.collection.starts_with("_"));
     let chosen = at(if own.is_empty() { shards } else { own }, step.shard);
@@ -373,6 +382,8 @@ private fn move_shard(cluster, step, limit) {
     log::info(`nemesis: moving shard ${planned.name} of ${planned.collection} from ${cluster.find(from)} to ${to}`);
     let job = jobs::move_shard(cluster.shard(planned.name), limit + #{ from: from, to: to });
     if step.overlap != true {
+        let has_ended = || wait::retry(|| job.read(), limit).state in ["Finished", "Failed"];
+        wait::retry(|| operation::keep_busy(work, has_ended), limit + #{ label: `${job} to finish`, attempts: 1 });
         job.wait_until_finished(limit);
     }
 }

@@ -42,7 +42,9 @@ fn test_a_mistake_in_the_last_step_prevents_the_first() {
         #{ fault: "move_shard", shard: "s1" },
         #{ fault: "delay", server: "agent1" },
     ] {
-        let error = assert::throws(|| nemesis::run([#{ fault: "kill", server: server, overlap: true }, step]));
+        let kind = if type_of(step) == "map" && step.server == "agent9" { "cluster.unknown_server" };
+        let steps = [#{ fault: "kill", server: server, overlap: true }, step];
+        let error = assert::throws(|| nemesis::run(steps), kind ?? "argument.invalid");
         assert(error.message.starts_with("step 2 of the schedule: "), error.message);
     }
     assert::equal(server.reboot_id(), reboot_id);
@@ -87,4 +89,22 @@ fn test_a_deadline_heals_the_fault() {
 fn test_an_election_cannot_overlap_the_loss_of_an_agent() {
     let steps = [#{ fault: "kill", server: "agent1", overlap: true }, #{ fault: "election" }];
     assert(assert::throws(|| nemesis::run(steps)).message.ends_with("remove 'overlap' from step 1"));
+}
+
+fn test_the_work_runs_while_each_fault_is_active() {
+    let down = [];
+    let steps = [#{ fault: "kill", server: "dbserver1", seconds: 0.5 }, #{ fault: "election" }];
+
+    nemesis::run(steps, || down += servers_down().map(|server| server.role));
+
+    assert(down.filter(|role| role == "dbserver").len() > 1);
+    assert(down.filter(|role| role == "agent").len() > 1);
+    assert::equal(servers_down(), []);
+}
+
+fn test_an_error_of_the_work_ends_the_schedule_after_the_fault_is_healed() {
+    let steps = [#{ fault: "suspend", server: "dbserver1", seconds: 100 }];
+
+    assert::equal(assert::throws(|| nemesis::run(steps, || throw "enough", #{ timeout: 50 })).message, "enough");
+    assert::equal(servers_down(), []);
 }

@@ -1,5 +1,6 @@
 //! What all operations of the manager have in common: one timeout, retries during elections, and a known outcome.
 
+const WORK_PAUSE_SECONDS = 0.05;
 const OUTCOMES = #{
     unchanged: "has changed nothing",
     unknown: "has an unknown outcome",
@@ -23,6 +24,19 @@ fn changing(label, options, write, finish) { run(label, options, write, finish, 
 ///
 /// With `options.total`, that limits the whole call, and the timeout only `check`.
 fn procedure(label, options, check, steps) { run(label, options, check, steps, "unknown") }
+
+/// Calls `work` at least once, and then again and again until `is_over` returns true. Does nothing if `work` is `()`.
+///
+/// Every error of `work` is passed on. The pause lets a simulation go on even if `work` takes no time.
+fn keep_busy(work, is_over) {
+    while work != () {
+        work.call();
+        time::sleep(global::WORK_PAUSE_SECONDS);
+        if is_over.call() {
+            break;
+        }
+    }
+}
 
 /// Returns the cluster that options name, or else the current one. Finding that one may take a request.
 fn cluster_in(options) { options.cluster ?? cluster::current() }
