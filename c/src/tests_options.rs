@@ -63,6 +63,7 @@ impl TestsOptions {
                 only: self.only_markers.clone(),
             },
             named: self.paths.iter().filter(|path| path.is_file()).cloned().collect(),
+            ..Selection::default()
         })
     }
 

@@ -1,6 +1,6 @@
 //! Runs test files, several at a time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -102,8 +102,8 @@ impl<'a> Runner<'a> {
             tests,
         });
 
-        let planned = files.len().saturating_mul(self.settings.seeds.max(1) as usize);
-        let files = self.run_files(&files, planned, observer);
+        let planned: usize = files.iter().map(|file| self.seed_count(file)).sum();
+        let files = self.run_files(&files, observer);
 
         // if only the last test failed, the run did not end early
         let has_left_out = (self.settings.fail_fast && files.len() < planned)
@@ -116,8 +116,23 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Makes the `planned` runs of the files on several threads. The results are in order, seed by seed.
-    fn run_files(&self, files: &[TestFile], planned: usize, observer: &dyn Observer) -> Vec<FileResult> {
+    fn seed_count(&self, file: &TestFile) -> usize {
+        let own = file.selection.seeds.get(&file.path);
+        own.map_or(self.settings.seeds.max(1) as usize, BTreeSet::len)
+    }
+
+    /// Returns the seed with which a file runs in a round, if it takes part in it.
+    fn seed_of(&self, file: &TestFile, round: usize) -> Option<u64> {
+        match file.selection.seeds.get(&file.path) {
+            Some(own) => own.iter().nth(round).copied(),
+            None => (round < self.seed_count(file)).then(|| self.seed.wrapping_add(round as u64)),
+        }
+    }
+
+    /// Runs the files on several threads. The results are in order, seed by seed.
+    fn run_files(&self, files: &[TestFile], observer: &dyn Observer) -> Vec<FileResult> {
+        let rounds = files.iter().map(|file| self.seed_count(file)).max();
+        let planned = files.len().saturating_mul(rounds.unwrap_or_default());
         let results = Mutex::new(BTreeMap::new());
         let next = AtomicUsize::new(0);
         let work = || {
@@ -128,9 +143,11 @@ impl<'a> Runner<'a> {
                     return;
                 }
 
-                let seed = self.seed.wrapping_add((index / files.len()) as u64);
-                let result = self.run_file(&files[index % files.len()], seed, observer);
-                lock(&results).insert(index, result);
+                let file = &files[index % files.len()];
+                if let Some(seed) = self.seed_of(file, index / files.len()) {
+                    let result = self.run_file(file, seed, observer);
+                    lock(&results).insert(index, result);
+                }
             }
         };
 
@@ -161,7 +178,7 @@ impl<'a> Runner<'a> {
         FileResult {
             file: file.path.clone(),
             seed,
-            has_other_seeds: self.settings.seeds > 1,
+            has_other_seeds: self.seed_count(file) > 1,
             ..FileResult::default()
         }
     }

@@ -1,6 +1,6 @@
 //! Selection of tests.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use super::discovery::TEST_PREFIX;
@@ -126,6 +126,8 @@ pub struct Selection {
     pub file_tags: FileTags,
     /// Files that were named explicitly, rather than found by searching a directory.
     pub named: BTreeSet<PathBuf>,
+    /// The seeds of particular files, which replace those of the run.
+    pub seeds: BTreeMap<PathBuf, BTreeSet<u64>>,
 }
 
 impl Selection {

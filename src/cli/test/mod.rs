@@ -65,7 +65,7 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
     let failed = args.last_failed()?;
     let servers = args.servers(options)?;
     if !args.watch {
-        let selection = args.selection(&paths, &files, failed.as_ref());
+        let selection = args.selection(&paths, &files, failed.as_ref(), options);
         return run_files(options, args, &paths, options.builder()?, servers, &files, &selection);
     }
 
@@ -79,7 +79,7 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
             watch.add_project_files(file);
         }
 
-        let selection = args.selection(&paths, &files, failed.as_ref());
+        let selection = args.selection(&paths, &files, failed.as_ref(), options);
         run_files(options, args, &paths, builder, servers.clone(), &files, &selection)?;
 
         // the directory may have been removed

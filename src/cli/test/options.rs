@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use agencysh_cluster::{BackendKind, ServerOption};
 use clap::Args;
 
-use super::last_failed;
+use super::last_failed::{self, LastFailed};
 use super::paths::TestPaths;
 use super::report::ReportOption;
 use crate::cli::options::GlobalOptions;
@@ -214,7 +214,7 @@ impl TestArgs {
     }
 
     /// The tests and files for `--failed`; `None` without that option.
-    pub(super) fn last_failed(&self) -> CommandResult<Option<BTreeSet<String>>> {
+    pub(super) fn last_failed(&self) -> CommandResult<Option<LastFailed>> {
         self.failed
             .then(|| last_failed::read(&self.output_directory))
             .transpose()
@@ -230,12 +230,19 @@ impl TestArgs {
         &self,
         paths: &TestPaths,
         files: &[PathBuf],
-        failed: Option<&BTreeSet<String>>,
+        failed: Option<&LastFailed>,
+        options: &GlobalOptions,
     ) -> Selection {
+        let has_own_seeds = options.connection.seed.is_some() || self.seeds > 1;
+        let seeds = failed
+            .filter(|_| !has_own_seeds)
+            .map(|failed| last_failed::seeds(failed, files));
+        let failed: Option<BTreeSet<String>> = failed.map(|failed| failed.keys().cloned().collect());
+
         let filters = self.filter.iter().map(|filter| Glob::parse(filter)).collect();
         let only = match (paths.only(files), failed) {
-            (Some(named), Some(failed)) => Some(common_tests(&named, failed)),
-            (named, failed) => named.or(failed.cloned()),
+            (Some(named), Some(failed)) => Some(common_tests(&named, &failed)),
+            (named, failed) => named.or(failed),
         };
 
         let file_tags = FileTags {
@@ -249,6 +256,7 @@ impl TestArgs {
             shard: self.shard,
             file_tags,
             named,
+            seeds: seeds.unwrap_or_default(),
         }
     }
 
