@@ -1,4 +1,5 @@
-//! Replaces `map`, `filter` and similar functions of arrays with faster ones that have the same results.
+//! Replaces `map`, `filter` and similar functions of arrays and maps. Ours are faster, and reject a predicate whose
+//! result is no boolean, which Rhai takes for `false`.
 //!
 //! A callback gets the element as `this`, as an argument, or as an argument followed by the index. Rhai tries these
 //! forms in turn for every element, and builds an error for each one that does not fit, which takes longer than most
@@ -6,22 +7,81 @@
 
 use rhai::{EvalAltResult, Module, Position};
 
+use crate::bounded_functions::changing;
 use crate::prelude::*;
+use crate::sorting::wrong_result;
+use crate::standard_functions::start_index;
 
 pub(super) fn register(module: &mut Module) {
     module.set_native_fn("map", map);
     module.set_native_fn("filter", filter);
     module.set_native_fn("find", find);
+    module.set_native_fn("find", |ctx: Call, array: &mut Array, test: FnPtr| {
+        find(ctx, array, test, 0)
+    });
+    module.set_native_fn("index_of", index_of);
+    module.set_native_fn("index_of", |ctx: Call, array: &mut Array, test: FnPtr| {
+        index_of(ctx, array, test, 0)
+    });
     module.set_native_fn("some", |ctx: Call, array: &mut Array, test: FnPtr| {
-        Ok(position(&ctx, "some", array, &test, true)?.is_some())
+        Ok(position(&ctx, "some", array, &test, true, 0)?.is_some())
     });
     module.set_native_fn("all", |ctx: Call, array: &mut Array, test: FnPtr| {
-        Ok(position(&ctx, "all", array, &test, false)?.is_none())
+        Ok(position(&ctx, "all", array, &test, false, 0)?.is_none())
     });
     module.set_native_fn("reduce", reduce);
     module.set_native_fn("reduce", |ctx: Call, array: &mut Array, reducer: FnPtr| {
         reduce(ctx, array, reducer, Dynamic::UNIT)
     });
+
+    module.set_native_fn("filter", |ctx: Call, map: &mut Map, test: FnPtr| {
+        let verdicts = verdicts_on_members(&ctx, "filter", map, &test)?;
+        let kept = map.iter().zip(verdicts).filter(|(_, is_accepted)| *is_accepted);
+        Ok(kept
+            .map(|((key, value), _)| (key.clone(), value.clone()))
+            .collect::<Map>())
+    });
+    for (name, removes) in [("drain", true), ("retain", false)] {
+        changing(name).set_into_module(module, move |ctx: Call, array: &mut Array, test: FnPtr| {
+            let test = Callback::new(&ctx, name, &test);
+            let verdicts = array
+                .iter_mut()
+                .enumerate()
+                .map(|(index, item)| test.accepts(item, index));
+            let verdicts = verdicts.collect::<EngineResult<_>>()?;
+            EngineResult::Ok(remove(array, verdicts, removes))
+        });
+        changing(name).set_into_module(module, move |ctx: Call, map: &mut Map, test: FnPtr| {
+            let verdicts = verdicts_on_members(&ctx, name, map, &test)?;
+            EngineResult::Ok(remove(map, verdicts, removes))
+        });
+    }
+}
+
+/// Converts the result of a predicate. `()` is false, so that an optional flag can be tested.
+pub(super) fn verdict(ctx: &Call, caller: &str, result: &Dynamic) -> EngineResult<bool> {
+    let expected = "a boolean (write a comparison, such as `x != 0` or `x != ()`)";
+    match result.as_bool() {
+        Err(_) if !result.is_unit() => Err(wrong_result(ctx, caller, expected, result)),
+        holds => Ok(holds == Ok(true)),
+    }
+}
+
+fn verdicts_on_members(ctx: &Call, caller: &str, map: &mut Map, test: &FnPtr) -> EngineResult<Vec<bool>> {
+    let results = map.iter_mut().map(|(key, value)| {
+        let result = test.call_raw_with_extra_args(caller, ctx, Some(value), [key.into()], [], Some(1))?;
+        verdict(ctx, caller, &result)
+    });
+    results.collect()
+}
+
+/// Removes and returns the elements or members whose verdict is `removed`.
+fn remove<C: Default + IntoIterator + Extend<C::Item>>(all: &mut C, verdicts: Vec<bool>, removed: bool) -> C {
+    let mut result = C::default();
+    for (item, verdict) in std::mem::take(all).into_iter().zip(verdicts) {
+        (if verdict == removed { &mut result } else { &mut *all }).extend([item]);
+    }
+    result
 }
 
 /// A function that is called for each element. It gets `N` other arguments first, such as the accumulator of `reduce`.
@@ -74,9 +134,9 @@ impl<'a, const N: usize> Callback<'a, N> {
 }
 
 impl Callback<'_, 0> {
-    /// Calls a predicate. As in Rhai, any result other than `true` counts as `false`.
+    /// Calls a predicate.
     fn accepts(&self, item: &mut Dynamic, index: usize) -> EngineResult<bool> {
-        Ok(self.call([], item, index)?.as_bool() == Ok(true))
+        verdict(self.ctx, self.caller, &self.call([], item, index)?)
     }
 }
 
@@ -97,10 +157,14 @@ fn filter(ctx: Call, array: &mut Array, test: FnPtr) -> EngineResult<Array> {
     Ok(kept)
 }
 
-fn find(ctx: Call, array: &mut Array, test: FnPtr) -> EngineResult<Dynamic> {
-    // Rhai's own `find` shows up as `index_of` in stack traces.
-    let found = position(&ctx, "index_of", array, &test, true)?;
+fn find(ctx: Call, array: &mut Array, test: FnPtr, start: INT) -> EngineResult<Dynamic> {
+    let found = position(&ctx, "find", array, &test, true, start)?;
     Ok(found.map_or(Dynamic::UNIT, |index| array[index].clone()))
+}
+
+fn index_of(ctx: Call, array: &mut Array, test: FnPtr, start: INT) -> EngineResult<INT> {
+    let found = position(&ctx, "index_of", array, &test, true, start)?;
+    Ok(found.and_then(|index| index.try_into().ok()).unwrap_or(-1))
 }
 
 fn reduce(ctx: Call, array: &mut Array, reducer: FnPtr, initial: Dynamic) -> EngineResult<Dynamic> {
@@ -109,16 +173,18 @@ fn reduce(ctx: Call, array: &mut Array, reducer: FnPtr, initial: Dynamic) -> Eng
     items.try_fold(initial, |result, (index, item)| reducer.call([result], item, index))
 }
 
-/// Returns the index of the first element for which `test` has the `wanted` result.
+/// Returns the index of the first element for which `test` has the `wanted` result. A negative `start` counts from
+/// the end.
 fn position(
     ctx: &Call,
     caller: &'static str,
     array: &mut Array,
     test: &FnPtr,
     wanted: bool,
+    start: INT,
 ) -> EngineResult<Option<usize>> {
-    let test = Callback::new(ctx, caller, test);
-    for (index, item) in array.iter_mut().enumerate() {
+    let (test, start) = (Callback::new(ctx, caller, test), start_index(array, start));
+    for (index, item) in array.iter_mut().enumerate().skip(start) {
         if test.accepts(item, index)? == wanted {
             return Ok(Some(index));
         }
@@ -169,6 +235,10 @@ mod tests {
             "map(f)",
             "filter(f)",
             "find(f)",
+            "index_of(f)",
+            "index_of(f, -2)",
+            "drain(f)",
+            "retain(f)",
             "some(f)",
             "all(f)",
             "reduce(f)",
@@ -181,7 +251,12 @@ mod tests {
                 ast.set_source("script");
 
                 let outcome = |engine: &Engine| format!("{:?}", engine.eval_ast::<Dynamic>(&ast));
-                assert_eq!(outcome(&ours), outcome(&bare), "{script}");
+                let (found, mut expected) = (outcome(&ours), outcome(&bare));
+                if *call == "find(f)" {
+                    expected = expected.replace("index_of", "find");
+                }
+                let is_refused = found.contains("must return a boolean") && expected.starts_with("Ok");
+                assert!(is_refused || found == expected, "{script}\n{found}\n{expected}");
             }
         }
     }

@@ -10,6 +10,7 @@ use rhai::{EvalAltResult, Module};
 
 use super::argument::as_float;
 use super::bounded_functions::changing;
+use super::callbacks::verdict;
 use super::tree::expand_trees;
 use super::type_with_article;
 use crate::large_integer::as_integer;
@@ -30,7 +31,7 @@ pub(super) fn register(module: &mut Module) {
 }
 
 /// Returns the error for a callback of `func` that has returned a value of the wrong type.
-fn wrong_result(ctx: &Call, func: &str, expected: &str, value: &Dynamic) -> Box<EvalAltResult> {
+pub(super) fn wrong_result(ctx: &Call, func: &str, expected: &str, value: &Dynamic) -> Box<EvalAltResult> {
     let found = type_with_article(value);
     let message = format!("the function passed to '{func}' must return {expected}, not {found}");
     NativeError::wrong_type(message)
@@ -43,7 +44,11 @@ fn dedup(ctx: Call, array: &mut Array, equal: FnPtr) -> EngineResult<()> {
     let mut kept = Array::new();
     for item in array.iter() {
         if let Some(last) = kept.last()
-            && equal.call_raw(&ctx, None, [last.clone(), item.clone()])?.as_bool() == Ok(true)
+            && verdict(
+                &ctx,
+                "dedup",
+                &equal.call_raw(&ctx, None, [last.clone(), item.clone()])?,
+            )?
         {
             continue;
         }

@@ -41,18 +41,21 @@ fn add_extract(module: &mut Module) {
     }
 }
 
+/// Returns the index at which a search begins. A negative `start` counts from the end.
+pub(super) fn start_index(array: &Array, start: INT) -> usize {
+    let distance = usize::try_from(start.unsigned_abs()).unwrap_or(usize::MAX);
+    if start < 0 {
+        array.len().saturating_sub(distance)
+    } else {
+        distance
+    }
+}
+
 /// Replaces `index_of` for a string argument, which Rhai first tries as a function name
 /// (docs/explanation/dependencies.md).
 pub(super) fn replace_index_of(module: &mut Module) {
     fn position(call: &Call, array: &Array, text: &str, start: INT) -> EngineResult<INT> {
-        let distance = usize::try_from(start.unsigned_abs()).unwrap_or(usize::MAX);
-        let start = if start < 0 {
-            array.len().saturating_sub(distance)
-        } else {
-            distance
-        };
-
-        for (index, item) in (0..).zip(array).skip(start) {
+        for (index, item) in (0..).zip(array).skip(start_index(array, start)) {
             let is_equal = if HandleType::of(item).is_some() {
                 // A handle may equal its name.
                 call.call_native_fn("==", (item.clone(), ImmutableString::from(text)))?
