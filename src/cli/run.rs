@@ -524,7 +524,8 @@ pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult
                 OutputFormat::Text => reporter.script_error(finding),
                 _ => rows.push(finding_json(finding)),
             }
-            if !finding.is_warning() {
+            let source = finding.location.as_ref().map(|location| Path::new(&location.source));
+            if !(finding.is_warning() && source.is_some_and(|source| options.is_javascript(source))) {
                 code = ExitCode::FAILED;
             }
         }

@@ -658,24 +658,38 @@ impl Host {
             return Ok(());
         };
 
+        let warnings = self.warnings(name, text, |name, text| sink.is_new(name, text))?;
+        // A breakpoint is intended in a run that may pause at it.
+        for warning in warnings.iter().filter(|warning| warning.kind != BREAKPOINT_KIND) {
+            (sink.report)(warning);
+        }
+        Ok(())
+    }
+
+    /// Returns the warnings about those of a script and its imports that are `wanted`, which gets a name and a text.
+    pub(super) fn warnings(
+        &self,
+        name: &str,
+        text: &str,
+        wanted: impl Fn(&str, &str) -> bool,
+    ) -> Result<Vec<ScriptError>, HostError> {
         // Following the modules of JavaScript would translate those that the run never loads.
         if self.interpreter.sources.is_translated(name) {
-            return Ok(());
+            return Ok(Vec::new());
         }
 
         let mut files = vec![(name.to_owned(), text.to_owned())];
         files.extend(self.linter().imported_files(name, text));
         let is_tried = files.iter().any(|(_, text)| catches_errors(text));
 
-        files.retain(|(name, _)| !self.interpreter.sources.is_translated(name));
-        for (name, text) in files.into_iter().filter(|(name, text)| sink.is_new(name, text)) {
-            let warnings =
-                self.run_on_script_stack(move |interpreter| Linter::new(interpreter).warnings(&name, &text, is_tried))?;
-            for warning in &warnings {
-                (sink.report)(warning);
-            }
-        }
-        Ok(())
+        files.retain(|(name, text)| !self.interpreter.sources.is_translated(name) && wanted(name, text));
+        self.run_on_script_stack(move |interpreter| {
+            let linter = Linter::new(interpreter);
+            files
+                .iter()
+                .flat_map(|(name, text)| linter.warnings(name, text, is_tried))
+                .collect()
+        })
     }
 
     pub(super) fn compile(&self, name: &str, text: &str) -> Result<CompileResult, HostError> {

@@ -272,7 +272,7 @@ fn imported_files_are_checked_too_and_a_run_shows_their_warnings() {
         let result = agencysh(&[command, &script]);
         assert_eq!(
             (result.code, kinds(&result.stderr)),
-            (Some(0), vec!["warning.integer_division"]),
+            (Some(i32::from(command == "check")), vec!["warning.integer_division"]),
             "{result:?}"
         );
         assert!(result.stderr.contains("inner.rhai:1:15"), "{result:?}");
@@ -322,7 +322,7 @@ fn the_warnings_of_the_page_are_reported_and_true() {
         let checked = agencysh(&["check", &script]);
         assert_eq!(
             (checked.code, kinds(&checked.stderr)),
-            (Some(0), vec![kind]),
+            (Some(1), vec![kind]),
             "{checked:?}"
         );
 
@@ -372,7 +372,7 @@ fn only_check_warns_about_a_breakpoint() {
         let checked = agencysh(&["check", &script]);
         assert_eq!(
             (checked.code, kinds(&checked.stderr)),
-            (Some(0), vec!["warning.breakpoint"]),
+            (Some(i32::from(name == "a.rhai")), vec!["warning.breakpoint"]),
             "{checked:?}"
         );
         assert!(checked.stderr.contains(&format!("{name}:2:")), "{checked:?}");

@@ -30,8 +30,7 @@ fn errors(script: &str) -> String {
     assert_eq!(run.code, Some(1), "{script} has no error: {}", run.stdout);
 
     let check = output_of(program().current_dir(folder()).args(["check", &file]));
-    // warnings are no errors
-    let expected = i32::from(check.stderr.contains("error["));
+    let expected = i32::from(!check.stderr.is_empty());
     assert_eq!(check.code, Some(expected), "{script}: {}", check.stderr);
 
     let checked = if check.stderr == run.stderr {

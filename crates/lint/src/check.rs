@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use agencysh_runtime::script::ScriptError;
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
+use agencysh_syntax::tokens::{TokenKind, tokenize};
 use rhai::{EvalAltResult, Position};
 
 use crate::diagnostic::{Diagnostic, Source};
@@ -28,16 +29,13 @@ impl Linter<'_> {
             // Warn only if the whole script parsed: a skipped statement could cause false warnings.
             if recovered.is_complete {
                 diagnostics.extend(rules::warnings(&script, self));
-                // A run does not show this warning, because the breakpoint is intended while debugging.
-                diagnostics.extend(script.nodes().filter_map(rules::breakpoint::check));
             }
         }
 
-        diagnostics.sort_by_key(|diagnostic| diagnostic.range.start);
-        diagnostics
+        in_order(diagnostics, text)
     }
 
-    /// Returns the warnings to show before a script is run; none if it has a syntax error, which the run reports.
+    /// Returns the warnings about a script that is going to run; none if it has a syntax error, which the run reports.
     ///
     /// `is_tried` says that the script or one of its modules catches errors, which may hide an unknown name.
     pub fn warnings(&self, name: &str, text: &str, is_tried: bool) -> Vec<ScriptError> {
@@ -51,8 +49,10 @@ impl Linter<'_> {
             diagnostics.extend(script.nodes().filter_map(|call| hidden_error(call, &names)));
         }
 
-        diagnostics.sort_by_key(|diagnostic| diagnostic.range.start);
-        diagnostics.into_iter().map(|diagnostic| diagnostic.error).collect()
+        in_order(diagnostics, text)
+            .into_iter()
+            .map(|diagnostic| diagnostic.error)
+            .collect()
     }
 
     /// Returns the name and text of each file that a script imports or requires, directly or indirectly.
@@ -126,6 +126,28 @@ impl Linter<'_> {
     }
 }
 
+/// Sorts findings by their place, and removes each warning whose kind a comment on its line names.
+fn in_order(mut diagnostics: Vec<Diagnostic>, text: &str) -> Vec<Diagnostic> {
+    diagnostics.sort_by_key(|diagnostic| diagnostic.range.start);
+    if !text.contains("warning.") {
+        return diagnostics;
+    }
+
+    let mut comments = tokenize(text);
+    comments.retain(|token| token.kind == TokenKind::Comment);
+    diagnostics.retain(|Diagnostic { error, range, .. }| {
+        let mut naming = comments
+            .iter()
+            .filter(|comment| comment.text(text).contains(&error.kind));
+        let is_allowed = naming.any(|comment| {
+            let between = text.get(comment.start.min(range.start)..comment.start.max(range.start));
+            between.is_some_and(|between| !between.contains('\n'))
+        });
+        !(error.is_warning() && is_allowed)
+    });
+    diagnostics
+}
+
 /// Identifies a file regardless of the path by which it is imported.
 fn file_id(name: &str) -> PathBuf {
     std::fs::canonicalize(name).unwrap_or_else(|_| name.into())
@@ -144,7 +166,8 @@ fn hidden_error(call: Node<'_>, names: &Names<'_>) -> Option<Diagnostic> {
     let mut diagnostic =
         rules::unknown_function::check(call, names).or_else(|| rules::unknown_property::check(call))?;
     call.ancestors()
-        .find(|node| matches!(node.kind(), Kind::Try | Kind::Function { .. }))?;
+        .find(|node| matches!(node.kind(), Kind::Try | Kind::Function { .. }))
+        .filter(|_| !call.is_expected_to_fail())?;
 
     diagnostic.error.kind = "warning.hidden_error".to_owned();
     diagnostic
@@ -165,6 +188,19 @@ mod tests {
             .into_iter()
             .map(|warning| warning.message)
             .collect()
+    }
+
+    #[test]
+    fn a_comment_on_its_line_allows_the_warning_that_it_names() {
+        assert_silent(&["print(7 / 2); // warning.integer_division: whole pairs"]);
+        assert_reported(
+            "warning.integer_division",
+            &[
+                "print(7 / 2); // warning.comparison",
+                "// warning.integer_division\nprint(7 / 2);",
+                r#"print(7 / 2, "// warning.integer_division");"#,
+            ],
+        );
     }
 
     #[test]

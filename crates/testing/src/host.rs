@@ -90,6 +90,12 @@ pub trait ScriptHost {
     /// The file cannot be read, translated or compiled.
     fn compile(&self, file: &Path) -> HostResult<(String, AST)>;
 
+    /// Returns the warnings about a file with this Rhai source, and about the files that it imports.
+    ///
+    /// # Errors
+    /// The host is in use.
+    fn warnings(&self, file: &Path, text: &str) -> HostResult<Vec<ScriptError>>;
+
     /// Runs code for at most `timeout`.
     ///
     /// # Errors

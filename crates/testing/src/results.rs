@@ -51,7 +51,7 @@ pub enum Phase {
     SetUp,
     /// The test itself.
     Test,
-    /// A soft check of the test.
+    /// A failure after which the test has gone on, such as a soft check, or a warning about the file.
     Check,
     /// `tear_down`.
     TearDown,

@@ -98,6 +98,8 @@ pub(crate) struct TestScript {
     pub(crate) runs_own_tests: bool,
     /// The phases that it asks for with `test::in_phase`.
     pub(crate) phases: Vec<LoadPhase>,
+    /// They fail the file after its tests have run.
+    pub(crate) warnings: Vec<ScriptError>,
     functions: Vec<TestFunction>,
 }
 
@@ -155,6 +157,7 @@ impl TestScript {
         phases.retain(|phase| index.has_tokens(&["test", "::", "in_phase", "(", &format!("\"{}\"", phase.name())]));
 
         Ok(Self {
+            warnings: host.warnings(path, &text)?,
             text,
             tests,
             requirements,

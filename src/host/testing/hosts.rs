@@ -17,6 +17,8 @@ use serde_json::{Map, Value};
 
 use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
+#[cfg(feature = "cli")]
+use crate::host::debugging::PausedFailures;
 use crate::host::{Host, HostBuilder, HostError, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 
 impl Host {
@@ -95,7 +97,9 @@ struct RecordingHost {
 }
 
 impl RecordingHost {
-    fn build(builder: HostBuilder) -> HostResult<Self> {
+    fn build(mut builder: HostBuilder) -> HostResult<Self> {
+        // The results have the warnings.
+        builder.warnings = None;
         let output = Arc::new(Mutex::new(String::new()));
         let printed = Arc::clone(&output);
         let logged = Arc::clone(&output);
@@ -122,6 +126,23 @@ impl ScriptHost for RecordingHost {
         let text = self.host.script_text(file).map_err(to_script_error)?;
         let ast = self.host.load(file, &text).map_err(to_script_error)?;
         Ok((text, ast))
+    }
+
+    fn warnings(&self, file: &Path, text: &str) -> HostResult<Vec<ScriptError>> {
+        #[cfg(feature = "cli")]
+        let is_debugged = self
+            .host
+            .builder
+            .debugging
+            .as_ref()
+            .is_some_and(|how| how.failures != PausedFailures::None);
+        #[cfg(not(feature = "cli"))]
+        let is_debugged = false;
+
+        let warnings = self.host.warnings(&file.to_string_lossy(), text, |_, _| true);
+        let mut warnings = warnings.map_err(to_script_error)?;
+        warnings.retain(|warning| !(is_debugged && warning.kind == agencysh_lint::BREAKPOINT_KIND));
+        Ok(warnings)
     }
 
     fn run(&self, code: Code<'_>, timeout: Duration) -> HostResult<Completion> {

@@ -6,6 +6,7 @@ pub(crate) mod breakpoint;
 mod closure_call;
 mod comparison;
 pub(crate) mod data_race;
+mod dropped_value;
 mod escape;
 mod for_each_index;
 mod handle_as_string;
@@ -34,8 +35,11 @@ use crate::semantic::{Node, Script};
 
 /// Rules for code that runs, but is unlikely to do what its author meant.
 const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
+    breakpoint::check,
     comparison::check,
     data_race::check,
+    dropped_value::comparison,
+    dropped_value::conditional_write,
     for_each_index::check,
     handle_as_string::check,
     hidden_variable::check,
@@ -70,5 +74,6 @@ pub(crate) fn unknown_name(node: Node<'_>, names: &Names<'_>) -> impl Iterator<I
     diagnostics.extend(unknown_option::check(node));
     diagnostics.extend(unknown_property::check(node));
     diagnostics.extend(unknown_variable::check(node, names));
+    diagnostics.retain(|_| !node.is_expected_to_fail());
     diagnostics.into_iter()
 }

@@ -32,6 +32,30 @@ impl Node<'_> {
         }
     }
 
+    /// Returns whether the value of this node is certainly thrown away. The last statement gives its block a value.
+    pub(crate) fn is_dropped(self) -> bool {
+        let Some(parent) = self.parent() else { return false };
+        match parent.kind() {
+            Kind::Block => parent.children().next_back() != Some(self) || parent.is_dropped(),
+            Kind::If | Kind::Switch | Kind::Case => !self.is_first_child() && parent.is_dropped(),
+            Kind::Loop | Kind::For => *self.kind() == Kind::Block && !self.is_first_child(),
+            Kind::Try => parent.is_dropped(),
+            Kind::Operator(name) if name == "&&" || name == "||" => {
+                parent.children().next_back() == Some(self) && parent.is_dropped()
+            }
+            _ => false,
+        }
+    }
+
+    /// Returns whether this node is in the action of an `assert::throws` that expects an error of the script itself.
+    pub(crate) fn is_expected_to_fail(self) -> bool {
+        self.ancestors().any(|call| {
+            let kind = call.arguments().nth(1).map(Self::kind);
+            matches!(call.kind(), Kind::Call { module: Some(_), name } if name == "throws")
+                && matches!(kind, Some(Kind::String(kind)) if kind.starts_with("script."))
+        })
+    }
+
     /// Returns the expressions and statements that may give this block or `if` its value.
     pub(crate) fn tails(self) -> Vec<Self> {
         match self.kind() {

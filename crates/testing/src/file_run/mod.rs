@@ -102,6 +102,11 @@ impl<'a> FileRun<'a> {
                     // after a timeout the next test gets a new host
                     remaining = self.run_in_host(script, remaining);
                 }
+
+                let warnings = script.warnings.iter().cloned();
+                self.result
+                    .failures
+                    .extend(warnings.map(|warning| Failure::new(Phase::Check, warning)));
             }
             Err(error) => {
                 let failure = Failure::new(Phase::Load, (**error).clone());
