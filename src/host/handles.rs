@@ -33,9 +33,8 @@ impl Host {
 
     /// Returns whether anything has failed in a suite that a script ran by itself, as jsunity suites do.
     pub fn has_failed_suites(&self) -> bool {
-        self.context
-            .extension::<agencysh_natives::test::TestRegistry>()
-            .has_failed_suites()
+        let failures = self.context.extension::<agencysh_runtime::failures::Failures>();
+        failures.find(|failure| failure.is_suite).is_some()
     }
 
     /// Handle that interrupts the runs of this host, including later ones.

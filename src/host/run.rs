@@ -7,8 +7,10 @@ use std::time::{Duration, Instant};
 
 use agencysh_control::Stop;
 use agencysh_lint::{BREAKPOINT_KIND, Diagnostic, Linter, stop_error};
+use agencysh_natives::test::TestRegistry;
 use agencysh_natives::{Invocation, NativeError, from_json, into_plain, to_json};
 use agencysh_os::lock;
+use agencysh_runtime::failures::Failures;
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::script::interpreter::{CompileResult, Interpreter, without_top_level_code};
 use agencysh_runtime::script::translation::{Form, is_javascript};
@@ -388,8 +390,7 @@ impl Host {
     }
 
     fn explain_error(&self, error: &EvalAltResult, name: &str) -> HostError {
-        let error = self.linter().explain_run(error, name);
-        error.with_source_from(&self.context).into()
+        self.linter().explain_run(error, name).into()
     }
 
     /// A control without a deadline, for clients that write to the log of this host.
@@ -615,7 +616,7 @@ impl Host {
                 context
                     .extension::<CurrentLine>()
                     .failed_locals
-                    .add_top_level(error, &scope);
+                    .add_top_level(context.extension::<Failures>().id_of(error), &scope);
             }
             let callable = without_top_level_code(&ast, &scope);
             if leaks_data {
@@ -697,9 +698,18 @@ impl Host {
         self.run_on_script_stack(move |interpreter| interpreter.compile(&Scope::new(), &name, &text))
     }
 
-    /// Converts the result of a run. A cleanup that has failed at its end is an error even after `exit(0)`.
+    /// Converts the result of a run. A recorded failure or a failed cleanup is an error even after `exit(0)`.
     pub(super) fn to_outcome(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
-        match (self.outcome_of_script(name, result), self.exit.failed_cleanups()) {
+        let recorded = self
+            .context
+            .extension::<TestRegistry>()
+            .take_failure(&self.context.extension());
+        let outcome = match (self.outcome_of_script(name, result), recorded) {
+            (Ok(_), Some(failure)) => Err(self.linter().explain(&failure.thrown(), &failure.source).into()),
+            (outcome, _) => outcome,
+        };
+
+        match (outcome, self.exit.failed_cleanups()) {
             (Ok(_), Some(failure)) => Err(HostError::from(ScriptError::new("cleanup.failed", failure))),
             (Err(HostError::Script(mut error)), Some(failure)) => {
                 error.message = format!("{}; {failure}", error.message);

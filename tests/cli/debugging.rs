@@ -31,7 +31,7 @@ fn a_failed_test_pauses_with_its_variables_before_tear_down() {
         fn verify(found) { for step in 7..9 { assert::equal(found, step); } }
         fn test_caught() {
             try { verify(1); } catch {}
-            assert::throws(|| verify(2));
+            assert::throws(|| verify(2), `assert.equal`);
         }
         fn test_fails() {
             let outer = 300;

@@ -29,6 +29,8 @@ mod errors;
 #[cfg(feature = "emulator")]
 mod events;
 #[cfg(feature = "emulator")]
+mod evidence;
+#[cfg(feature = "emulator")]
 mod exchanges;
 mod failed_tests;
 #[cfg(feature = "emulator")]

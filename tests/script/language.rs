@@ -380,7 +380,10 @@ fn a_caught_error_has_the_kind_of_an_uncaught_one() {
     ] {
         let uncaught = host.eval(&format!("fn f() {{ {code} }} f()")).unwrap_err();
         let caught = host
-            .eval(&format!("fn f() {{ {code} }} assert::throws(|| f()).kind"))
+            .eval(&format!(
+                "fn f() {{ {code} }} assert::throws(|| f(), `{}`).kind",
+                uncaught.kind()
+            ))
             .unwrap();
         assert_eq!(caught.value.to_string(), uncaught.kind(), "{code}");
     }

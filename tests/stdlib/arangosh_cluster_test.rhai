@@ -28,7 +28,7 @@ fn tear_down_all() {
 }
 
 fn same(actual, expected) {
-    assert::equal(js::plain(actual), expected);
+    assert::equal([js::plain(actual)], [expected]);
 }
 
 /// The error of a function, as a translated `catch` sees it.

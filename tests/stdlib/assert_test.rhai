@@ -75,7 +75,8 @@ fn test_throws_checks_the_kind_and_returns_the_error() {
 }
 
 private fn message_of(action) {
-    assert::throws(action).message
+    try { action.call(); } catch (error) { return errors::normalize(error).message; }
+    assert::fail("the assertion holds");
 }
 
 /// The lines below the first one.
@@ -136,15 +137,16 @@ fn test_operators_mean_in_an_assertion_what_they_mean_elsewhere() {
     let values = [1, 1.0, 0.1 + 0.2, 0.3, 0.0, 0.0 / 0.0, 1.0 / 0.0, "a", 'a', (), true, [1], #{ a: 1 }];
     for a in values {
         for b in values {
+            // With a `()` in it, an assertion may compare anything.
             let outside = [a == b, a != b, a in [b]];
-            if outside[0] { assert(a == b); } else { assert(!(a == b)); }
-            if outside[1] { assert(a != b); } else { assert(!(a != b)); }
-            if outside[2] { assert(a in [b]); } else { assert(a !in [b]); }
+            if outside[0] { assert(a == b, ()); } else { assert(!(a == b), ()); }
+            if outside[1] { assert(a != b, ()); } else { assert(!(a != b), ()); }
+            if outside[2] { assert(a in [b], ()); } else { assert(a !in [b], ()); }
         }
     }
 
-    for a in values.extract(0, 9) {
-        for b in values.extract(0, 9) {
+    for (a, index) in values.extract(0, 9) {
+        for b in if index < 7 { values.extract(0, 7) } else { ["a", 'a'] } {
             if a < b { assert(a < b); } else { assert(!(a < b)); }
             if a >= b { assert(a >= b); } else { assert(!(a >= b)); }
         }

@@ -45,8 +45,8 @@ fn test_a_handle_is_not_a_map() {
         let handle = handles[type];
         assert::equal(type_of(handle), type);
         assert::equal(handles.values().filter(|other| other == handle).len(), 1, type);
-        assert::throws(|| handle.len());
-        assert::throws(|| handle.id = 1);
+        assert::throws(|| handle.len(), "script.unknown_function");
+        assert::throws(|| handle.id = 1, "script.failed");
         assert::contains(assert::throws(|| handle.colour).message, "has no property 'colour'");
     }
     assert::contains(assert::throws(|| handles.Job.state).message, "write state()");

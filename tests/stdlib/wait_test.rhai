@@ -15,7 +15,7 @@ private fn failing_once(error, result) {
 fn test_m4_only_true_ends_a_wait_and_a_timeout_tells_what_was_seen() {
     for seen in [false, (), 1, "true", [true], #{ term: 2 }, cluster::current().leader()] {
         let error = assert::throws(|| wait::poll(|| seen, #{ timeout: 0.1, label: "a leader" }), "wait.timeout");
-        assert::equal(error.context.reason, seen);
+        assert::equal([error.context.reason], [seen]);
         assert::contains(error.message, "waiting for a leader; last seen: ");
     }
 }
@@ -39,9 +39,9 @@ fn test_m8_a_deadline_that_passes_during_a_check_ends_the_wait() {
 }
 
 fn test_wrong_arguments_are_explained() {
-    assert::contains(assert::throws(|| wait::poll(1 == 2)).message, "write ||");
+    assert::contains(assert::throws(|| wait::poll(1 == 2), "argument.type").message, "write ||");
     for positional in [|| wait::poll(|| true, 3), || agency::current().poll(0, 3), || agents::wait_until_ready(3)] {
-        assert::contains(assert::throws(positional).message, "#{ timeout: 3 }");
+        assert::contains(assert::throws(positional, "argument.type").message, "#{ timeout: 3 }");
     }
     for options in [#{ timeout: 0 }, #{ attempts: 0 }, #{ backoff: #{ factor: 0.5 } }, #{ backoff: #{ initial: 0 } }] {
         assert::throws(|| wait::poll(|| true, options), "argument.invalid");

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use agencysh_agency::ErrorCode;
 use agencysh_macros::natives;
+use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::link::{CurrentLine, StackFrame};
 use agencysh_runtime::script::abort;
 use agencysh_runtime::{DataHandle, to_plain};
@@ -323,7 +324,7 @@ pub mod natives {
     /// ```
     fn caught(ctx: &Call, error: Dynamic) -> Result {
         let frames = run_of(ctx)?.extension::<CurrentLine>().take_frames_of_error();
-        crate::function::report_caught_assertion(ctx, &error)?;
+        let id = ErrorId::of(&error);
 
         let map = error.read_lock::<Map>().map(|map| map.clone()).unwrap_or_default();
         let text = |key: &str| map.get(key).and_then(|text| text.clone().into_string().ok());
@@ -333,7 +334,7 @@ pub mod natives {
         let is_converted = map.contains_key("kind") || engine_error.is_some();
         let message = text("message").filter(|_| is_converted);
         let Some(message) = message else {
-            return Ok(to_js(error));
+            return Ok(ErrorId::attach(id, to_js(error)));
         };
 
         // Rhai wraps an error once for each enclosing call, and the innermost error survives only in the message.
@@ -375,7 +376,7 @@ pub mod natives {
                 converted.insert(key, value);
             }
         }
-        Ok(converted.into())
+        Ok(ErrorId::attach(id, converted))
     }
 
     /// Ends the run at a construct that could not be translated from JavaScript.

@@ -3,7 +3,6 @@
 use std::sync::{Arc, OnceLock};
 
 use agencysh_macros::natives;
-use agencysh_runtime::NativeContext;
 use agencysh_runtime::link::{LinkedFunction, calling_file};
 use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Map, Module};
 
@@ -109,45 +108,30 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
     }
 }
 
-/// An extension of a run that lets the test runner tell what happened before an error from what happened after it.
-#[derive(Debug, Default)]
-pub struct FinallyHook(pub OnceLock<AroundFinally>);
-
-/// Gets the error of a `try` block and the `finally` block. It has to call that block, and return its result.
-type AroundFinally = fn(&NativeContext, &EvalAltResult, &dyn Fn() -> Result) -> Result;
-
-impl FinallyHook {
-    /// Calls `cleanup` after an action that had this `result`: through the hook if there is one and the action failed.
-    ///
-    /// # Errors
-    /// Those of `cleanup`.
-    pub fn call(run: &NativeContext, result: &Result, cleanup: &dyn Fn() -> Result) -> Result {
-        match (result, run.extension::<Self>().0.get()) {
-            (Err(error), Some(hook)) => hook(run, error, cleanup),
-            _ => cleanup(),
+/// An error of the `finally` block replaces that of the `try` block, so it stands for the same failure.
+fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {
+    let mut cleaned = call(ctx, block, None, Vec::new());
+    if let (Err(first), Err(replacement)) = (result, &mut cleaned)
+        && !is_skip(first)
+    {
+        let failures = crate::run_of(ctx)?.extension::<agencysh_runtime::failures::Failures>();
+        if let Some(id) = failures.id_of(first) {
+            failures.set_id(replacement, id);
         }
     }
+    cleaned
 }
 
-/// Shows a failed assertion to the [`FinallyHook`], since the `catch` block may clean up and throw it again.
-pub(crate) fn report_caught_assertion(ctx: &Call, thrown: &Dynamic) -> Result<()> {
+/// Returns whether an error only skips a test.
+fn is_skip(error: &EvalAltResult) -> bool {
+    let EvalAltResult::ErrorRuntime(thrown, _) = error.unwrap_inner() else {
+        return false;
+    };
     let kind = match JsObject::of(thrown) {
         Some(object) => object.own_property("kind"),
         None => thrown.read_lock::<Map>().and_then(|map| map.get("kind").cloned()),
     };
-    let kind = kind.and_then(|kind| kind.into_string().ok()).unwrap_or_default();
-    if !kind.starts_with("assert.") {
-        return Ok(());
-    }
-
-    let run = crate::run_of(ctx)?;
-    let error = EvalAltResult::ErrorRuntime(thrown.clone(), ctx.call_position());
-    FinallyHook::call(&run, &Err(error.into()), &|| Ok(Dynamic::UNIT)).map(drop)
-}
-
-fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {
-    let run = crate::run_of(ctx)?;
-    FinallyHook::call(&run, result, &|| call(ctx, block, None, Vec::new()))
+    kind.is_some_and(|kind| kind.to_string() == "test.skipped")
 }
 
 /// [`call`] for a function pointer of Rhai.

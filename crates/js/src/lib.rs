@@ -96,7 +96,6 @@ use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call}
 
 pub use builtins::{Builtin, builtin, lodash_name};
 pub use error::thrown_to_error_map;
-pub use function::FinallyHook;
 pub use modules::member_name;
 use native::Native;
 use object::JsObject;

@@ -57,6 +57,7 @@ impl Linter<'_> {
 
         explained.location = user_location(explained.location, &trace);
         explained.trace = trace;
+        let explained = explained.standing_for(error, &self.interpreter.context);
         self.interpreter.sources.with_original_locations(explained)
     }
 

@@ -1,10 +1,11 @@
 //! Lets a built-in function examine the error of a callback, as a script does with `catch`.
 
+use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::into_plain;
 use agencysh_runtime::prelude::*;
 use rhai::EvalAltResult;
 
-use crate::errors::natives::normalize;
+use crate::errors::error_map;
 
 /// An error together with its error map. Converted back, it still has its location and stack trace.
 pub(crate) struct CaughtError {
@@ -16,7 +17,7 @@ impl CaughtError {
     /// Fails with `error` itself if it ends the run, so that no script could catch it.
     pub(crate) fn catch(error: NativeError) -> Result<Self> {
         let map = match error.script_error().map(EvalAltResult::unwrap_inner) {
-            Some(EvalAltResult::ErrorRuntime(thrown, _)) => normalize(into_plain(thrown.clone())),
+            Some(EvalAltResult::ErrorRuntime(thrown, _)) => error_map(into_plain(thrown.clone())),
             Some(other) if other.is_catchable() => {
                 let message = other.to_string();
                 NativeError::without_number(
@@ -30,6 +31,14 @@ impl CaughtError {
             _ => return Err(error),
         };
         Ok(Self { original: error, map })
+    }
+
+    /// The number of the error, if a script has thrown it or passed it on.
+    pub(crate) fn id(&self) -> Option<ErrorId> {
+        match self.original.script_error()?.unwrap_inner() {
+            EvalAltResult::ErrorRuntime(thrown, _) => ErrorId::of(thrown),
+            _ => None,
+        }
     }
 
     pub(crate) fn kind(&self) -> String {
@@ -66,7 +75,7 @@ impl CaughtError {
         for (key, value) in context.into_iter().flatten().filter(|(key, _)| key != "causes") {
             error = error.with_context(&key, value);
         }
-        error
+        error.with_id(self.id())
     }
 
     fn text(&self, key: &str) -> String {

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Mutex;
 
-use agencysh_js::FinallyHook;
 use agencysh_runtime::error::{format_error, is_error_map};
+use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::sources::Sources;
@@ -94,6 +94,44 @@ fn failed_cleanup(
     error.with_message(message).with_context("cleanup", report)
 }
 
+/// Converts any caught value to an error map.
+pub(crate) fn error_map(error: Dynamic) -> Map {
+    let error = expand_trees(error);
+    if let Some(text) = error.read_lock::<ImmutableString>() {
+        return plain("script.thrown", text.as_str()).to_map();
+    }
+
+    let Some(map) = error.read_lock::<Map>().map(|map| map.clone()) else {
+        return plain("script.thrown", error.to_string())
+            .with_context("value", error.clone())
+            .to_map();
+    };
+    if is_error_map(&map) {
+        return map;
+    }
+
+    let message = map.get("message").and_then(|text| text.clone().into_string().ok());
+    // This is the map that `catch` produces for one of Rhai's own errors.
+    if map.contains_key("error") && map.contains_key("message") {
+        let engine_error = EngineError::from_caught(&error);
+        let kind = engine_error
+            .as_ref()
+            .map_or("script.thrown", |error| EngineError::kind_of(&error.message));
+        let message = engine_error.map(|error| error.message).or(message);
+        return plain(kind, message.unwrap_or_default())
+            .with_context("engine", map)
+            .to_map();
+    }
+
+    let kind = map.get("kind").and_then(|kind| kind.clone().into_string().ok());
+    let kind = kind.unwrap_or_else(|| "script.thrown".to_owned());
+    let name = map.get("name").filter(|name| name.is_string()).cloned();
+    let message = message.unwrap_or_else(|| error.to_string());
+    let mut normalized = plain(&kind, message).with_context("value", map).to_map();
+    normalized.extend(name.map(|name| ("name".into(), name)));
+    normalized
+}
+
 #[natives("errors")]
 pub(super) mod natives {
     /// Converts any caught value to an error map.
@@ -108,41 +146,8 @@ pub(super) mod natives {
     /// let error = errors::normalize("the shop is closed");
     /// assert::equal(error.message, "the shop is closed");
     /// ```
-    fn normalize(error: Dynamic) -> Map {
-        let error = expand_trees(error);
-        if let Some(text) = error.read_lock::<ImmutableString>() {
-            return plain("script.thrown", text.as_str()).to_map();
-        }
-
-        let Some(map) = error.read_lock::<Map>().map(|map| map.clone()) else {
-            return plain("script.thrown", error.to_string())
-                .with_context("value", error.clone())
-                .to_map();
-        };
-        if is_error_map(&map) {
-            return map;
-        }
-
-        let message = map.get("message").and_then(|text| text.clone().into_string().ok());
-        // This is the map that `catch` produces for one of Rhai's own errors.
-        if map.contains_key("error") && map.contains_key("message") {
-            let engine_error = EngineError::from_caught(&error);
-            let kind = engine_error
-                .as_ref()
-                .map_or("script.thrown", |error| EngineError::kind_of(&error.message));
-            let message = engine_error.map(|error| error.message).or(message);
-            return plain(kind, message.unwrap_or_default())
-                .with_context("engine", map)
-                .to_map();
-        }
-
-        let kind = map.get("kind").and_then(|kind| kind.clone().into_string().ok());
-        let kind = kind.unwrap_or_else(|| "script.thrown".to_owned());
-        let name = map.get("name").filter(|name| name.is_string()).cloned();
-        let message = message.unwrap_or_else(|| error.to_string());
-        let mut normalized = plain(&kind, message).with_context("value", map).to_map();
-        normalized.extend(name.map(|name| ("name".into(), name)));
-        normalized
+    fn normalize(error: Dynamic) -> Dynamic {
+        ErrorId::attach(ErrorId::of(&error), error_map(error))
     }
 
     /// Returns whether a caught value is an ArangoError.
@@ -244,7 +249,7 @@ pub(super) mod natives {
 
         let clean_up = || run.control.clean_up(|| cleanup.call_within_context::<Dynamic>(ctx, ()));
         let exit = run.extension::<ExitRequest>();
-        let cleaned = FinallyHook::call(run, &result, &|| exit.postponed(result.is_err(), clean_up));
+        let cleaned = exit.postponed(result.is_err(), clean_up);
 
         let result = result.map_err(NativeError::from);
         match cleaned {
@@ -263,7 +268,7 @@ pub(super) mod natives {
     /// ```rhai
     /// let known = ["timeout", "label"];
     /// errors::check_options(#{ timeout: 5 }, known);
-    /// let error = assert::throws(|| errors::check_options(#{ timout: 5 }, known));
+    /// let error = assert::throws(|| errors::check_options(#{ timout: 5 }, known), "argument.invalid");
     /// assert("did you mean 'timeout'?" in error.message);
     /// ```
     fn check_options(options: Map, known: Array) -> Result<()> {
@@ -289,7 +294,7 @@ pub(super) mod natives {
             Some(sources.original_location(sources.location(&error.source?, position)?))
         });
 
-        let text = format_error(&normalize(error));
+        let text = format_error(&error_map(error));
         Ok(match location {
             Some(location) => format!("{text} ({location})"),
             None => text,

@@ -8,7 +8,7 @@ use agencysh_control::{RunControl, Stop};
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
 use super::NativeContext;
-use super::foreign_error::{ForeignError, ForeignErrors, NUMBER_KEY};
+use super::failures::{ErrorId, Failures, ForeignError};
 use super::prelude::{Call, map_of};
 use super::script::TimeoutTrace;
 
@@ -63,6 +63,7 @@ struct ErrorFields {
     context: Map,
     stop: Option<Stop>,
     foreign: Option<ForeignError>,
+    id: Option<ErrorId>,
     /// An error raised by a script callback of a built-in function. It is passed on unchanged.
     script_error: Option<Box<EvalAltResult>>,
 }
@@ -131,6 +132,13 @@ impl NativeError {
 
     pub(crate) fn foreign(&self) -> Option<ForeignError> {
         self.0.foreign.clone()
+    }
+
+    /// Makes this another form of the error with this number, if there is one.
+    #[doc(hidden)]
+    pub fn with_id(mut self, id: Option<ErrorId>) -> Self {
+        self.0.id = id;
+        self
     }
 
     /// Replaces the message.
@@ -203,7 +211,10 @@ impl NativeError {
         }
         match self.0.stop {
             Some(stop) if stop.ends_run() => Box::new(EvalAltResult::ErrorTerminated(Dynamic::from(stop), position)),
-            _ => Box::new(EvalAltResult::ErrorRuntime(self.to_map().into(), position)),
+            _ => Box::new(EvalAltResult::ErrorRuntime(
+                ErrorId::attach(self.0.id, self.to_map()),
+                position,
+            )),
         }
     }
 }
@@ -259,14 +270,16 @@ pub fn at_call(mut error: Box<EvalAltResult>, call: &Call) -> Box<EvalAltResult>
     error
 }
 
-/// Adds position and function name to an error. It is a separate, cold function to keep successful calls fast.
+/// Adds position, function name and number to an error. It is a separate, cold function to keep successful calls fast.
 #[cold]
 fn with_position(mut error: NativeError, call: &Call, func: &str) -> Box<EvalAltResult> {
     if let Ok(run) = NativeContext::of(call) {
+        let failures = run.extension::<Failures>();
+        let id = error.0.id.unwrap_or_else(|| failures.new_id(&run));
         if let Some(foreign) = error.foreign() {
-            error = error.with_context(NUMBER_KEY, run.extension::<ForeignErrors>().keep(foreign));
+            failures.keep_foreign(id, foreign);
         }
-        error = attribute_to_deadline(error, &run.control);
+        error = attribute_to_deadline(error, &run.control).with_id(Some(id));
     }
 
     if let Some(stop) = &error.0.stop

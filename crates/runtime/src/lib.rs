@@ -54,7 +54,7 @@ pub mod difference;
 pub mod dispatch;
 mod engine_error;
 pub mod error;
-mod foreign_error;
+pub mod failures;
 pub mod handle;
 mod json_parser;
 pub mod json_path;

@@ -106,7 +106,7 @@ impl FileHost<'_> {
             let written = test_markers::write_begin_marker(host, name);
             result.notes.extend(written.err().map(|error| with_causes(&error)));
         }
-        host.test_registry().begin(name);
+        host.test_registry().set_running(Some(name));
         result.duration = Duration::ZERO;
 
         let mut failures = Vec::new();
@@ -145,7 +145,7 @@ impl FileHost<'_> {
 
     /// Records the cluster after a failure, before `tear_down` changes it. Returns whether the hook has passed.
     fn tear_down(&self, begin: &TestStart, failures: &mut Vec<Failure>, result: &mut TestResult) -> bool {
-        let has_failed = !failures.is_empty() || self.host.test_registry().has_failures();
+        let has_failed = !failures.is_empty() || self.host.failures().find(|_| true).is_some();
         if has_failed {
             self.record_cluster(begin, failures.first(), result);
         }

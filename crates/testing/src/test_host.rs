@@ -10,13 +10,12 @@ use std::sync::Arc;
 use agencysh_cluster::{Cluster, IncidentMonitor, Role};
 use agencysh_control::Stop;
 use agencysh_natives::cluster::Clusters;
-use agencysh_natives::test::{
-    LoadPhase, SKIPPED_KIND, SuiteCounts, TestFailure, TestRegistry, TestSuite, failure_order,
-};
+use agencysh_natives::test::{LoadPhase, SKIPPED_KIND, SuiteCounts, TestRegistry, TestSuite, failure_order};
 use agencysh_runtime::Permission;
+use agencysh_runtime::failures::{Failures, RecordedFailure};
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use agencysh_runtime::script::{ScriptError, TimeoutTrace, debugger};
-use rhai::{Dynamic, EvalAltResult};
+use rhai::Dynamic;
 
 use crate::host::{Code, Completion, HostResult, ScriptHost};
 use crate::script::TestScript;
@@ -141,6 +140,7 @@ impl TestHost {
 
     /// Converts a script error to a failure. After a timeout, the failure also shows what the servers are doing.
     pub(crate) fn failure(&self, phase: Phase, error: ScriptError, settings: &TestSettings) -> Failure {
+        self.failures().withdraw(error.id);
         let mut failure = Failure::new(phase, error);
         failure.came_first = failure_order::came_first(self.context(), &failure.error);
 
@@ -155,14 +155,14 @@ impl TestHost {
         failure
     }
 
-    /// Lets the user look at a failure, if the host pauses at those. `None` stands for the first failed soft check.
+    /// Lets the user look at a failure, if the host pauses at those. `None` stands for the first recorded one.
     pub(crate) fn pause_at(&self, failure: Option<&Failure>, settings: &TestSettings) {
         if self.is_cancelled() || settings.has_ended() {
             return;
         }
         debugger::pause_at_failure(self.context(), || match failure {
             Some(failure) => (failure.error.kind != SKIPPED_KIND).then(|| failure.error.clone()),
-            None => Some(self.explain_check(self.test_registry().first_failure()?).error),
+            None => Some(self.explain_check(&self.failures().find(|_| true)?).error),
         });
     }
 
@@ -192,25 +192,27 @@ impl TestHost {
             .collect()
     }
 
-    /// The current test and its soft checks.
+    /// The current test, and the suites that the file has added.
     pub(crate) fn test_registry(&self) -> Arc<TestRegistry> {
         self.context().extension()
     }
 
-    /// Ends the test and returns the failures of its soft checks.
-    pub(crate) fn end_test(&self) -> Vec<Failure> {
-        let failures = self.test_registry().end();
-        failures
-            .into_iter()
-            .map(|failure| self.explain_check(failure))
-            .collect()
+    /// The record of the failures after which the code has gone on, such as those of soft checks.
+    pub(crate) fn failures(&self) -> Arc<Failures> {
+        self.context().extension()
     }
 
-    fn explain_check(&self, failure: TestFailure) -> Failure {
-        let error = EvalAltResult::ErrorRuntime(failure.error.into(), failure.position);
-        let error = self.explain(&error, &failure.source.unwrap_or_default());
+    /// Ends the test and returns its recorded failures.
+    pub(crate) fn end_test(&self) -> Vec<Failure> {
+        self.test_registry().set_running(None);
+        let failures = self.failures().take(|_| true);
+        failures.iter().map(|failure| self.explain_check(failure)).collect()
+    }
+
+    fn explain_check(&self, failure: &RecordedFailure) -> Failure {
+        let error = self.explain(&failure.thrown(), &failure.source);
         Failure {
-            came_first: failure.came_first,
+            came_first: failure_order::came_first(self.context(), &error),
             ..Failure::new(Phase::Check, error)
         }
     }

@@ -109,6 +109,7 @@ impl RecordingHost {
 
         let host = builder.build().map_err(to_script_error)?;
         host.context.extension::<TestRegistry>().set_pause(script_stack::pause);
+        host.interpreter.resolver.linker.prepare_for_tests();
         Ok(Self {
             host,
             output,

@@ -755,7 +755,7 @@ fn a_ca_file_without_certificates_is_reported() {
 #[test]
 fn a_value_as_the_body_shows_the_right_calls() {
     for (function, body) in [("http::post", "[1]"), ("http::put", "#{ json: 1 }")] {
-        let script = format!("assert::throws(|| {function}(url, {body})).message");
+        let script = format!("assert::throws(|| {function}(url, {body}), `argument.type`).message");
         let message = run("http://127.0.0.1:1", &script).to_string();
         assert!(
             message.contains(&format!("{function}(url, body, options)")),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use agencysh_agency::absolute_path;
 use agencysh_client::{AgencyClient, PollResult};
+use agencysh_runtime::failures::Failures;
 use agencysh_runtime::prelude::*;
 
 use super::{During, call_with, to_int};
@@ -81,7 +82,9 @@ pub mod natives {
     /// ```
     fn watch(ctx: &Call, agency: &mut AgencyClient, path: &str, changed: FnPtr, options: CallOptions) -> Result<bool> {
         agency.watch(path, options.timeout()?.unwrap_or_default(), |value| {
-            let result = call_with(ctx, &changed, value)?;
+            let result = Run::of(ctx)?
+                .extension::<Failures>()
+                .in_condition(|| call_with(ctx, &changed, value))?;
             match result.as_bool() {
                 Ok(true) => Ok(ControlFlow::Break(())),
                 Err(type_name) if !result.is_unit() => {
@@ -120,7 +123,8 @@ pub mod natives {
 
         let value = wait.until(run, || {
             let value = agency.get(path)?.map_or(Dynamic::UNIT, from_json);
-            let verdict: Dynamic = predicate.call_within_context(ctx, (value.clone(),))?;
+            let test = || predicate.call_within_context(ctx, (value.clone(),));
+            let verdict: Dynamic = run.extension::<Failures>().in_condition(test)?;
             match verdict.as_bool() {
                 Ok(true) => Ok(Attempt::Done(value)),
                 Ok(false) => Ok(Attempt::NotYet(value)),

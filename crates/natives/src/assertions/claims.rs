@@ -1,15 +1,25 @@
 //! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
 
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
+use agencysh_runtime::failures::{ErrorId, Failures};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::{Comparison, Operands};
-use agencysh_runtime::{into_plain, nearest, to_plain};
+use agencysh_runtime::{EngineError, into_plain, nearest, to_plain};
 use rhai::EvalAltResult;
 
-use super::Failure;
-use crate::errors::natives::normalize;
+use super::{Failure, is_called_by_user};
+use crate::errors::error_map;
 use crate::handle::HandleType;
 use crate::regex::cached_regex;
+
+/// The beginnings of the kinds of thrown errors that `assert::throws` accepts only if it names them.
+const MISTAKES: [&str; 5] = [
+    "argument.type",
+    "assert.",
+    "script.unknown_",
+    "script.unlike_values",
+    "test.skipped",
+];
 
 /// Formats a value that is shown on a line of its own.
 fn shown(value: &Dynamic) -> String {
@@ -61,7 +71,18 @@ fn differences(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> EngineResult
     error.map_or(Ok(differences), Err)
 }
 
-pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<Option<Failure>> {
+pub(super) fn equal(ctx: &Call, run: &Run, actual: &Dynamic, expected: &Dynamic) -> Result<Option<Failure>> {
+    if expected.is_unit()
+        && let Some(vacuous) = run.extension::<Operands>().take(ctx).pop()
+        && actual.is_unit()
+    {
+        return Ok(Some(
+            Failure::new(describe(ctx, &vacuous))
+                .with("actual", actual)
+                .with("expected", expected),
+        ));
+    }
+
     let differences = differences(ctx, actual, expected)?;
     if differences.is_empty() {
         return Ok(None);
@@ -121,6 +142,7 @@ fn describe(ctx: &Call, comparison: &Comparison) -> String {
         operator,
         right,
         result,
+        vacuous_because,
     } = comparison;
     let second = if operator.ends_with("in") {
         shown(right)
@@ -128,6 +150,10 @@ fn describe(ctx: &Call, comparison: &Comparison) -> String {
         brief(right)
     };
     let headline = format!("{} {operator} {second} is {result}", brief(left));
+    if let Some(reason) = vacuous_because {
+        let [left, right] = [left, right].map(|value| if value.is_unit() { "()".to_owned() } else { brief(value) });
+        return format!("{left} {operator} {right} is {result} only because {reason}");
+    }
 
     let are_unequal = matches!((*operator, *result), ("!=", true) | ("==", false));
     if are_unequal && let Ok(differences) = differences(ctx, left, right) {
@@ -197,19 +223,57 @@ pub(super) fn matches(run: &Run, actual: &Dynamic, pattern: &str) -> Result<Opti
     Ok(failure.map(|failure| failure.with("pattern", &pattern.into())))
 }
 
-/// Calls a script function. Returns its result, or its error in the form that `errors::normalize` returns.
+/// The error of a script function.
+pub(super) struct Thrown {
+    /// It has the form that `errors::normalize` returns.
+    map: Map,
+    id: Option<ErrorId>,
+    /// True if it shows a mistake in the script or a failed assertion, rather than an operation that has failed.
+    is_mistake: bool,
+}
+
+impl Thrown {
+    pub(super) fn into_value(self) -> Dynamic {
+        ErrorId::attach(self.id, self.map)
+    }
+}
+
+/// Calls a script function. Returns its result or its error.
 ///
 /// # Errors
 /// The run has been stopped, which scripts cannot catch.
-pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Map>> {
+pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Thrown>> {
+    use EvalAltResult as Error;
+
     let mut error = match action.call_within_context::<Dynamic>(ctx, ()) {
         Ok(value) => return Ok(Ok(value)),
         Err(error) if !error.unwrap_inner().is_catchable() => return Err(error.into()),
         Err(error) => error,
     };
-    if let EvalAltResult::ErrorRuntime(value, _) = error.unwrap_inner() {
-        return Ok(Err(normalize(into_plain(value.flatten_clone()))));
+    if let Error::ErrorRuntime(value, _) = error.unwrap_inner() {
+        let map = error_map(into_plain(value.flatten_clone()));
+        let kind = map.get("kind").map(ToString::to_string).unwrap_or_default();
+        let context = map.get("context").and_then(|context| context.read_lock::<Map>());
+        let is_about_option = context.is_some_and(|context| context.contains_key("option"));
+        // Once one of Rhai's errors has been caught and thrown again, its cause is no longer known.
+        let is_of_engine = EngineError::from_caught(value).is_some()
+            || kind == "script.failed" && map.get("error_num").is_none_or(Dynamic::is_unit);
+        let is_mistake = is_about_option || is_of_engine || MISTAKES.iter().any(|start| kind.starts_with(start));
+        return Ok(Err(Thrown {
+            map,
+            id: ErrorId::of(value),
+            is_mistake,
+        }));
     }
+
+    // These depend on the data, as when a text is no number.
+    let is_mistake = !matches!(
+        error.unwrap_inner(),
+        Error::ErrorArithmetic(..)
+            | Error::ErrorArrayBounds(..)
+            | Error::ErrorStringBounds(..)
+            | Error::ErrorBitFieldBounds(..)
+    );
 
     // Build the map that `catch` would produce for an engine error.
     let variant = format!("{:?}", error.unwrap_inner());
@@ -222,7 +286,11 @@ pub(super) fn attempt(ctx: &Call, action: &FnPtr) -> Result<Result<Dynamic, Map>
         ("line", int_or_zero(position.line())),
         ("position", int_or_zero(position.position())),
     ]);
-    Ok(Err(normalize(caught.into())))
+    Ok(Err(Thrown {
+        map: error_map(caught.into()),
+        id: None,
+        is_mistake,
+    }))
 }
 
 fn int_or_zero(number: Option<usize>) -> Dynamic {
@@ -230,7 +298,7 @@ fn int_or_zero(number: Option<usize>) -> Dynamic {
 }
 
 /// Returns the error that `action` throws if it is of this kind, or else the failure.
-pub(super) fn throws(ctx: &Call, action: &Dynamic, kind: Option<&str>) -> Result<Result<Map, Failure>> {
+pub(super) fn throws(ctx: &Call, run: &Run, action: &Dynamic, kind: Option<&str>) -> Result<Result<Dynamic, Failure>> {
     let Some(function) = action.read_lock::<FnPtr>().map(|function| function.clone()) else {
         let text = format!("{} is not a function", shown(action));
         return Ok(Err(Failure::new(text).with("actual", action)));
@@ -244,11 +312,20 @@ pub(super) fn throws(ctx: &Call, action: &Dynamic, kind: Option<&str>) -> Result
             shown(&value)
         )),
         Err(error) => {
-            let [thrown, message] = ["kind", "message"].map(|key| error.get(key).cloned().unwrap_or_default());
-            if kind.is_none_or(|kind| thrown.to_string() == kind) {
-                return Ok(Ok(error));
-            }
-            Failure::new(format!("{thrown} was thrown{instead}: {message}")).with("actual", &thrown)
+            let [thrown, message] = ["kind", "message"].map(|key| error.map.get(key).cloned().unwrap_or_default());
+            let text = match kind {
+                Some(kind) if thrown.to_string() != kind => format!("{thrown} was thrown{instead}: {message}"),
+                None if error.is_mistake && is_called_by_user(ctx, run) => format!(
+                    "{thrown} was thrown, which shows a mistake in the test: {message}\n  \
+                     if this error is expected, write assert::throws(action, \"{thrown}\")"
+                ),
+                _ => {
+                    run.extension::<Failures>()
+                        .withdraw(error.id.filter(|_| kind.is_some()));
+                    return Ok(Ok(error.into_value()));
+                }
+            };
+            Failure::new(text).with("actual", &thrown)
         }
     };
     Ok(Err(failure.with("expected", &kind.map_or(Dynamic::UNIT, Into::into))))

@@ -1,8 +1,9 @@
 //! The assertions, as scripts call them.
 
+use agencysh_runtime::failures::Failures;
 use agencysh_runtime::prelude::*;
 
-use super::{Failure, Message, claims, conclude};
+use super::{Failure, Message, claims, conclude, is_called_by_user};
 use crate::test::record_failure;
 
 #[natives("assert")]
@@ -13,14 +14,15 @@ pub(crate) mod natives {
     ///
     /// A failure shows the paths at which they differ. `message` is put before the text of the failure. For any other
     /// comparison, write `assert(condition, message?)`: a failed `assert(a < b)` shows both operands.
+    /// Two missing values are equal only if `()` is written in the call; otherwise compare `[a]` with `[b]`.
     /// Errors: `assert.equal`.
     /// arangosh equivalent: `jsunity.jsUnity.assertions.assertEqual`.
     ///
     /// ```rhai
     /// assert::equal(#{ a: [1, 2] }, #{ a: [1, 2.0] });
     /// ```
-    fn equal(ctx: &Call, actual: Dynamic, expected: Dynamic, message: Message) -> Result<()> {
-        conclude(ctx, message, claims::equal(ctx, &actual, &expected)?)
+    fn equal(ctx: &Call, run: &Run, actual: Dynamic, expected: Dynamic, message: Message) -> Result<()> {
+        conclude(ctx, message, claims::equal(ctx, run, &actual, &expected)?)
     }
 
     /// Fails unless a number differs from the expected one by at most a tolerance.
@@ -71,38 +73,48 @@ pub(crate) mod natives {
     /// `assert::throws(action: function, kind?: string) -> map`
     ///
     /// `action` is called without arguments. `kind` is the expected error kind, such as `fs.not_found`. Returns the
-    /// error, in the form that `errors::normalize` returns.
+    /// error, in the form that `errors::normalize` returns. A failed assertion, or a mistake such as an unknown
+    /// function or option or an argument of the wrong type, is accepted only if `kind` names it.
     /// Errors: `assert.throws`.
     /// arangosh equivalent: `jsunity.jsUnity.assertions.assertException`.
     ///
     /// ```rhai
     /// assert::throws(|| fs::read("/no/such/file"), "fs.not_found");
     /// ```
-    fn throws(ctx: &Call, action: Dynamic, kind: Option<Dynamic>) -> Result<Map> {
+    fn throws(ctx: &Call, run: &Run, action: Dynamic, kind: Option<Dynamic>) -> Result<Dynamic> {
         let kind = kind.filter(|kind| !kind.is_unit()).map(|kind| kind.to_string());
-        claims::throws(ctx, &action, kind.as_deref())?.map_err(|failure| failure.into_error("throws", None))
+        claims::throws(ctx, run, &action, kind.as_deref())?.map_err(|failure| failure.into_error("throws", None))
     }
 
     /// Fails with a message.
     ///
     /// `assert::fail(message: string) -> never`
     ///
+    /// The test or script fails even if it catches the error, except by an `assert::throws` or a wait that names its
+    /// kind.
     /// Errors: `assert.fail`.
     /// arangosh equivalent: `jsunity.jsUnity.assertions.fail`.
     ///
     /// ```rhai
     /// assert::throws(|| assert::fail("no leader"), "assert.fail");
     /// ```
-    fn fail(ctx: &Call, message: &str) -> Result<()> {
-        conclude(ctx, None, Some(Failure::new(message)))
+    fn fail(ctx: &Call, run: &Run, message: &str) -> Result<()> {
+        let error = Failure::new(message).into_error("fail", None);
+        if !is_called_by_user(ctx, run) {
+            return Err(error);
+        }
+        Err(run
+            .extension::<Failures>()
+            .insist(run, error, ctx.call_source(), ctx.call_position()))
     }
 
     /// Calls a function, and records its error as a failure of the running test, which continues.
     ///
     /// `assert::soft(action: function) -> boolean`
     ///
-    /// `action` takes no arguments and may contain any assertions and waits. Returns whether it succeeded.
-    /// Errors: outside of tests, those of `action`.
+    /// `action` takes no arguments and may contain any assertions and waits. It also fails by returning `false`.
+    /// Returns whether it succeeded.
+    /// Errors: outside of tests, those of `action`, and `assert.soft`.
     ///
     /// ```rhai
     /// for key in ["Plan", "Current", "Target"] {
@@ -110,8 +122,13 @@ pub(crate) mod natives {
     /// }
     /// ```
     fn soft(ctx: &Call, action: FnPtr) -> Result<bool> {
-        let Err(error) = claims::attempt(ctx, &action)? else {
-            return Ok(true);
+        let error = match claims::attempt(ctx, &action)? {
+            Ok(result) if result.as_bool() == Ok(false) => {
+                let text = "the check returned false\n  write assert(…) in it to see the operands";
+                Failure::new(text).into_error("soft", None).to_map().into()
+            }
+            Ok(_) => return Ok(true),
+            Err(thrown) => thrown.into_value(),
         };
         record_failure(ctx, error)?;
         Ok(false)

@@ -12,9 +12,8 @@ pub(crate) mod functions;
 use std::any::TypeId;
 
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::script::sources::Sources;
 use rhai::Module;
-
-use crate::test::failure_order::note_assertion;
 
 /// An optional message that precedes the description of the failure.
 type Message = Option<ImmutableString>;
@@ -53,12 +52,15 @@ impl Failure {
 
 /// Finishes the assertion that `ctx` is calling, and throws its failure if there is one.
 fn conclude(ctx: &Call, message: Message, failure: Option<Failure>) -> Result<()> {
-    let Some(failure) = failure else { return Ok(()) };
+    failure.map_or(Ok(()), |failure| {
+        Err(failure.into_error(ctx.fn_name(), message.as_deref()))
+    })
+}
 
-    let run = crate::NativeContext::of(ctx)?;
-    let error = failure.into_error(ctx.fn_name(), message.as_deref());
-    note_assertion(&run, error.message());
-    Err(error)
+/// Returns whether the user's Rhai has made a call, and not the standard library or translated JavaScript.
+fn is_called_by_user(ctx: &Call, run: &Run) -> bool {
+    run.extension::<Sources>()
+        .is_users_rhai(ctx.call_source().unwrap_or_default())
 }
 
 /// Adds `assert(condition, message?)`.
@@ -73,9 +75,7 @@ pub(crate) fn register_assert(module: &mut Module) {
                     return Ok(());
                 };
                 let message = values.get(1).map(ToString::to_string);
-                let error = failure.into_error("is_true", message.as_deref());
-                note_assertion(run, error.message());
-                Err(error)
+                Err(failure.into_error("is_true", message.as_deref()))
             })
         });
     }

@@ -2,6 +2,8 @@
 
 use std::ops::ControlFlow;
 
+use agencysh_runtime::failures::{ErrorId, Failures, RecordedFailure};
+use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::debugger::pause_at_failure;
 use agencysh_runtime::script::sources::Sources;
@@ -11,7 +13,7 @@ use rhai::EvalAltResult;
 use super::sequence::{self, Step, Suite};
 use super::{SKIPPED_KIND, TestRegistry, TestSuite};
 use crate::NativeContext;
-use crate::errors::natives::normalize;
+use crate::errors::error_map;
 
 /// The modules that call tests for a harness. Their frames do not help to explain a failure.
 const RUNNER_SOURCES: [&str; 3] = [
@@ -40,20 +42,21 @@ pub(super) struct ScriptSuite<'a, 'c> {
     failures: Vec<Thrown>,
     /// The durations of `set_up_all` and `tear_down_all`, in seconds.
     durations: [FLOAT; 2],
-    has_failed: bool,
+    /// The names of the tests that have failed.
+    failed: Vec<String>,
     /// The error that ends the script; nothing is called after it.
     fatal: Option<Box<EvalAltResult>>,
 }
 
 impl<'a, 'c> ScriptSuite<'a, 'c> {
-    /// Returns whether anything has failed, and the result for the script.
+    /// Returns the result for the script. A failure is also recorded for the run, unless the suite is contained.
     pub(super) fn run(
         ctx: &'a Call<'c>,
         run: &'a NativeContext,
         suite: &'a TestSuite,
         report: &'a FnPtr,
         is_contained: bool,
-    ) -> EngineResult<(bool, Map)> {
+    ) -> EngineResult<Map> {
         let mut this = Self {
             ctx,
             run,
@@ -62,7 +65,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             is_contained,
             failures: Vec::new(),
             durations: [0.0; 2],
-            has_failed: false,
+            failed: Vec::new(),
             fatal: None,
         };
 
@@ -76,7 +79,29 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             ("set_up_all", this.durations[0].into()),
             ("tear_down_all", this.durations[1].into()),
         ]);
-        Ok((this.has_failed || !this.failures.is_empty(), result))
+        this.failed
+            .extend(this.failures.iter().map(|thrown| thrown.phase.to_owned()));
+        if !is_contained && !this.failed.is_empty() {
+            this.record_failure();
+        }
+        Ok(result)
+    }
+
+    fn record_failure(&self) {
+        let message = format!("a suite has failed in {}", self.failed.join(", "));
+        let error = NativeError::without_number("test.suite_failed", ErrorName::Error, message).to_map();
+        // The call itself is in jsunity.
+        let line = self.run.extension::<CurrentLine>().get();
+        let failures = self.run.extension::<Failures>();
+        failures.record(RecordedFailure {
+            error: ErrorId::attach(Some(failures.new_id(self.run)), error),
+            position: line.as_ref().map_or(self.ctx.call_position(), |line| line.position),
+            source: line.map_or_else(
+                || self.ctx.call_source().unwrap_or_default().into(),
+                |line| line.source.into(),
+            ),
+            is_suite: true,
+        });
     }
 
     /// Returns what a function has thrown, and its duration in seconds.
@@ -91,6 +116,8 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
         let seconds = environment.since(begin).as_secs_f64();
         let Err(error) = result else { return (None, seconds) };
 
+        let failures = self.run.extension::<Failures>();
+        failures.withdraw(failures.id_of(&error));
         let report = self.is_contained.then(|| self.contain(&error));
         let has_ended = self.run.control.is_stopped() || self.run.extension::<ExitRequest>().is_set();
         if has_ended || !(self.is_contained || error.unwrap_inner().is_catchable()) {
@@ -163,7 +190,7 @@ impl<'a, 'c> ScriptSuite<'a, 'c> {
             (true, Some(_)) => "skipped",
             (true, None) => "passed",
         };
-        self.has_failed |= !failures.is_empty();
+        self.failed.extend((!failures.is_empty()).then(|| name.to_owned()));
 
         let result = map_of([
             ("name", name.to_owned().into()),
@@ -201,7 +228,8 @@ impl Suite for ScriptSuite<'_, '_> {
         let suite = self.suite;
         let (name, function) = &suite.tests[index];
         let (mut failures, mut durations) = (Vec::new(), [0.0; 3]);
-        sequence::run_test(|step| {
+        let record = self.run.extension::<Failures>();
+        let mut run_step = |step| {
             let (failure, seconds) = match step {
                 Step::SetUp => self.call_hook("set_up", Some(name)),
                 Step::Test => self.call("test", function, Vec::new()),
@@ -211,7 +239,15 @@ impl Suite for ScriptSuite<'_, '_> {
             let has_passed = failure.is_none();
             failures.extend(failure);
             has_passed
-        });
+        };
+        for recorded in record.apart(|| sequence::run_test(&mut run_step)) {
+            let report = self.is_contained.then(|| self.contain(&recorded.thrown()));
+            failures.push(Thrown {
+                phase: "test",
+                error: recorded.error,
+                report,
+            });
+        }
 
         self.report(name, failures, durations);
         if self.fatal.is_some() {
@@ -230,7 +266,7 @@ impl Suite for ScriptSuite<'_, '_> {
 
 /// Returns the reason if the function called `test::skip`. In `tear_down` it is too late to skip, so that fails.
 fn skip_reason(thrown: &Thrown) -> Option<Dynamic> {
-    let mut error = normalize(thrown.error.clone());
+    let mut error = error_map(thrown.error.clone());
     let is_skip = error.get("kind").is_some_and(|kind| kind.to_string() == SKIPPED_KIND);
     if !is_skip || thrown.phase == "tear_down" {
         return None;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use agencysh_client::{ChangeSubscription, is_temporary};
 use agencysh_control::{Backoff, Stop};
 use agencysh_runtime::compact;
+use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 
@@ -141,6 +142,9 @@ impl Wait {
         let may_have_changed = error.context("outcome").is_some_and(|outcome| outcome != "unchanged");
         let is_passing = is_temporary(&kind, error.status()) && !may_have_changed;
         let is_expected = is_passing || self.kinds.contains(&kind);
+        if is_expected {
+            run.extension::<Failures>().withdraw(error.id());
+        }
 
         let is_tolerated = if is_over(run) {
             // An inner wait knows better what was missing.

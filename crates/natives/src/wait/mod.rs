@@ -7,6 +7,7 @@ mod attempts;
 use agencysh_client::AgencyClient;
 use agencysh_control::Backoff;
 use agencysh_runtime::compact;
+use agencysh_runtime::failures::Failures;
 use agencysh_runtime::prelude::*;
 
 use crate::agency::current_client;
@@ -105,7 +106,9 @@ pub mod natives {
     fn poll(ctx: &Call, run: &Run, check: Dynamic, options: CallOptions) -> Result<()> {
         let check = expect_function(&check)?;
         wait_with(ctx, run, "the condition", &options)?.until(run, || {
-            let seen: Dynamic = check.call_within_context(ctx, ())?;
+            let seen: Dynamic = run
+                .extension::<Failures>()
+                .in_condition(|| check.call_within_context(ctx, ()))?;
             Ok(match seen.as_bool() {
                 Ok(true) => Attempt::Done(()),
                 _ => Attempt::NotYet(seen),
@@ -130,7 +133,12 @@ pub mod natives {
     fn retry(ctx: &Call, run: &Run, action: Dynamic, options: CallOptions) -> Result<Dynamic> {
         let action = expect_function(&action)?;
         let wait = wait_with(ctx, run, "an attempt to succeed", &options)?;
-        wait.until(run, || Ok(Attempt::Done(action.call_within_context(ctx, ())?)))
+        let attempt = || Ok(Attempt::Done(action.call_within_context(ctx, ())?));
+        // Assertions that are repeated until they hold are the condition of the wait.
+        if wait.kinds.iter().any(|kind| kind.starts_with("assert.")) {
+            return run.extension::<Failures>().in_condition(|| wait.until(run, attempt));
+        }
+        wait.until(run, attempt)
     }
 
     /// Sets `initial`, `factor`, `max` and `jitter` for the pauses of all retries and waits; returns the former policy.

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use rhai::{EvalAltResult, ImmutableString, Position};
+use rhai::{ImmutableString, Position};
 
+use crate::failures::ErrorId;
 use crate::script::translation::{FunctionOrigin, TranslatedScript};
 
 /// A tracked function, or the top level of a file.
@@ -64,32 +65,26 @@ pub(super) struct CallStack {
 /// Where an error was raised. Errors of Rhai and of built-in functions become objects only when they are caught.
 #[derive(Debug)]
 struct Failure {
-    /// The innermost position of the error, by which it is recognized on its way out.
-    position: Position,
+    id: Option<ErrorId>,
     sites: Vec<Site>,
     /// The position in the last of `sites` at which it has left that code.
     exit: Position,
 }
 
 impl CallStack {
-    /// Notes that an error has left the expression at `site`, or the block there if `is_block` is set.
-    pub(super) fn note_failure(&mut self, error: &EvalAltResult, site: &Site, is_block: bool) {
-        // `return`, `break` and `continue` are errors, too
-        if error.is_pseudo_error() {
-            return;
-        }
-
-        let position = error.unwrap_inner().position();
-        let known = self.failure.as_ref().filter(|failure| failure.position == position);
+    /// Notes that an error has left the expression at `site`, or the block there if `is_block` is set. `exit` is the
+    /// position of the outermost call that it has left.
+    pub(super) fn note_failure(&mut self, id: Option<ErrorId>, exit: Position, site: &Site, is_block: bool) {
+        let known = self.failure.as_ref().filter(|failure| failure.id == id);
         let passed = known.and_then(|failure| failure.sites.strip_prefix(self.sites.as_slice())?.first());
         if passed.is_some_and(|passed| passed == site || is_block && Arc::ptr_eq(&passed.code, &site.code)) {
             return;
         }
 
         self.failure = Some(Failure {
-            position,
+            id,
             sites: self.sites.iter().chain([site]).cloned().collect(),
-            exit: error.position().or_else(site.position),
+            exit: exit.or_else(site.position),
         });
     }
 

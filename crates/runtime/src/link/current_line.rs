@@ -10,12 +10,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use rhai::{
-    Dynamic, EvalContext, Expr, Expression, FnCallExpr, ImmutableString, Position, ScriptFuncDef, ScriptFuncPayload,
-    Stmt, StmtBlock,
+    Dynamic, EvalAltResult, EvalContext, Expr, Expression, FnCallExpr, ImmutableString, Position, ScriptFuncDef,
+    ScriptFuncPayload, Stmt, StmtBlock,
 };
 
 use super::call_stack::{CallStack, Site, StackFrame, TrackedCode, frames_of};
 use super::{CLOSURE_PREFIX, FailedLocals};
+use crate::failures::{ErrorId, Failures};
 use crate::rewrite::node;
 use crate::script::stdlib::SOURCE_PREFIX;
 use crate::script::translation::{FunctionOrigin, TranslatedScript};
@@ -93,7 +94,7 @@ impl CurrentLine {
         if !is_block {
             lock(&self.stack).sites.push(site.clone());
         }
-        let result = if self.failed_locals.is_enabled() {
+        let mut result = if self.failed_locals.is_enabled() {
             // The variables of a body have to stay until they are copied. The end of the call removes them.
             #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
             let evaluate =
@@ -105,8 +106,21 @@ impl CurrentLine {
         if !is_block {
             lock(&self.stack).sites.pop();
         }
-        result.inspect_err(|error| lock(&self.stack).note_failure(error, site, is_block))
+        // `return`, `break` and `continue` are errors, too.
+        if let Err(error) = &mut result
+            && !error.is_pseudo_error()
+        {
+            let id = identify(context, error);
+            lock(&self.stack).note_failure(id, error.position(), site, is_block);
+        }
+        result
     }
+}
+
+/// Returns the number of an error that leaves tracked code. That is where a `throw` of the script gets its number.
+pub(super) fn identify(context: &EvalContext, error: &mut EvalAltResult) -> Option<ErrorId> {
+    let run = crate::NativeContext::in_tag(context.tag())?;
+    Some(run.extension::<Failures>().identify(&run, error))
 }
 
 /// Decides which code of a file is tracked.

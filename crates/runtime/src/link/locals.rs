@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rhai::{Dynamic, EvalAltResult, EvalContext, Module, Position, Scope};
+use rhai::{Dynamic, EvalContext, Module, Scope};
 
+use super::current_line::identify;
 use super::{Imports, Linker, SCRIPT, file_number};
+use crate::failures::ErrorId;
 use crate::{EngineResult, lock};
 
 /// The variables and imports at one place in a script. By default, that is the start of the running script.
@@ -73,8 +75,8 @@ impl Linker {
 #[derive(Debug, Default)]
 pub struct FailedLocals {
     is_enabled: AtomicBool,
-    /// Each error is recognized by its innermost position. There are several if a cleanup fails, for example.
-    errors: Mutex<Vec<(Position, Locals)>>,
+    /// There are several errors if a cleanup fails, for example.
+    errors: Mutex<Vec<(Option<ErrorId>, Locals)>>,
 }
 
 impl FailedLocals {
@@ -95,12 +97,14 @@ impl FailedLocals {
         evaluate: impl FnOnce(&mut EvalContext) -> EngineResult<Dynamic>,
     ) -> EngineResult<Dynamic> {
         let earlier = lock(&self.errors).len();
-        let result = evaluate(context);
+        let mut result = evaluate(context);
 
-        match &result {
+        match &mut result {
             // `return`, `break` and `continue` are errors, too.
             Err(error) if !(error.is_pseudo_error() || is_tried && error.is_catchable()) => {
-                self.add(error, earlier, context.scope(), || Locals::of(context));
+                self.add(identify(context, error), earlier, context.scope(), || {
+                    Locals::of(context)
+                });
             }
             _ => lock(&self.errors).truncate(earlier),
         }
@@ -108,22 +112,21 @@ impl FailedLocals {
     }
 
     /// Adds the variables that the top level of the script has left behind with an error.
-    pub fn add_top_level(&self, error: &EvalAltResult, scope: &Scope<'_>) {
+    pub fn add_top_level(&self, error: Option<ErrorId>, scope: &Scope<'_>) {
         if self.is_enabled() {
             self.add(error, 0, scope, Locals::default);
         }
     }
 
     /// Replaces all but the `earlier` errors with this one. It keeps the variables of the calls that it has left.
-    fn add(&self, error: &EvalAltResult, earlier: usize, scope: &Scope<'_>, new: impl FnOnce() -> Locals) {
-        let position = error.unwrap_inner().position();
+    fn add(&self, error: Option<ErrorId>, earlier: usize, scope: &Scope<'_>, new: impl FnOnce() -> Locals) {
         let mut errors = lock(&self.errors);
         let earlier = earlier.min(errors.len());
-        let inner = errors.drain(earlier..).rfind(|(known, _)| *known == position);
+        let inner = errors.drain(earlier..).rfind(|(known, _)| *known == error);
 
         let mut locals = inner.map_or_else(new, |(_, locals)| locals);
         locals.add_outer(scope);
-        errors.push((position, locals));
+        errors.push((error, locals));
     }
 
     /// Returns whether no running code has failed. This is the case after a syntax error, too.

@@ -29,7 +29,7 @@ use rhai::{
 };
 
 use crate::rewrite::node::{self, Purpose};
-use crate::rewrite::{Destination, SyntaxTree};
+use crate::rewrite::{Destination, Evidence, SyntaxTree};
 use crate::script::resolver::Resolver;
 use crate::script::sources::Sources;
 use crate::{EngineResult, NativeContext, lock};
@@ -73,6 +73,8 @@ pub struct Linker {
     nesting: AtomicUsize,
     /// Set while the script is paused. Other scripts and inputs are then linked as texts, and do not replace it.
     is_paused: AtomicBool,
+    /// Set in the hosts of the test runner.
+    runs_tests: AtomicBool,
     method_positions: MethodPositions,
     current_line: Arc<CurrentLine>,
     sources: Arc<Sources>,
@@ -186,6 +188,11 @@ impl Linker {
         }
     }
 
+    /// Makes it an error to order unlike values, in the user's Rhai files that are compiled from now on.
+    pub fn prepare_for_tests(&self) {
+        self.runs_tests.store(true, Ordering::Relaxed);
+    }
+
     /// Rewrites a text, and adds the functions that its library needs.
     pub(crate) fn prepare(
         &self,
@@ -207,6 +214,11 @@ impl Linker {
                 Some(path)
             } else {
                 None
+            },
+            evidence: match self.runs_tests.load(Ordering::Relaxed) {
+                _ if !self.sources.is_users_rhai(name) => Evidence::Nowhere,
+                true => Evidence::InTests,
+                false => Evidence::InAssertions,
             },
             tracking: Tracking::new(&self.current_line, name, self.sources.translation(name)),
         };

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `breakpoints` | `breakpoint()` sees the variables around it |
 //! | `operands` | a failed assertion knows the values that it has compared |
+//! | `evidence` | no assertion holds, and no test goes on, because a value is missing or of another type |
 //! | `key_order` | the keys of a `js::object` keep their order |
 //! | `pointers` | closures and `Fn` refer to the functions of their own file |
 //! | `receivers` | a closure can use the handle with which its chain begins |
@@ -15,6 +16,7 @@
 //! their replacements. To add a rule, write a file like `receivers`, and apply it in `Pass::expression`.
 
 pub(crate) mod breakpoints;
+mod evidence;
 mod key_order;
 mod library_options;
 mod map_literals;
@@ -26,14 +28,21 @@ mod receivers;
 mod survey;
 mod visit;
 
-use rhai::{AST, Expr, FnCallExpr, Module, OP_CONTAINS, ParseError, Position, ScriptFuncDef, Shared, Stmt, Token};
+use std::collections::HashMap;
+
+use rhai::{
+    AST, Expr, FnCallExpr, FnPtr, ImmutableString, Module, OP_CONTAINS, ParseError, Position, ScriptFuncDef, Shared,
+    Stmt, Token,
+};
 
 use crate::link::{Tracker, Tracking};
+use evidence::{Operand, mentions_unit};
 use membership::Membership;
-use operands::{Claim, OPERATORS};
+use operands::{Claim, OPERATORS, Operation};
 use pointers::Closures;
 use visit::Part;
 
+pub(crate) use evidence::Evidence;
 pub use key_order::written_key;
 pub(crate) use map_literals::MapLiterals;
 pub use operands::{Comparison, Operands};
@@ -57,6 +66,7 @@ pub(crate) struct Destination<'a> {
     pub(crate) session: Option<&'a Module>,
     /// Its path, if it is a module of the standard library.
     pub(crate) library: Option<&'a str>,
+    pub(crate) evidence: Evidence,
     pub(crate) tracking: Tracking,
 }
 
@@ -98,7 +108,13 @@ impl SyntaxTree {
             self.survey.add_session(functions);
         }
 
+        // A closure inherits its claim from the code around it, which therefore comes first.
+        self.functions.sort_by_key(|function| function.body.start_position());
+        let written_names: Vec<_> = self.functions.iter().map(|function| function.name.clone()).collect();
+
         let mut pass = Pass {
+            evidence: destination.evidence,
+            claims: HashMap::new(),
             survey: &self.survey,
             literals: &self.literals,
             closures: Closures::rename(&mut self.functions, (destination.name, destination.instance)),
@@ -106,15 +122,14 @@ impl SyntaxTree {
             calls: 0,
             error: None,
         };
-        self.statements
-            .iter_mut()
-            .for_each(|statement| pass.statement(statement));
-        for function in &mut self.functions {
+        pass.block(&mut self.statements, None);
+        for (function, name) in self.functions.iter_mut().zip(written_names) {
             pass.tracker = destination.tracking.function(function);
             let body = visit::body(function);
-            body.statements_mut()
-                .iter_mut()
-                .for_each(|statement| pass.statement(statement));
+            let mut statements = body.statements_mut().iter_mut();
+            let claim = pass.claims.remove(&name);
+            let claim = claim.filter(|_| !statements.any(|statement| mentions_unit(Part::Statement(statement))));
+            pass.block(body.statements_mut(), claim);
             if let Some(tracker) = &pass.tracker {
                 function.body = tracker.function_body(std::mem::take(body));
             }
@@ -139,6 +154,9 @@ struct Pass<'a> {
     survey: &'a Survey,
     literals: &'a MapLiterals,
     closures: Closures,
+    evidence: Evidence,
+    /// The closures whose result is a part of an assertion's condition, by the names that Rhai gave them.
+    claims: HashMap<ImmutableString, Claim>,
     /// Set in tracked code, except within an expression whose line is set already.
     tracker: Option<Tracker>,
     /// The number of calls so far that can fail or wait.
@@ -147,9 +165,24 @@ struct Pass<'a> {
 }
 
 impl Pass<'_> {
-    fn statement(&mut self, statement: &mut Stmt) {
+    /// `claim` is about the value of the block, which is that of its last statement.
+    fn block(&mut self, statements: &mut [Stmt], claim: Option<Claim>) {
+        if let Some((last, others)) = statements.split_last_mut() {
+            others.iter_mut().for_each(|statement| self.statement(statement, None));
+            self.statement(last, claim);
+        }
+    }
+
+    fn statement(&mut self, statement: &mut Stmt, claim: Option<Claim>) {
+        if let (Stmt::If(flow, _), Some(_)) = (&mut *statement, claim) {
+            self.line(&mut flow.expr, None);
+            self.block(flow.body.statements_mut(), claim);
+            return self.block(flow.branch.statements_mut(), claim);
+        }
+
+        let claim = claim.filter(|_| matches!(statement, Stmt::Expr(_) | Stmt::FnCall(..) | Stmt::Return(..)));
         Part::Statement(statement).children(&mut |child| match child {
-            Part::Expression(expression) if !matches!(expression, Expr::Stmt(_)) => self.line(expression),
+            Part::Expression(expression) if !matches!(expression, Expr::Stmt(_)) => self.line(expression, claim),
             child => self.visit(child),
         });
 
@@ -159,9 +192,9 @@ impl Pass<'_> {
     }
 
     /// Visits an expression that is directly in a statement. In tracked code, it sets the line if it calls anything.
-    fn line(&mut self, expression: &mut Expr) {
+    fn line(&mut self, expression: &mut Expr, claim: Option<Claim>) {
         let (start, calls, tracker) = (expression.start_position(), self.calls, self.tracker.take());
-        self.expression(expression, None);
+        self.expression(expression, claim);
 
         if let Some(tracker) = tracker.as_ref().filter(|_| self.calls > calls) {
             *expression = tracker.line(expression.take(), start);
@@ -171,7 +204,7 @@ impl Pass<'_> {
 
     fn visit(&mut self, part: Part<'_>) {
         match part {
-            Part::Statement(statement) => self.statement(statement),
+            Part::Statement(statement) => self.statement(statement, None),
             Part::Expression(expression) => self.expression(expression, None),
             Part::Target(_) => part.children(&mut |child| self.visit(child)),
         }
@@ -194,6 +227,12 @@ impl Pass<'_> {
             }
             _ => {
                 let is_chain = matches!(expression, Expr::Dot(..) | Expr::Index(..));
+                if let Some(claim) = claim.filter(|claim| claim.needs_evidence) {
+                    if let Some(search) = self.search_by_method(expression, claim) {
+                        return *expression = search;
+                    }
+                    self.pass_claim_on(expression, claim);
+                }
                 let root = is_chain.then(|| receivers::captured_root(expression, self.survey));
                 Part::Expression(expression).children(&mut |child| self.visit(child));
                 root.flatten().map(|root| receivers::node(expression.take(), root))
@@ -204,8 +243,67 @@ impl Pass<'_> {
         }
     }
 
+    /// The result of `list.all(f)` and `list.some(f)` rests on those of `f`.
+    fn pass_claim_on(&mut self, chain: &mut Expr, claim: Claim) {
+        if let Some(Expr::MethodCall(call, _)) = visit::chain(chain).pop()
+            && matches!(call.name.as_str(), "all" | "some")
+            && let [closure @ (Expr::DynamicConstant(..) | Expr::Stmt(_))] = &mut call.args[..]
+        {
+            Part::Expression(closure).walk(&mut |part| {
+                if let Part::Expression(Expr::DynamicConstant(value, _)) = part
+                    && let Some(pointer) = value.read_lock::<FnPtr>()
+                {
+                    self.claims.insert(pointer.fn_name().into(), claim);
+                }
+            });
+        }
+    }
+
+    /// Returns the replacement of `container.contains(item)`, if that is claimed to be false.
+    fn search_by_method(&mut self, chain: &Expr, claim: Claim) -> Option<Expr> {
+        let (mut container, Expr::MethodCall(mut call, position)) = evidence::split_last(chain)? else {
+            return None;
+        };
+        (!claim.expected && self.survey.is_built_in(&call, OP_CONTAINS, 1)).then(|| {
+            self.calls += 1;
+            self.expression(&mut container, None);
+            let item = self.operand(&mut call.args[0]);
+            claim.search_by_method(container, call, item, position)
+        })
+    }
+
+    /// Takes an operand out of the tree, and visits it.
+    fn operand(&mut self, expression: &mut Expr) -> Operand {
+        let is_constant = matches!(expression, Expr::Variable(variable, ..)
+            if !variable.2.is_empty() || self.survey.literal_constants.contains(&variable.1));
+        let mut operand = Operand::new(expression.take());
+        operand.is_literal |= is_constant;
+        self.expression(&mut operand.expression, None);
+        operand
+    }
+
+    /// Returns the replacement of a comparison that is claimed, or that a test must not make between unlike values.
+    fn comparison(&mut self, call: &mut FnCallExpr, position: Position, claim: Option<Claim>) -> Option<Expr> {
+        let operator = call.op_token.clone().filter(|token| OPERATORS.contains(token))?;
+        let is_order = !matches!(operator, Token::EqualsTo | Token::NotEqualsTo);
+        let needs_alike = is_order && self.evidence == Evidence::InTests;
+        (claim.is_some() || needs_alike).then(|| {
+            let operation = Operation {
+                left: self.operand(&mut call.args[0]),
+                operator: operator.literal_syntax(),
+                right: self.operand(&mut call.args[1]),
+                position,
+                needs_alike,
+            };
+            operation.into_node(claim)
+        })
+    }
+
     /// Visits the call of a function or an operator, and returns its replacement, if any.
     fn call(&mut self, call: &mut FnCallExpr, position: Position, claim: Option<Claim>) -> Option<Expr> {
+        if let Some(comparison) = self.comparison(call, position, claim) {
+            return Some(comparison);
+        }
         if let Err(error) = key_order::apply(call, self.literals) {
             self.error.get_or_insert(error);
         }
@@ -214,13 +312,28 @@ impl Pass<'_> {
         // The item comes first only in `item in container`, not in an explicit call of `contains(…)`.
         let is_operator_in = is_membership && call.args[1].start_position() < position;
 
-        // Assertions are recognized by name only. That is harmless for an unrelated `assert`, whose arguments stay.
-        let mut inner_claim = match (call.name.as_str(), claim) {
-            ("assert", _) if !call.is_qualified() => Some(Claim {
-                assertion: position,
-                expected: true,
-            }),
-            ("!", Some(claim)) => Some(Claim {
+        // Assertions are recognized by name. For an unrelated function, the operands are only noted.
+        let is_equal = call.name == "equal" && call.is_qualified() && call.args.len() >= 2;
+        let is_assert = self.survey.is_built_in(call, "assert", call.args.len());
+        let needs_evidence = (is_equal || is_assert)
+            && self.evidence != Evidence::Nowhere
+            && !call
+                .args
+                .iter_mut()
+                .any(|argument| mentions_unit(Part::Expression(argument)));
+        let own_claim = Claim {
+            assertion: position,
+            expected: true,
+            needs_evidence,
+        };
+
+        // The node takes the place of the second argument, because Rhai reads a first one that is a variable last.
+        let sides =
+            (is_equal && needs_evidence).then(|| (Operand::new(call.args[0].clone()), self.operand(&mut call.args[1])));
+        let item = (is_operator_in && claim.is_some()).then(|| Operand::new(call.args[1].clone()));
+        let mut inner_claim = match claim {
+            _ if is_assert => Some(own_claim),
+            Some(claim) if call.name == "!" => Some(Claim {
                 expected: !claim.expected,
                 ..claim
             }),
@@ -229,15 +342,15 @@ impl Pass<'_> {
         for argument in &mut call.args {
             self.expression(argument, inner_claim.take());
         }
+        if let Some((actual, expected)) = sides {
+            call.args[1] = own_claim.expected_value(actual, expected);
+        }
 
         let membership = |call: &FnCallExpr| Membership::new(Box::new(call.clone()), position, is_in_place);
-        match (claim, &call.op_token) {
-            (Some(claim), Some(operator)) if OPERATORS.contains(operator) => {
-                let (left, right) = (call.args[0].take(), call.args[1].take());
-                Some(claim.comparison(left, operator.literal_syntax(), right, position))
-            }
-            (Some(claim), operator) if is_operator_in => {
-                Some(claim.membership(membership(call), *operator == Some(Token::NotIn), position))
+        match claim.zip(item) {
+            Some((claim, item)) => {
+                let is_negated = call.op_token == Some(Token::NotIn);
+                Some(claim.membership(membership(call), item, is_negated, position))
             }
             _ if is_in_place => Some(membership(call).into_node()),
             _ if self.survey.is_built_in(call, "Fn", 1) => Some(pointers::named(call.args[0].take(), position)),

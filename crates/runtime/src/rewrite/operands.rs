@@ -2,14 +2,17 @@
 //!
 //! A function only gets the result of its argument. So each comparison in the condition becomes a node, which applies
 //! Rhai's operator and notes the operands if the comparison fails. Each operand is evaluated once, in the same order.
+//! A comparison that holds without evidence counts as failed.
 
 use std::sync::Mutex;
 
-use rhai::{EvalContext, Expr, Position, Token};
+use rhai::{EvalContext, Expr, FnCallExpr, Position, Token};
 
+use super::evidence::{self, Operand, Seen, are_alike};
 use super::membership::Membership;
-use super::node::{self, evaluate};
+use super::node;
 use crate::prelude::*;
+use crate::tree::open_tree;
 
 pub(super) const OPERATORS: [Token; 6] = [
     Token::EqualsTo,
@@ -31,6 +34,8 @@ pub struct Comparison {
     pub right: Dynamic,
     /// What the operator has returned.
     pub result: bool,
+    /// Set if the result is the expected one, but only for this reason: a value is missing or of another type.
+    pub vacuous_because: Option<String>,
 }
 
 /// The place of an expression in the condition of an assertion.
@@ -40,6 +45,8 @@ pub(super) struct Claim {
     pub(super) assertion: Position,
     /// The result that the assertion expects: `false` below a `!`.
     pub(super) expected: bool,
+    /// False if `()` is written in the assertion, and in code that is not the user's Rhai.
+    pub(super) needs_evidence: bool,
 }
 
 /// A comparison with the place at which it is written.
@@ -67,50 +74,175 @@ impl Operands {
     }
 }
 
-impl Claim {
-    /// Returns the replacement of `left operator right`.
-    pub(super) fn comparison(self, left: Expr, operator: &'static str, right: Expr, position: Position) -> Expr {
-        node::new(position, move |context| {
-            let mut left = evaluate(context, &left)?.flatten();
-            let right = evaluate(context, &right)?.flatten();
+/// A comparison by one of the [`OPERATORS`].
+pub(super) struct Operation {
+    pub(super) left: Operand,
+    pub(super) operator: &'static str,
+    pub(super) right: Operand,
+    pub(super) position: Position,
+    /// Whether unlike values are an error.
+    pub(super) needs_alike: bool,
+}
 
+impl Operation {
+    pub(super) fn into_node(self, claim: Option<Claim>) -> Expr {
+        node::new(self.position, move |context| {
+            let (mut left, right) = (self.left.evaluate(context)?, self.right.evaluate(context)?);
+            if self.needs_alike
+                && !are_alike(&left.value, &right.value)
+                && let Some(error) = evidence::unlike_order(context, (&left, self.operator, &right), self.position)
+            {
+                return Err(error);
+            }
+
+            let value = self.apply(context, &mut left.value, &right.value)?;
+            let (Some(claim), Ok(result)) = (claim, value.as_bool()) else {
+                return Ok(value);
+            };
+            let is_vacuous = result == claim.expected && claim.needs_evidence && self.is_vacuous(&left, &right, result);
+            if result == claim.expected && !is_vacuous {
+                return Ok(value);
+            }
+
+            let comparison = Comparison {
+                vacuous_because: is_vacuous.then(|| evidence::explain(context, &left, &right)),
+                left: left.value,
+                operator: self.operator,
+                right: right.value,
+                result,
+            };
+            claim.note(context, self.position, comparison);
+            Ok((!claim.expected).into())
+        })
+    }
+
+    fn apply(&self, context: &EvalContext, left: &mut Dynamic, right: &Dynamic) -> EngineResult<Dynamic> {
+        // The loops of a test would otherwise look up the operator in each iteration.
+        match (left.as_int(), self.operator, right.as_int()) {
+            (Ok(left), "<", Ok(right)) => Ok((left < right).into()),
+            (Ok(left), "<=", Ok(right)) => Ok((left <= right).into()),
+            (Ok(left), ">", Ok(right)) => Ok((left > right).into()),
+            (Ok(left), ">=", Ok(right)) => Ok((left >= right).into()),
             // A call consumes its second argument.
-            let call = node::call_at(context, operator, position);
-            let result = call.call_native_fn_raw(operator, true, &mut [&mut left, &mut right.clone()])?;
-            if result.as_bool() == Ok(!self.expected) {
+            _ => node::call_at(context, self.operator, self.position).call_native_fn_raw(
+                self.operator,
+                true,
+                &mut [left, &mut right.clone()],
+            ),
+        }
+    }
+
+    fn is_vacuous(&self, left: &Seen<'_>, right: &Seen<'_>, result: bool) -> bool {
+        let are_equal = matches!((self.operator, result), ("==", true) | ("!=", false));
+        if are_equal {
+            return left.value.is_unit() && right.value.is_unit();
+        }
+
+        // A key that has come or gone is a real change.
+        let has_changed = matches!(self.operator, "==" | "!=")
+            && left.value.is_unit() != right.value.is_unit()
+            && !(left.operand.is_literal || right.operand.is_literal);
+        !has_changed && !are_alike(&left.value, &right.value)
+    }
+}
+
+impl Claim {
+    /// Returns the replacement of the second argument of `assert::equal`. If that is missing, it notes why the
+    /// assertion is vacuous in case that the first is missing, too.
+    pub(super) fn expected_value(self, actual: Operand, expected: Operand) -> Expr {
+        let position = expected.expression.position();
+        node::new(position, move |context| {
+            let seen = expected.evaluate(context)?;
+            if seen.value.is_unit() {
                 let comparison = Comparison {
-                    left,
-                    operator,
-                    right,
-                    result: !self.expected,
+                    vacuous_because: Some(evidence::explain(context, &actual.with_value(Dynamic::UNIT), &seen)),
+                    left: Dynamic::UNIT,
+                    operator: "==",
+                    right: Dynamic::UNIT,
+                    result: true,
                 };
                 self.note(context, position, comparison);
             }
-            Ok(result)
+            Ok(seen.value)
         })
     }
 
     /// Returns the replacement of the call of `contains` that `in` or `!in` stands for.
-    pub(super) fn membership(self, test: Membership, is_negated: bool, position: Position) -> Expr {
+    pub(super) fn membership(self, test: Membership, operand: Operand, is_negated: bool, position: Position) -> Expr {
         node::new(position, move |context| {
             let failed = std::cell::OnceCell::new();
             let observe = |item: &Dynamic, container: &Dynamic, result: &Dynamic| {
-                if result.as_bool() == Ok(!self.expected) {
-                    failed.get_or_init(|| Comparison {
-                        left: item.clone(),
-                        operator: if is_negated { "!in" } else { "in" },
-                        right: container.clone(),
-                        result: self.expected == is_negated,
-                    });
+                let Ok(result) = result.as_bool() else { return };
+                if result != self.expected || self.needs_evidence && is_vacuous_search(item, container, result) {
+                    failed.get_or_init(|| (item.clone(), container.clone(), result));
                 }
             };
 
-            let result = test.test(context, Some(&observe))?;
-            if let Some(comparison) = failed.into_inner() {
-                self.note(context, position, comparison);
-            }
-            Ok(result)
+            let value = test.test(context, Some(&observe))?;
+            Ok(match failed.into_inner() {
+                Some((item, container, result)) => self.fail_search(
+                    context,
+                    &operand.with_value(item),
+                    container,
+                    (result, is_negated),
+                    position,
+                ),
+                None => value,
+            })
         })
+    }
+
+    /// Returns the replacement of `container.contains(item)`.
+    pub(super) fn search_by_method(
+        self,
+        container: Expr,
+        call: Box<FnCallExpr>,
+        item: Operand,
+        position: Position,
+    ) -> Expr {
+        node::new(position, move |context| {
+            // Rhai evaluates the arguments of a chain first.
+            let item = item.evaluate(context)?;
+            let container = node::evaluate(context, &container)?.flatten();
+            let mut call = call.clone();
+            call.args[0] = node::constant(position, item.value.clone());
+
+            let value = evidence::member_of(context, &container, Expr::MethodCall(call, position))?;
+            Ok(match value.as_bool() {
+                Ok(false) if is_vacuous_search(&item.value, &container, false) => {
+                    self.fail_search(context, &item, container, (false, false), position)
+                }
+                _ => value,
+            })
+        })
+    }
+
+    /// Notes a search that has had the wrong result or is vacuous, and returns the result that fails the claim.
+    fn fail_search(
+        self,
+        context: &mut EvalContext,
+        item: &Seen<'_>,
+        container: Dynamic,
+        (result, is_negated): (bool, bool),
+        position: Position,
+    ) -> Dynamic {
+        let vacuous_because = (result == self.expected).then(|| {
+            let clause = item.describe(context);
+            if item.value.is_unit() {
+                format!("{clause}\n  {}", evidence::DEFAULT_VALUE)
+            } else {
+                format!("{clause}, and no element is\n  {}", evidence::CONVERSION)
+            }
+        });
+        let comparison = Comparison {
+            left: item.value.clone(),
+            operator: if is_negated { "!in" } else { "in" },
+            right: container,
+            result: result != is_negated,
+            vacuous_because,
+        };
+        self.note(context, position, comparison);
+        (!self.expected).into()
     }
 
     fn note(self, context: &EvalContext, position: Position, comparison: Comparison) {
@@ -127,5 +259,18 @@ impl Claim {
             position,
             comparison,
         });
+    }
+}
+
+/// Returns whether a search has found a missing item, or has had no element to compare the item with.
+fn is_vacuous_search(item: &Dynamic, container: &Dynamic, is_found: bool) -> bool {
+    let lacks_alike = |container: &Dynamic| {
+        let elements = container.as_array_ref();
+        elements.is_ok_and(|all| !all.is_empty() && !all.iter().any(|element| are_alike(item, element)))
+    };
+    match container {
+        _ if is_found => item.is_unit(),
+        _ if container.is::<crate::tree::ArrayTree>() => lacks_alike(&open_tree(container.clone())),
+        _ => lacks_alike(container),
     }
 }

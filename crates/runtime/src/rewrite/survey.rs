@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use rhai::{Expr, FnCallExpr, ImmutableString, Module, Namespace, ScriptFuncDef, Stmt};
+use rhai::{ASTFlags, Expr, FnCallExpr, ImmutableString, Module, Namespace, ScriptFuncDef, Stmt};
 
 use super::breakpoints;
 use super::visit::{self, Part};
@@ -34,6 +34,8 @@ pub(crate) struct Survey {
     pub(crate) methods: HashSet<Signature>,
     /// The functions that it defines.
     functions: HashSet<Signature>,
+    /// The constants that it defines as a literal.
+    pub(super) literal_constants: HashSet<ImmutableString>,
     /// The variables that its closures capture.
     pub(super) captured: HashSet<ImmutableString>,
     /// The variables that its closures may change.
@@ -107,6 +109,11 @@ impl Survey {
             Part::Statement(Stmt::Import(import, _)) => {
                 self.aliases.push(import.1.name.clone());
                 self.has_objects |= matches!(&import.0, Expr::StringConstant(path, _) if path.starts_with("arangosh/"));
+            }
+            Part::Statement(Stmt::Var(parts, flags, _))
+                if flags.contains(ASTFlags::CONSTANT) && parts.1.is_constant() =>
+            {
+                self.literal_constants.insert(parts.0.name.clone());
             }
             Part::Statement(Stmt::Share(variables)) => {
                 let names = variables.iter().map(|(variable, _)| variable.name.clone());

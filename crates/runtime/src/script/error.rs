@@ -7,7 +7,7 @@ use agencysh_logging::secrets::{MASK, has_secret_value, mask};
 use serde_json::{Map, Value, json};
 
 use super::stdlib::SOURCE_PREFIX;
-use crate::foreign_error::{ForeignError, ForeignErrors, NUMBER_KEY};
+use crate::failures::{ErrorId, Failures, ForeignError};
 use crate::{ErrorName, NativeContext, NativeError};
 
 /// The error kind for an expired script deadline. The script can catch this error.
@@ -115,6 +115,9 @@ pub struct ScriptError {
     /// True if a check has found the error, so that the script was not started.
     #[doc(hidden)]
     pub prevented_start: bool,
+    /// Its number in the run.
+    #[doc(hidden)]
+    pub id: Option<ErrorId>,
     /// The original of `cause`, if that is an error of the embedding program.
     pub(crate) foreign: Option<ForeignError>,
 }
@@ -153,15 +156,14 @@ impl ScriptError {
         self
     }
 
-    /// Restores the [source](NativeError::with_source) that the error had before it passed through a script of `run`.
+    /// Takes over the number of `error`, and the [source](NativeError::with_source) that it had before it passed
+    /// through a script of `run`.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_source_from(mut self, run: &NativeContext) -> Self {
-        let number = self.context.get(NUMBER_KEY).and_then(Value::as_i64);
-        if let Some(foreign) = number.and_then(|number| run.extension::<ForeignErrors>().get(number)) {
-            self.context.remove(NUMBER_KEY);
-            self.foreign = Some(foreign);
-        }
+    pub fn standing_for(mut self, error: &rhai::EvalAltResult, run: &NativeContext) -> Self {
+        let failures = run.extension::<Failures>();
+        self.id = failures.id_of(error);
+        self.foreign = self.id.and_then(|id| failures.foreign(id));
         self
     }
 

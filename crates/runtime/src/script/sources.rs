@@ -51,6 +51,11 @@ impl Sources {
         lock(&self.translations).contains_key(name)
     }
 
+    /// Returns whether the source called `name` is neither translated nor a part of the standard library.
+    pub fn is_users_rhai(&self, name: &str) -> bool {
+        !name.starts_with(super::stdlib::SOURCE_PREFIX) && !self.is_translated(name)
+    }
+
     /// Maps a location to the user's file: for a translated script, to the corresponding line of the JavaScript.
     pub fn original_location(&self, location: Location) -> Location {
         match lock(&self.translations).get(&location.source) {

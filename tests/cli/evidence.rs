@@ -1,0 +1,180 @@
+//! No test passes because a value is missing or of another type, or because an error was caught.
+
+use super::support::{AGENT, Folder, agencysh_in, assert_contains, test};
+
+const VALUES: &str = r#"let health = #{ Status: "FAILED", term: "7" }; let all = [health]; let none = health.none;"#;
+
+/// Runs each body as a test. `Some` has a part of its failure; `None` means that it passes.
+fn assert_verdicts(cases: &[(&str, Option<&str>)]) {
+    let folder = Folder::new();
+    let tests = cases.iter().enumerate();
+    let tests = tests.map(|(number, (body, _))| format!("fn test_{number}_() {{ {VALUES}\n{body};\n() }}\n"));
+    folder.file("a_test.rhai", format!("{AGENT}\n{}", String::from_iter(tests)));
+    let result = test(&folder, &["--no-dump", "--report", "jsonl"]);
+    assert!(!result.stdout.contains("warning."), "{result:?}");
+
+    for (number, (body, failure)) in cases.iter().enumerate() {
+        let name = format!("\"test_{number}_\"");
+        let line = result.stdout.lines().rfind(|line| line.contains(&name)).unwrap();
+        let verdict = if failure.is_some() { "failed" } else { "passed" };
+        let is_right = line.contains(&format!("\"verdict\":\"{verdict}\"")) && line.contains(failure.unwrap_or(""));
+        assert!(is_right, "{body}\n{line}");
+    }
+}
+
+#[test]
+fn an_assertion_needs_values_that_exist_and_are_alike() {
+    let near = Some("status` is missing (did you mean 'Status'?)");
+    assert_verdicts(&[
+        (r#"assert(health.status != "FAILED")"#, near),
+        (r#"assert(!(all[0].status == "FAILED"))"#, near),
+        (r#"assert(all.get(0).status !in ["FAILED"])"#, Some("is missing")),
+        (r#"assert(all.all(|one| one.status != "FAILED"))"#, near),
+        (
+            r#"assert(!all.some(|one| one.status == "FAILED" && none != 1))"#,
+            Some("is missing"),
+        ),
+        ("assert::equal(none, all.get(0).status)", near),
+        (
+            r#"assert::equal(json::tree(health.to_json()).status, none)"#,
+            Some("[a] with [b]"),
+        ),
+        (
+            "assert(health.term != 7)",
+            Some("`health.term` is a string and 7 is an integer"),
+        ),
+        (r#"const BAD = "FAILED"; assert(health.status != BAD)"#, near),
+        (
+            r#"assert(all.some(|one| if true { return one.status != "FAILED"; }))"#,
+            near,
+        ),
+        ("assert(!health.values().contains(7))", Some("no element is")),
+        (
+            r#"assert(!health.values().contains("GOOD") && !health.Status.contains("x"))"#,
+            None,
+        ),
+        ("assert(7 !in [health.term])", Some("no element is")),
+        (
+            "assert::equal(none, ()); assert(none == ()); assert::equal([none], [none])",
+            None,
+        ),
+        (
+            "assert(health.term != none); assert(2.5 != 2); assert(7 !in []); assert(7 !in [none, 1])",
+            None,
+        ),
+        (r#"assert(none != "FAILED" || health.term == "7")"#, None),
+        (r#"assert(all.all(|one| one.none == () && one.none != 1))"#, None),
+        (r#"assert(cluster::current().leader() != "dbserver9")"#, None),
+    ]);
+}
+
+#[test]
+fn a_test_orders_only_alike_values_unless_it_waits() {
+    assert_verdicts(&[
+        ("if health.length > 0 { throw 1; }", Some("did you mean 'len()'?")),
+        ("try { print(health.term < 9); } catch {}", Some("script.unlike_values")),
+        ("wait::retry(|| none >= none)", Some("script.unlike_values")),
+        (
+            "let tries = 0; wait::poll(|| { tries += 1; [none].some(|x| x > 1) || tries > 2 })",
+            None,
+        ),
+        (r#"assert::throws(|| none < 1, "script.unlike_values")"#, None),
+    ]);
+}
+
+#[test]
+fn a_predicate_returns_a_boolean_or_nothing() {
+    let refused = Some("must return a boolean");
+    assert_verdicts(&[
+        ("all.some(|one| one.term)", refused),
+        ("all.retain(|one| 1)", refused),
+        ("health.filter(|key, value| value)", refused),
+        ("assert::soft(|| all.is_empty())", Some("returned false")),
+        ("assert::equal(all.filter(|one| one.flag), [])", None),
+        (
+            r#"assert::equal(health.drain(|key| key == "term").keys() + health.keys(), ["term", "Status"])"#,
+            None,
+        ),
+    ]);
+}
+
+#[test]
+fn a_caught_mistake_or_failure_counts_unless_its_kind_is_named() {
+    let mistake = Some("a mistake in the test");
+    assert_verdicts(&[
+        ("assert::throws(|| none.a.b)", mistake),
+        (
+            "assert::throws(|| { try { none.a.b } catch (error) { throw error; } })",
+            mistake,
+        ),
+        (
+            r#"assert::throws(|| agency::current().sett(1), "script.unknown_function")"#,
+            None,
+        ),
+        ("assert::throws(|| assert(all.is_empty()))", mistake),
+        (r#"assert::throws(|| agency::current().get("a", health))"#, mistake),
+        (r#"try { assert::fail("no"); } catch {}"#, Some("assert.fail")),
+        (
+            "test::run_suite([[`test_inner`, || throw 1]], #{}, |result| ())",
+            Some("test.suite_failed"),
+        ),
+        (
+            r#"assert::throws(|| parse_int("x")); assert::throws(|| assert::fail("no"), "assert.fail")"#,
+            None,
+        ),
+        (
+            r#"wait::retry(|| if all.pop() != () { assert::fail("not yet") }, #{ kinds: ["assert.fail"] })"#,
+            None,
+        ),
+    ]);
+}
+
+#[test]
+fn run_has_the_rules_for_assertions_but_orders_anything() {
+    let folder = Folder::new();
+    for (line, code) in [
+        ("assert(none != 1)", 1),
+        (r#"try { assert::fail("no"); } catch {}"#, 1),
+        ("print(health.length > 0)", 0),
+    ] {
+        folder.file("a.rhai", format!("{VALUES} {line}"));
+        let result = agencysh_in(&folder, &["run", "a.rhai"]);
+        assert_eq!(result.code, Some(code), "{result:?}");
+    }
+}
+
+#[test]
+fn a_warning_fails_its_file_after_the_tests_unless_a_comment_allows_it() {
+    let folder = Folder::new();
+    folder.file(
+        "a_test.rhai",
+        format!("{AGENT} import \"half\" as half; fn test_a() {{ half::of(); }}"),
+    );
+
+    for (comment, code) in [("", 1), ("// warning.integer_division", 0)] {
+        folder.file("half.rhai", format!("fn of() {{ 7 / 2 }} {comment}"));
+        let result = test(&folder, &["--no-dump", "--report", "junit"]);
+        assert_eq!(result.code, Some(code), "{result:?}");
+        assert_contains(&result.stdout, "test_a");
+        assert_eq!(
+            result.stdout.contains("warning.integer_division"),
+            code == 1,
+            "{result:?}"
+        );
+        assert_eq!(agencysh_in(&folder, &["check"]).code, Some(code));
+    }
+}
+
+#[test]
+fn failed_repeats_the_seeds_that_have_failed() {
+    let folder = Folder::new();
+    let script = "fn test_a() { fs::append(`seeds`, `${random::current_seed()} `); random::current_seed() % 2 == 0 }";
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
+
+    test(&folder, &["--no-dump", "--jobs", "1", "--seed", "11", "--seeds", "3"]);
+    assert_eq!(test(&folder, &["--no-dump", "--jobs", "1", "--failed"]).code, Some(1));
+    assert_eq!(
+        std::fs::read_to_string(folder.path().join("seeds")).unwrap(),
+        "11 12 13 11 13 "
+    );
+}
