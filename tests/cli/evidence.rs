@@ -53,6 +53,14 @@ fn an_assertion_needs_values_that_exist_and_are_alike() {
             r#"assert(!health.values().contains("GOOD") && !health.Status.contains("x"))"#,
             None,
         ),
+        (
+            "let keys = [0, 1]; assert(![[1], [1]][keys.shift()].contains(keys.shift()))",
+            Some("is false"),
+        ),
+        (
+            "{ const before = 1; } let before = none; assert(health.term != before)",
+            None,
+        ),
         ("assert(7 !in [health.term])", Some("no element is")),
         (
             "assert::equal(none, ()); assert(none == ()); assert::equal([none], [none])",

@@ -71,6 +71,14 @@ pub(super) fn mentions_unit(part: Part<'_>) -> bool {
     is_found
 }
 
+/// Returns whether an expression is a constant, a variable or a member of one, which can be read at any time.
+pub(super) fn is_stored(expression: &mut Expr) -> bool {
+    let is_plain = |part: &&mut Expr| {
+        part.is_constant() || matches!(part, Expr::Variable(..) | Expr::ThisPtr(_) | Expr::Property(..))
+    };
+    visit::chain(expression).iter().all(is_plain)
+}
+
 /// One side of a comparison, with what a message needs to say about it.
 pub(super) struct Operand {
     /// The whole operand, or the owner of a [`Member::Computed`].
@@ -99,10 +107,7 @@ impl Operand {
     pub(super) fn new(mut expression: Expr) -> Self {
         let text = text_of(&mut expression);
         let is_literal = node::is_literal(&expression) || matches!(expression, Expr::InterpolatedString(..));
-        let is_plain = |part: &&mut Expr| {
-            part.is_constant() || matches!(part, Expr::Variable(..) | Expr::ThisPtr(_) | Expr::Property(..))
-        };
-        let is_stored = visit::chain(&mut expression).iter().all(is_plain);
+        let is_stored = is_stored(&mut expression);
 
         let member = split_last(&expression).and_then(|(owner, last)| match &last {
             Expr::StringConstant(key, _) if is_stored => Some(Member::Stored {

@@ -264,7 +264,9 @@ impl Pass<'_> {
         let (mut container, Expr::MethodCall(mut call, position)) = evidence::split_last(chain)? else {
             return None;
         };
-        (!claim.expected && self.survey.is_built_in(&call, OP_CONTAINS, 1)).then(|| {
+        // An item without calls has no effect on the container, so it does not matter which is evaluated first.
+        let is_search = self.survey.is_built_in(&call, OP_CONTAINS, 1) && evidence::is_stored(&mut call.args[0]);
+        (is_search && !claim.expected).then(|| {
             self.calls += 1;
             self.expression(&mut container, None);
             let item = self.operand(&mut call.args[0]);
@@ -275,7 +277,7 @@ impl Pass<'_> {
     /// Takes an operand out of the tree, and visits it.
     fn operand(&mut self, expression: &mut Expr) -> Operand {
         let is_constant = matches!(expression, Expr::Variable(variable, ..)
-            if !variable.2.is_empty() || self.survey.literal_constants.contains(&variable.1));
+            if !variable.2.is_empty() || self.survey.is_literal_constant.get(&variable.1) == Some(&true));
         let mut operand = Operand::new(expression.take());
         operand.is_literal |= is_constant;
         self.expression(&mut operand.expression, None);

@@ -201,7 +201,6 @@ impl Claim {
         position: Position,
     ) -> Expr {
         node::new(position, move |context| {
-            // Rhai evaluates the arguments of a chain first.
             let item = item.evaluate(context)?;
             let container = node::evaluate(context, &container)?.flatten();
             let mut call = call.clone();

@@ -1,6 +1,6 @@
 //! What the rules and the linker need to know about a whole text.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use rhai::{ASTFlags, Expr, FnCallExpr, ImmutableString, Module, Namespace, ScriptFuncDef, Stmt};
 
@@ -34,8 +34,8 @@ pub(crate) struct Survey {
     pub(crate) methods: HashSet<Signature>,
     /// The functions that it defines.
     functions: HashSet<Signature>,
-    /// The constants that it defines as a literal.
-    pub(super) literal_constants: HashSet<ImmutableString>,
+    /// For each name after `let` or `const`, whether all its declarations are constants with a literal value.
+    pub(super) is_literal_constant: HashMap<ImmutableString, bool>,
     /// The variables that its closures capture.
     pub(super) captured: HashSet<ImmutableString>,
     /// The variables that its closures may change.
@@ -110,10 +110,9 @@ impl Survey {
                 self.aliases.push(import.1.name.clone());
                 self.has_objects |= matches!(&import.0, Expr::StringConstant(path, _) if path.starts_with("arangosh/"));
             }
-            Part::Statement(Stmt::Var(parts, flags, _))
-                if flags.contains(ASTFlags::CONSTANT) && parts.1.is_constant() =>
-            {
-                self.literal_constants.insert(parts.0.name.clone());
+            Part::Statement(Stmt::Var(parts, flags, _)) => {
+                let is_literal = flags.contains(ASTFlags::CONSTANT) && parts.1.is_constant();
+                *self.is_literal_constant.entry(parts.0.name.clone()).or_insert(true) &= is_literal;
             }
             Part::Statement(Stmt::Share(variables)) => {
                 let names = variables.iter().map(|(variable, _)| variable.name.clone());
