@@ -142,7 +142,7 @@ impl Files {
     }
 }
 
-/// What a text is to its host.
+/// The role of a text in its host.
 #[derive(Clone, Copy)]
 pub(crate) enum Role<'a> {
     Script,
@@ -165,7 +165,7 @@ pub(crate) struct Prepared {
     pub(crate) needs_linking: bool,
 }
 
-/// What a file has done before a statement of [`with_records`].
+/// An event in a file, which a statement of [`with_records`] reports.
 enum Event {
     /// The file is about to start, and inherits these imports.
     Begin(Imports),
@@ -215,10 +215,12 @@ impl Linker {
             } else {
                 None
             },
-            evidence: match self.runs_tests.load(Ordering::Relaxed) {
-                _ if !self.sources.is_users_rhai(name) => Evidence::Nowhere,
-                true => Evidence::InTests,
-                false => Evidence::InAssertions,
+            evidence: if !self.sources.is_users_rhai(name) {
+                Evidence::Nowhere
+            } else if self.runs_tests.load(Ordering::Relaxed) {
+                Evidence::InTests
+            } else {
+                Evidence::InAssertions
             },
             tracking: Tracking::new(&self.current_line, name, self.sources.translation(name)),
         };

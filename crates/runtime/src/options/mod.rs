@@ -46,7 +46,7 @@ pub struct Declaration {
     pub types: &'static str,
     /// Its value in JSON if it is absent or `()`. A default that is not constant is stated in the description.
     pub default: Option<&'static str>,
-    /// What it means; may be empty.
+    /// Its description; may be empty.
     pub description: String,
 }
 

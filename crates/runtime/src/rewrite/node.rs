@@ -12,7 +12,7 @@ const KEY: &str = "node$";
 
 type Evaluate = dyn Fn(&mut EvalContext) -> EngineResult<Dynamic> + Send + Sync;
 
-/// What other code needs to know about a node.
+/// The kind of a node, for code that cannot look into it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
     /// It returns the same value each time, and has no effect.

@@ -32,7 +32,7 @@ pub struct Comparison {
     pub operator: &'static str,
     /// The operand after the operator.
     pub right: Dynamic,
-    /// What the operator has returned.
+    /// The result of the operator.
     pub result: bool,
     /// Set if the result is the expected one, but only for this reason: a value is missing or of another type.
     pub vacuous_because: Option<String>,

@@ -1,4 +1,4 @@
-//! What the rules and the linker need to know about a whole text.
+//! An analysis of a whole text, for the rules and the linker.
 
 use std::collections::{HashMap, HashSet};
 
