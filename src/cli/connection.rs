@@ -449,16 +449,16 @@ impl ConnectionArgs {
         Ok(summary)
     }
 
-    /// Secrets in the options and the files they name, to be kept out of dumps and the history.
-    pub(super) fn secrets(&self) -> Vec<String> {
+    /// Registers the credentials as secrets. The run may have no target that would do so.
+    pub(super) fn register_secrets(&self) {
+        // A pipe can be read only once.
         let files = [&self.jwt_secret_file, &self.password_file].into_iter().flatten();
-        let texts = files.filter_map(|file| std::fs::read_to_string(file).ok());
-        let given = self
-            .jwt_token
-            .iter()
-            .chain(&self.password)
-            .filter(|secret| !secret.is_empty());
-        texts.map(|text| text.trim().to_owned()).chain(given.cloned()).collect()
+        let texts = files
+            .filter(|file| file.is_file())
+            .filter_map(|file| std::fs::read_to_string(file).ok());
+        for secret in texts.chain(self.jwt_token.clone()).chain(self.password.clone()) {
+            agencysh_logging::secrets::register(secret.trim());
+        }
     }
 
     /// The agents at one endpoint, with the credentials of the command line.

@@ -1,6 +1,6 @@
 //! The command line without its secrets, for output that ends up in the log of a CI system.
 
-use agencysh_logging::secrets::{self, MASK, has_secret_value, mask_endpoint};
+use agencysh_logging::secrets::{self, MASK, is_secret_option, mask_argument, mask_endpoint};
 
 use super::argv::split_option;
 use super::config_file::ConfigFiles;
@@ -20,7 +20,7 @@ pub(super) fn masked_arguments() -> Vec<String> {
 /// Prints the help, or an error that may quote an argument.
 pub(super) fn print_masked(error: &clap::Error) -> std::io::Result<()> {
     let text = error.to_string();
-    let masked = secrets::mask(&text);
+    let masked = secrets::mask_source(&text);
     if !error.use_stderr() || masked == text {
         return error.print();
     }
@@ -39,16 +39,11 @@ fn mask(arguments: impl Iterator<Item = String>) -> Vec<String> {
     for word in &words {
         let option = masked.last().map_or("", String::as_str);
         let is_endpoint = ENDPOINT_OPTIONS.contains(&option);
-        masked.push(if takes_secret(option) {
+        masked.push(if is_secret_option(option) {
             MASK.to_owned()
         } else if option == DEFINE {
             // A configuration file can make any definition a secret, or a part of one.
             format!("{}={MASK}", split_option(word).0)
-        } else if option == SERVER_OPTION
-            && let Some((name, _)) = word.split_once('=')
-            && has_secret_value(name)
-        {
-            format!("{name}={MASK}")
         } else if is_arangosh_option(option) {
             // Show the expanded value, since the definitions themselves are masked.
             without_credentials(&definitions.expand(word), is_endpoint)
@@ -66,15 +61,10 @@ fn separate_value(argument: String) -> Vec<String> {
     };
 
     let may_hide_secret = value.contains('@') && (is_arangosh_option(option) || ENDPOINT_OPTIONS.contains(&option));
-    if may_hide_secret || [DEFINE, SERVER_OPTION].contains(&option) || takes_secret(option) {
+    if may_hide_secret || [DEFINE, SERVER_OPTION].contains(&option) || is_secret_option(option) {
         return vec![option.to_owned(), value.to_owned()];
     }
     vec![argument]
-}
-
-/// Returns whether a word is an option whose value is a secret. Those that only ask for one take no such value.
-fn takes_secret(word: &str) -> bool {
-    word.starts_with("--") && !word.contains('=') && !word.contains("ask-") && has_secret_value(word)
 }
 
 /// Returns whether a word is an option in arangosh's spelling, in whose value `@NAME@` is replaced.
@@ -87,7 +77,7 @@ pub(super) fn without_credentials(word: &str, is_endpoint: bool) -> String {
     if is_endpoint || word.contains("://") {
         mask_endpoint(word)
     } else {
-        secrets::mask(word)
+        mask_argument(word, MASK)
     }
 }
 

@@ -165,17 +165,6 @@ fn help_shows_functions() {
 }
 
 #[test]
-fn the_history_contains_no_secrets() {
-    let mut repl = Repl::start();
-    repl.run("11 * 11");
-    repl.run("let jwt_secret = \"hush\"; 7 * 7");
-    repl.enter("exit");
-    let (_, home) = repl.ended();
-    let history = std::fs::read_to_string(home.path().join(".agencysh_history")).unwrap();
-    assert!(history.contains("11 * 11") && !history.contains("hush"), "{history}");
-}
-
-#[test]
 fn the_history_file_can_be_switched_off() {
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.args(["--endpoint", "none", "--console.history", "false"]);

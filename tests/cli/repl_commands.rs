@@ -242,7 +242,7 @@ fn a_saved_script_prints_what_its_session_did() {
 #[test]
 fn save_warns_about_commands_and_secrets() {
     let (messages, printed) = save_and_run(&[
-        "agency.set(\"password\", 4)",
+        "let password = \"4\"; agency.set(\"password\", password)",
         ":set b 1",
         ":get b",
         "print(agency.get(\"password\"))",
@@ -261,7 +261,7 @@ fn save_warns_about_a_failed_statement_and_a_secret_from_the_command_line() {
     folder.file("key", "hunter2");
     let mut repl = Repl::start_with(&["--jwt-secret-file", &folder.path_of("key")]);
     for (entry, warning) in [
-        ("let a = `hunter2`;", "may contain a secret"),
+        ("let a = `hunter2`;", "contains a secret"),
         ("if true { a = 2; throw 1 }", "statements that failed"),
     ] {
         let scripts = Folder::new();
@@ -366,14 +366,14 @@ fn the_history_file_is_private_and_contains_no_secrets() {
     for line in [
         "11 * 11",
         "let x = \"my correct-horse\"",
-        "let Token = 1",
+        "let Token = 'staple'",
+        "let secretary = 'Ada'",
         "require('@arangodb/users').save('eve', 'battery')",
         "var u2 = require('@arangodb/users'), text = 'ab'",
-        "if (false) u2.replace(['b', 'ob'].join(''), 'battery')",
+        "if (false) u2.update(['b', 'ob'].join(''), 'battery')",
         "if (false) { text = u2; text.save('eve', 'battery') }",
         "users.save({a: 1, b: 2}, {silent: true})",
         "text.replace('a', 'b')",
-        "jwt::algorithm_name(\"none\")",
     ] {
         repl.run(line);
     }
@@ -381,10 +381,16 @@ fn the_history_file_is_private_and_contains_no_secrets() {
     let home = leave(repl);
     let file = home.path().join(".agencysh_history");
     let history = std::fs::read_to_string(&file).unwrap();
-    for entry in ["11 * 11", "users.save({", "text.replace("] {
+    for entry in [
+        "11 * 11",
+        "users.save({",
+        "text.replace('a', 'b')",
+        "'Ada'",
+        "Token = 'SECRET'",
+    ] {
         assert!(history.contains(entry), "{entry}: {history}");
     }
-    for word in ["horse", "Token", "jwt", "battery"] {
+    for word in ["horse", "staple", "battery"] {
         assert!(!history.contains(word), "{word}: {history}");
     }
 

@@ -27,10 +27,9 @@ impl Cluster {
 
         let client = self.agency()?;
         let agents = self.dump_targets()?;
-        let more_secrets = Vec::new();
         let check_stop = || self.control().check();
         let ignore_progress = &mut |_: DumpProgress<'_>| {};
-        Ok(dump_agency(&client, &agents, more_secrets, &options, &check_stop, ignore_progress)?.archive)
+        Ok(dump_agency(&client, &agents, &options, &check_stop, ignore_progress)?.archive)
     }
 
     /// The agents, with their states, for [`dump_agency`].

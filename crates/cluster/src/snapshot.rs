@@ -182,7 +182,7 @@ impl ClusterSnapshot {
         let secret = self.arangods.iter().find_map(|instance| instance.jwt.as_deref());
         // redacted in snapshots without `with_secrets`
         let secret = secret
-            .filter(|secret| *secret != "***")
+            .filter(|secret| *secret != agencysh_logging::secrets::DATA_MASK)
             .map(|secret| JwtSecret::new(secret.as_bytes()));
         let file = self
             .arangods

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
-use std::sync::{Arc, Mutex};
+use std::sync::{Mutex};
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
@@ -15,7 +15,6 @@ use time::OffsetDateTime;
 use time::macros::format_description;
 
 use super::fetch::{FetchedAgent, Fetcher, SourceAgent, new_record};
-use super::filter::SecretMasker;
 use super::liveness::record_liveness;
 use super::manifest::{self, Manifest};
 use super::options::{AgentProcessState, DumpDestination, DumpOptions, DumpTarget};
@@ -48,20 +47,17 @@ pub struct DumpProgress<'a> {
 /// Takes a dump of these agents, using a client's connections and credentials.
 ///
 /// `check` is called every few milliseconds; if it returns an error, the dump is cancelled. After
-/// [`DumpOptions::total_timeout`] the data received so far is kept. `more_secrets` are masked like the client's
-/// credentials.
+/// [`DumpOptions::total_timeout`] the data received so far is kept.
 ///
 /// # Errors
 /// [`DumpError::Unwritable`], [`DumpError::Exists`], [`DumpError::Stopped`]. Errors of agents are in the manifest.
 pub fn dump_agency(
     client: &AgencyClient,
     agents: &[DumpTarget],
-    more_secrets: Vec<Vec<u8>>,
     options: &DumpOptions,
     check: &dyn Fn() -> Result<(), Stop>,
     on_progress: &mut dyn FnMut(DumpProgress<'_>),
 ) -> Result<CompletedDump> {
-    let secrets = SecretMasker::for_client(client.auth(), more_secrets)?;
     check()?;
 
     let (folder, path) = match &options.destination {
@@ -79,7 +75,6 @@ pub fn dump_agency(
     let fetcher = Fetcher {
         http: client.http(),
         auth: client.auth(),
-        secrets: Arc::new(secrets),
         // the dump has its own timeout, regardless of how much time the client has left
         control: client.control().independent_after(options.total_timeout),
         request_timeout: options.request_timeout,

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -13,7 +12,7 @@ use agencysh_control::RunControl;
 use agencysh_os::with_causes;
 use serde_json::{Value, json};
 
-use super::filter::{Filter, SecretMasker};
+use super::filter::Filter;
 use super::manifest::{AgentRecord, COORDINATOR, ErrorRecord, FileRecord};
 use super::options::DumpTarget;
 use super::pack::{DumpWriter, NamedPart, PartWriter, finish_part};
@@ -28,7 +27,6 @@ const BAD_ANSWER_KIND: &str = "agency.bad_answer";
 pub(super) struct Fetcher<'a> {
     pub(super) http: &'a HttpClient,
     pub(super) auth: &'a ClientAuth,
-    pub(super) secrets: Arc<SecretMasker>,
     pub(super) control: RunControl,
     pub(super) request_timeout: Duration,
     pub(super) archive: &'a DumpWriter,
@@ -187,8 +185,7 @@ impl Fetcher<'_> {
         request: FileRequest,
     ) -> io::Result<Option<Vec<u8>>> {
         let file = request.file_of(agent);
-        let secrets = Arc::clone(&self.secrets);
-        let filter = Filter::new(self.archive.start_part()?, secrets, request.member);
+        let filter = Filter::new(self.archive.start_part()?, request.member);
         let mut sink = BodySink {
             filter,
             prefix: Vec::new(),
@@ -254,13 +251,13 @@ impl Fetcher<'_> {
 
     /// Stores a response with a status other than 200 as `FILE.error.json`.
     fn store_error(&self, fetched: &mut FetchedAgent, file: &str, response: &Response, body: &[u8]) -> io::Result<()> {
-        let masked = self.mask(body)?;
+        let masked = mask(body)?;
         let value: Value = serde_json::from_slice(&masked).unwrap_or_else(|_| String::from_utf8_lossy(&masked).into());
         let headers: BTreeMap<_, _> = response.headers.iter().cloned().collect();
         let text = json!({ "status": response.status, "headers": headers, "body": value });
 
         // masked again: headers may contain secrets, too
-        let packed = self.archive.write_part(&self.mask(format!("{text:#}\n").as_bytes())?)?;
+        let packed = self.archive.write_part(&mask(format!("{text:#}\n").as_bytes())?)?;
         fetched.add_file(format!("{file}.error.json"), true, packed, body.len() as u64);
 
         let server_message = value.get("errorMessage").unwrap_or(&value["message"]);
@@ -273,12 +270,12 @@ impl Fetcher<'_> {
         fetched.add_error(file, "agency.refused", Some(response.status), message);
         Ok(())
     }
+}
 
-    fn mask(&self, text: &[u8]) -> io::Result<Vec<u8>> {
-        let mut filter = Filter::new(Vec::new(), Arc::clone(&self.secrets), None);
-        filter.write_all(text)?;
-        Ok(filter.finish()?.0)
-    }
+fn mask(text: &[u8]) -> io::Result<Vec<u8>> {
+    let mut filter = Filter::new(Vec::new(), None);
+    filter.write_all(text)?;
+    Ok(filter.finish()?.0)
 }
 
 /// Parses a configuration whose syntax the filter has accepted. It may still be too large, or have an invalid value.

@@ -35,7 +35,6 @@ pub use create::{
 };
 pub use discover::discover_agents;
 pub use error::DumpError;
-pub use filter::SecretMasker;
 pub use manifest::{AgentRecord, ErrorRecord, FileRecord, Manifest};
 pub use options::{AgentProcessState, DumpDestination, DumpFormat, DumpOptions, DumpTarget};
 pub use read::{Dump, DumpLogEntry, LoggedOperation, dump_log_entries};

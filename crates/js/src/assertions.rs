@@ -5,8 +5,8 @@
 use std::collections::HashMap;
 
 use agencysh_macros::natives;
-use agencysh_runtime::compact;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief};
+use agencysh_runtime::masked;
 use rhai::{Array, Dynamic, EvalAltResult};
 
 use crate::class::is_instance;
@@ -114,7 +114,7 @@ fn failure(
     let text = match message.filter(truthy).map(to_js) {
         None => problem.to_owned(),
         Some(message) if message.is_string() => format!("{message}: {problem}"),
-        Some(message) => format!("{}: {problem}", compact(&printable(message))),
+        Some(message) => format!("{}: {problem}", masked(&printable(message))),
     };
 
     let failure = error::create(ctx, "Error", &text);

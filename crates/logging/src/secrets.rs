@@ -1,108 +1,176 @@
-//! Recognizes secrets by their structure, for errors, logs, reports, prompts, the history, snapshots and dumps.
+//! Decides what a secret is, for errors, logs, reports, prompts, the history, snapshots and dumps.
+//!
+//! A secret is a value, never a word. It is one of these:
+//!
+//! 1. a value that was given as a credential, see [`register`];
+//! 2. a value with the form of a JWT, of a private key, or of the credentials in a URL;
+//! 3. the value of a member, header or option for which [`is_secret_name`] is true.
+//!
+//! Whoever renders a value masks the third kind, because only then is the name known. Finished text is searched for
+//! the first two kinds alone, by [`mask`].
 
-use std::sync::LazyLock;
+use std::collections::BTreeSet;
+use std::sync::{LazyLock, Mutex};
 
-use regex::{Regex, bytes};
+use agencysh_os::lock;
+use regex::Regex;
+use serde_json::Value;
 
 /// Stands for a secret in text. It is a plain word, so that a masked command line is still valid in a shell.
 pub const MASK: &str = "SECRET";
 
-/// Case does not matter, nor do `-`, `_`, `.` and spaces. In log entries names are paths: one secret segment is enough.
-static SECRET_NAME: LazyLock<bytes::Regex> = LazyLock::new(|| {
-    let words = "password|passwd|passphrase|secret|privatekey|apikey|credentials|(token|jwt)(/|$)\
-        |(^|/)[-_. ]*(jwtfiles|authheaders|httpauthoptions|authorization)(/|$)";
-    let mut pattern = String::new();
-    for character in words.chars() {
-        pattern.push(character);
-        if character.is_alphabetic() {
-            pattern.push_str("[-_. ]*");
-        }
-    }
-    bytes::Regex::new(&format!("(?i){pattern}")).expect("the pattern is valid")
-});
+/// Stands for a secret in data that programs read again, which are dumps and snapshots.
+pub const DATA_MASK: &str = "***";
 
-/// The forms in which text holds a secret. The last group that matches is the secret. A form with the group `name`
-/// counts only if that names a secret.
-static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
-    let string = r#"(?:"((?:[^"\\\n]|\\.)+)"|'([^'\n]+)'|`([^`\n]+)`)"#;
-    let argument = r"(?:[^,()\n]|\([^()\n]*\))+,\s*";
-    // An unquoted value may run to the end of the text, so matching common names such as `key` takes quadratic time.
-    let likely_name = r"(?i:(?:passw|passphrase|secret|credentials|(?:private|api).?key)[[:word:].-]*|token|jwt)";
-    let forms = [
+/// The names under which a value is a secret, in lower case and without separators.
+pub const SECRET_NAMES: [&str; 16] = [
+    "accesstoken",
+    "apikey",
+    "authorization",
+    "cookie",
+    "jwt",
+    "jwtsecret",
+    "jwttoken",
+    "passphrase",
+    "passwd",
+    "password",
+    "privatekey",
+    "proxyauthorization",
+    "secret",
+    "secretaccesskey",
+    "token",
+    "xapikey",
+];
+
+/// Shorter credentials are not searched for, because they would occur everywhere by chance.
+const MIN_SECRET_BYTES: usize = 4;
+
+/// Shorter credentials count only as whole words, so that the password `test` leaves `test_login` alone.
+const MIN_EMBEDDED_SECRET_BYTES: usize = 8;
+
+/// The beginning of every JWT, which is `{"` in Base64.
+const JWT_START: &str = "eyJ";
+
+/// A string literal of Rhai or JavaScript, with one group for the contents of each kind of quotes.
+const LITERAL: &str = r#"(?:"((?:[^"\\\n]|\\.)+)"|'([^'\n]+)'|`([^`\n]+)`)"#;
+
+/// An argument of a call, with the comma that follows it.
+const ARGUMENT: &str = r"(?:[^,()\[\n]|\([^()\n]*\)|\[[^\]\n]*\])+,\s*";
+
+/// The credentials of all hosts in this process. One host's message may well contain the password of another.
+static CREDENTIALS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+/// The forms of secrets in any text. In each pattern, the last group that matches is the secret. A pattern with the
+/// group `name` counts only for a secret name.
+static VALUE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
+    compile(&[
         // A password in a URL may contain `/` and `@`, but digits and a slash after the colon are a port and a path.
-        r#"://([^\s"'`/:@\[]*:(?:[0-9]*[^\s"`0-9/][^\s"`]*|[0-9]+))@"#.to_owned(),
-        r#"(?:^|[\s"'`=])([[:word:].-]+:[^\s"'`/:][^\s"'`]*)@[[:word:].-]+:[0-9]"#.to_owned(),
-        r"(eyJ[[:word:]-]+\.[[:word:]-]+\.[[:word:]-]+)".to_owned(),
-        r"(?i:authorization)[[:^word:]]+(?i:bearer|basic) ([[:word:].+/=-]+)".to_owned(),
-        r"(?s)PRIVATE KEY-----(.+?)-----END".to_owned(),
-        // `password: "…"`, `let token = "…"` and `["--server.password", "…"]`
-        format!(r#"(?<name>[[:word:].-]+)["']?\]? *[:=] *{string}"#),
-        format!(r#"(?<name>--[[:word:].-]+)["'], *{string}"#),
-        // the second value in the difference that an assertion shows
-        format!(r#"(?<name>[[:word:].-]+): (?:"{MASK}"|missing), expected {string}"#),
-        // `--server.password=…` and `?access_token=…`
-        format!(r#"(?<name>{likely_name})=([^\s"'`&=][^\s"'`&]*)"#),
-        // JSON inside a string
-        r#"(?<name>[[:word:].-]+)\\": *\\"([^\\\n].*?)\\"[,} ]"#.to_owned(),
-        // These functions take a secret by position.
-        format!(r"reconnect(?:Retry)?\((?:{argument}){{3}}{string}"),
-        format!(r"(?:create_user|users(?:\.|::)(?:save|update|replace|isValid))\({argument}{string}"),
-        format!(r"server_token\({string}"),
-    ];
-    forms
-        .iter()
-        .map(|form| Regex::new(form).expect("the pattern is valid"))
-        .collect()
+        r#"://([^\s"'`/:@\[]*:(?:[0-9]*[^\s"`0-9/][^\s"`]*|[0-9]+))@"#,
+        r#"(?:^|[\s"'`=])([[:word:].-]+:[^\s"'`/:][^\s"'`]*)@[[:word:].-]+:[0-9]"#,
+        r#"[?&](?<name>[[:word:].-]+)=([^\s"'`&=?]+)"#,
+        r"(eyJ[[:word:]-]+\.[[:word:]-]+\.[[:word:]-]+)",
+        r"(?s)BEGIN [A-Z ]*PRIVATE KEY-----(.+?)(?:-----END|$)",
+    ])
 });
 
-/// Returns whether a member, option, header or variable of this name holds a secret, or says where one is.
-pub fn is_secret_name(name: impl AsRef<[u8]>) -> bool {
-    SECRET_NAME.is_match(name.as_ref())
+/// The places in source code where a literal is given to a secret name, or to a parameter for credentials.
+static SOURCE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
+    compile(&[
+        &format!(r#"(?<name>[[:word:]-]+)["']?\]? *[:=] *{LITERAL}"#),
+        &format!(r#"(?<name>--[[:word:].-]+)["'], *{LITERAL}"#),
+        r#"(?<name>--[[:word:].-]+)=([^\s"'`=]+)"#,
+        &format!(r"reconnect(?:Retry)?\((?:{ARGUMENT}){{3}}{LITERAL}"),
+        &format!(r"(?:create_user|isValid|users\W{{1,3}}(?:save|update|replace))\({ARGUMENT}{LITERAL}"),
+        // The module of users may have any name. A collection gets an object here, or the id of a vertex.
+        &format!(r#"\.(?:save|update)\({ARGUMENT}["']([^"'/\n]+)["']"#),
+        &format!(r"server_token\({LITERAL}"),
+    ])
+});
+
+fn compile(patterns: &[&str]) -> Vec<Regex> {
+    let compiled = patterns.iter().map(|pattern| Regex::new(pattern));
+    compiled.collect::<Result<_, _>>().expect("the patterns are valid")
 }
 
-/// Like [`is_secret_name`], but the name of a file is no secret: a message about that file has to show it.
-pub fn has_secret_value(name: &str) -> bool {
-    let lower = name.to_ascii_lowercase();
-    is_secret_name(name) && !["file", "files", "folder"].iter().any(|end| lower.ends_with(end))
+/// Records a value that was given as a credential. It is masked in all later messages and dumps of this process.
+pub fn register(credential: &str) {
+    // A JWT is recognized by its form, and a long run signs many of them.
+    if credential.len() >= MIN_SECRET_BYTES && !credential.starts_with(JWT_START) {
+        lock(&CREDENTIALS).insert(credential.to_owned());
+    }
 }
 
-/// Replaces the secrets in any text, such as a message or a line of a script, with [`MASK`].
+/// Returns whether a member, header or option has one of the [`SECRET_NAMES`].
+///
+/// Case, `-` and `_` do not matter, and neither does the section of an option such as `server.jwt-secret`.
+pub fn is_secret_name(name: &str) -> bool {
+    let own = match name.split_once('.') {
+        Some((section, own)) if section.starts_with("--") || ["database", "server"].contains(&section) => own,
+        _ => name,
+    };
+    let letters = own.bytes().filter(|byte| !b"-_".contains(byte));
+    let letters = letters.map(|byte| byte.to_ascii_lowercase());
+    SECRET_NAMES.iter().any(|secret| letters.clone().eq(secret.bytes()))
+}
+
+/// Replaces the credentials of this process, and values with the form of a secret, with [`MASK`].
 pub fn mask(text: &str) -> String {
+    mask_with(text, MASK)
+}
+
+/// Like [`mask`], with another replacement.
+pub fn mask_with(text: &str, replacement: &str) -> String {
+    // This quick test spares most runs the compilation of the patterns.
+    let signs = ["@", "?", "&", JWT_START, "PRIVATE KEY"];
     let mut masked = text.to_owned();
-    if !may_hold_secret(text) {
-        return masked;
+    if signs.iter().any(|sign| text.contains(sign)) {
+        masked = mask_forms(&VALUE_FORMS, masked, replacement);
     }
 
-    for form in FORMS.iter() {
-        masked = mask_form(form, &masked);
+    // In this order, a credential comes before another one with which it begins.
+    for credential in lock(&CREDENTIALS).iter().rev() {
+        masked = mask_credential(masked, credential, replacement);
     }
     masked
 }
 
-/// A quick test that spares most runs the compilation of [`FORMS`].
-fn may_hold_secret(text: &str) -> bool {
-    let lower = text.to_ascii_lowercase();
-    let signs = "@ eyj pass secret token jwt auth private apikey api_key api-key credentials reconnect user";
-    signs.split(' ').any(|sign| lower.contains(sign))
+/// Like [`mask`] for source code, in which a literal is also a secret if it is given to a secret name.
+pub fn mask_source(code: &str) -> String {
+    mask(&mask_forms(&SOURCE_FORMS, code.to_owned(), MASK))
 }
 
-fn mask_form(form: &Regex, text: &str) -> String {
-    let mut masked = String::new();
-    let (mut copied, mut position) = (0, 0);
-    while let Some(found) = form.captures_at(text, position) {
-        let Some(secret) = found.iter().flatten().last() else {
-            break;
-        };
-
-        // The value of another name may still contain a secret, as a JSON text does.
-        if found.name("name").is_some_and(|name| !has_secret_value(name.as_str())) {
-            position = secret.start();
-            continue;
+/// Replaces the secrets in a value that has this name. An array may be a command line.
+pub fn mask_json(name: &str, value: &mut Value, replacement: &str) {
+    match value {
+        Value::Null => {}
+        _ if is_secret_name(name) => *value = replacement.into(),
+        Value::String(text) => *text = mask_argument(text, replacement),
+        Value::Object(members) => members
+            .iter_mut()
+            .for_each(|(name, member)| mask_json(name, member, replacement)),
+        Value::Array(elements) => {
+            let mut name = "";
+            for element in elements {
+                let precedes_secret = element.as_str().is_some_and(is_secret_option);
+                mask_json(name, element, replacement);
+                name = if precedes_secret { "secret" } else { "" };
+            }
         }
-        masked.extend([&text[copied..secret.start()], MASK]);
-        (copied, position) = (secret.end(), secret.end());
+        Value::Bool(_) | Value::Number(_) => {}
     }
-    masked + &text[copied..]
+}
+
+/// Returns whether a word of a command line is an option, such as `--server.password`, whose next word is a secret.
+pub fn is_secret_option(word: &str) -> bool {
+    word.starts_with("--") && is_secret_name(word)
+}
+
+/// Like [`mask_with`] for a word of a command line, which may have the form `--server.password=VALUE`.
+pub fn mask_argument(word: &str, replacement: &str) -> String {
+    match word.split_once('=') {
+        Some((name, _)) if is_secret_name(name) => format!("{name}={replacement}"),
+        _ => mask_with(word, replacement),
+    }
 }
 
 /// Replaces user and password in a text that is known to be an endpoint, such as `http://root:pw@localhost:8529`.
@@ -118,101 +186,123 @@ pub fn mask_endpoint(text: &str) -> String {
     }
 }
 
+fn mask_credential(text: String, credential: &str, replacement: &str) -> String {
+    let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+    let mut masked = String::new();
+    let mut copied = 0;
+    for (start, _) in text.match_indices(credential) {
+        let end = start + credential.len();
+        let is_embedded = text[..start].ends_with(is_in_word) || text[end..].starts_with(is_in_word);
+        if credential.len() >= MIN_EMBEDDED_SECRET_BYTES || !is_embedded {
+            masked.extend([&text[copied..start], replacement]);
+            copied = end;
+        }
+    }
+    if copied == 0 { text } else { masked + &text[copied..] }
+}
+
+fn mask_forms(forms: &[Regex], text: String, replacement: &str) -> String {
+    forms
+        .iter()
+        .fold(text, |text, form| mask_form(form, &text, replacement))
+}
+
+fn mask_form(form: &Regex, text: &str, replacement: &str) -> String {
+    let mut masked = String::new();
+    let (mut copied, mut position) = (0, 0);
+    while let Some(found) = form.captures_at(text, position) {
+        let Some(secret) = found.iter().flatten().last() else {
+            break;
+        };
+
+        // The literal of another name may still contain a secret, as a JSON text does.
+        if found.name("name").is_some_and(|name| !is_secret_name(name.as_str())) {
+            position = secret.start();
+            continue;
+        }
+        masked.extend([&text[copied..secret.start()], replacement]);
+        (copied, position) = (secret.end(), secret.end());
+    }
+    masked + &text[copied..]
+}
+
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
-    #[test]
-    fn secrets_are_found_by_their_structure() {
-        for (text, expected) in [
-            ("no 'http://u:a/b@c@h:1/x' here", "no 'http://SECRET@h:1/x' here"),
-            (r#"m["password"] = "x""#, r#"m["password"] = "SECRET""#),
-            (
-                r#""{\"a\":\"b\",\"passwd\":\"x\"}""#,
-                r#""{\"a\":\"b\",\"passwd\":\"SECRET\"}""#,
-            ),
-            ("tcp://u:1234@h", "tcp://SECRET@h"),
-            (":target u:x@h:1", ":target SECRET@h:1"),
-            ("got eyJa.b-c.d_e.", "got SECRET."),
-            ("Authorization: Basic dTp4", "Authorization: Basic SECRET"),
-            (r#"#{ a: "b", password: "x\"y" }"#, r#"#{ a: "b", password: "SECRET" }"#),
-            (r#"{"jwtSecret" : "é"}"#, r#"{"jwtSecret" : "SECRET"}"#),
-            (
-                r#"["--a", "--server.password", "x"]"#,
-                r#"["--a", "--server.password", "SECRET"]"#,
-            ),
-            (
-                "--server-option=server.jwt-secret=x y",
-                "--server-option=server.jwt-secret=SECRET y",
-            ),
-            ("/a?b=1&access_token=x&c=2", "/a?b=1&access_token=SECRET&c=2"),
-            (
-                "reconnect(url(), 'd', 'u', 'x')",
-                "reconnect(url(), 'd', 'u', 'SECRET')",
-            ),
-        ] {
-            assert_eq!(mask(text), expected);
-            assert_eq!(mask(expected), expected);
+    /// Checks that `masker` replaces exactly the word `HIDE`, and that it leaves its own result alone.
+    fn assert_hides(masker: fn(&str) -> String, texts: &[&str]) {
+        for text in texts {
+            let expected = text.replace("HIDE", MASK);
+            assert_eq!(masker(text), expected);
+            assert_eq!(masker(&expected), expected);
         }
     }
 
     #[test]
-    fn other_text_stays() {
-        for text in [
+    fn text_is_searched_for_forms_and_not_for_names() {
+        assert_eq!(mask("no 'http://u:a/b@c@h:1/x' here"), "no 'http://SECRET@h:1/x' here");
+        assert_eq!(mask(":target u:x@h:1"), ":target SECRET@h:1");
+        assert_eq!(mask("got eyJa.b-c.d_e."), "got SECRET.");
+
+        let texts = [
+            "/a?b=1&access_token=HIDE&fencing_token=2",
+            "-----BEGIN PRIVATE KEY-----HIDE-----END PRIVATE KEY-----",
             "http://h:8529/_api/user/ada@example.com",
-            "require('@arangodb/users')",
-            r#"jwt_secret_file: "/keys/jwt", password == "", token: name"#,
-            "--jwt-token and --username exclude each other",
-        ] {
-            assert_eq!(mask(text), text);
-        }
+            r#"password: "not checked", token=7"#,
+        ];
+        assert_hides(mask, &texts);
     }
 
-    const SECRET: [&str; 16] = [
-        "JWT",
-        "jwtFiles",
-        "authHeaders",
-        "httpAuthOptions",
-        "Authorization",
-        "password",
-        "server.jwt-secret-keyfile",
-        "jwt_secret",
-        "secret",
-        "secretAccessKey",
-        "secret_access_key",
-        "PassPhrase",
-        "p-a-s-s-w-d",
-        "bearerToken",
-        "tls.private-key",
-        "/arango/Target/Secrets/one",
-    ];
+    #[test]
+    fn a_credential_is_masked_but_a_short_one_only_as_a_word() {
+        ["abc", "plum", "long-credential", "long-credential-2"]
+            .into_iter()
+            .for_each(register);
+        assert_eq!(
+            mask("abc plum plumber xlong-credential long-credential-2"),
+            "abc SECRET plumber xSECRET SECRET"
+        );
+    }
 
     #[test]
-    fn m13_names_that_hold_secrets_are_known_in_all_their_spellings() {
-        for name in SECRET {
+    fn source_code_hides_the_literals_of_credentials() {
+        let lines = [
+            r#"m["password"] = "HIDE"; let secretary = "Ada"; password == """#,
+            r#"#{ a: "b", jwt_secret: "HIDE", jwt_secret_file: "/keys/jwt" }"#,
+            r#"["--a", "--server.password", "HIDE", "--server.jwt-secret=HIDE"]"#,
+            "reconnect(url(), 'd', 'u', 'HIDE')",
+            "require('@arangodb/users').replace('u', 'HIDE'); text.replace('a', 'b')",
+            "accounts.save('u', 'HIDE'); edges.save('v/1', 'v/2', {})",
+        ];
+        assert_hides(mask_source, &lines);
+    }
+
+    #[test]
+    fn m13_only_whole_names_are_secret() {
+        for name in ["JWT", "Authorization", "--server.jwt-secret", "secret_access_key"] {
             assert!(is_secret_name(name), "{name}");
-            assert!(is_secret_name(name.to_uppercase()), "{name}");
         }
-    }
-
-    #[test]
-    fn other_names_are_not_secret() {
         for name in [
-            "Version",
-            "key",
-            "_key",
-            "Current",
-            "currentTerm",
-            "token_bucket",
-            "author",
-            "jwtish",
-            "/arango/Plan/Collections/db/1",
-            "UserVersion",
-            "ServerStates",
-            "clientId",
+            "secretary",
+            "fencing_token",
+            "server.jwt-secret-keyfile",
+            "app.token",
             "",
         ] {
             assert!(!is_secret_name(name), "{name}");
         }
+    }
+
+    #[test]
+    fn m13_members_and_options_are_masked_by_their_names() {
+        let text = r#"{"a": ["--server.password", "HIDE", "--b", "c", "--server.jwt-secret=HIDE"], "token": "HIDE"}"#;
+        let mut value = json!([serde_json::from_str::<Value>(text).unwrap(), {"jwt": [1], "secret": null}]);
+        mask_json("", &mut value, DATA_MASK);
+
+        let expected: Value = serde_json::from_str(&text.replace("HIDE", DATA_MASK)).unwrap();
+        assert_eq!(value, json!([expected, {"jwt": "***", "secret": null}]));
     }
 }

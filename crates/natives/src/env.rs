@@ -245,7 +245,7 @@ pub(super) mod natives {
     ///
     /// `env::options() -> map`
     ///
-    /// Maps option names to values; names with `password`, `passwd` or `secret` are omitted.
+    /// Maps option names to values; secret names such as `password` are omitted.
     /// arangosh equivalent: `SYS_OPTIONS`, `internal.options()`.
     ///
     /// ```rhai

@@ -5,6 +5,7 @@ use std::sync::Mutex;
 
 use agencysh_runtime::error::{format_error, is_error_map};
 use agencysh_runtime::failures::ErrorId;
+use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::sources::Sources;
@@ -102,7 +103,7 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
     }
 
     let Some(map) = error.read_lock::<Map>().map(|map| map.clone()) else {
-        return plain("script.thrown", error.to_string())
+        return plain("script.thrown", masked(&error))
             .with_context("value", error.clone())
             .to_map();
     };
@@ -126,7 +127,7 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
     let kind = map.get("kind").and_then(|kind| kind.clone().into_string().ok());
     let kind = kind.unwrap_or_else(|| "script.thrown".to_owned());
     let name = map.get("name").filter(|name| name.is_string()).cloned();
-    let message = message.unwrap_or_else(|| error.to_string());
+    let message = message.unwrap_or_else(|| masked(&error));
     let mut normalized = plain(&kind, message).with_context("value", map).to_map();
     normalized.extend(name.map(|name| ("name".into(), name)));
     normalized

@@ -38,14 +38,14 @@ pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Optio
         let auth = if token.is_empty() {
             ClientAuth::None
         } else {
-            ClientAuth::Token(token)
+            ClientAuth::token(token)
         };
         return Ok(Some(auth));
     }
 
     let password = options.string("password")?.unwrap_or_default();
     let username = options.string("username")?;
-    Ok(username.map(|username| ClientAuth::Basic { username, password }))
+    Ok(username.map(|username| ClientAuth::basic(username, password)))
 }
 
 /// Reads the options `insecure`, `ca_file`, `client_cert` and `client_key`.

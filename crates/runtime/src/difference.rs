@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_logging::secrets::mask;
+use agencysh_logging::secrets::{MASK, is_secret_name, mask_argument};
 
 use crate::prelude::*;
+use crate::printing::precedes_secret;
 use crate::tree::open_tree;
-use crate::{DataHandle, HandleContent, compact};
+use crate::{DataHandle, HandleContent, compact, masked};
 
 /// Number of differences that are described; the others are counted.
 const MAX_DIFFERENCES: usize = 10;
@@ -24,13 +25,15 @@ pub const LONG_VALUE_CHARS: usize = 80;
 /// Characters of a long string that are shown before and after its first difference.
 const CONTEXT_CHARS: usize = 30;
 
+/// Describes two values that look the same once their secrets are masked.
+const SECRETS_DIFFER: &str = "the values differ, but they are secrets";
+
 /// Decides whether an actual and an expected value are equal, if they are not compared part by part.
 pub type Equality<'a> = &'a mut dyn FnMut(&Dynamic, &Dynamic) -> bool;
 
 /// Formats a value on one line, omitting the middle if it is longer than `max_chars` characters.
 pub fn abbreviated(value: &Dynamic, max_chars: usize) -> String {
-    // A secret could not be recognized once its name has been cut off.
-    without_middle(&mask(&compact(value)), max_chars)
+    without_middle(&masked(value), max_chars)
 }
 
 /// Formats a value briefly, so that two fit on one line.
@@ -167,7 +170,11 @@ impl Comparison<'_> {
         expected: &BTreeMap<ImmutableString, Dynamic>,
     ) {
         for key in actual.keys().chain(expected.keys()).collect::<BTreeSet<_>>() {
-            self.compare_at(PathSegment::Key(key.clone()), actual.get(key), expected.get(key));
+            self.compare_at(
+                PathSegment::Key(key.clone()),
+                [actual.get(key), expected.get(key)],
+                is_secret_name(key),
+            );
         }
     }
 
@@ -185,20 +192,31 @@ impl Comparison<'_> {
         let actual = &actual[..actual.len() - common_end];
         let expected = &expected[..expected.len() - common_end];
         for index in 0..actual.len().max(expected.len()) {
-            self.compare_at(PathSegment::Index(index), actual.get(index), expected.get(index));
+            let mut previous = [actual, expected]
+                .into_iter()
+                .filter_map(|list| list.get(index.checked_sub(1)?));
+            self.compare_at(
+                PathSegment::Index(index),
+                [actual.get(index), expected.get(index)],
+                previous.any(precedes_secret),
+            );
         }
     }
 
-    fn compare_at(&mut self, segment: PathSegment, actual: Option<&Dynamic>, expected: Option<&Dynamic>) {
+    fn compare_at(&mut self, segment: PathSegment, [actual, expected]: [Option<&Dynamic>; 2], is_secret: bool) {
+        let shown =
+            |value: &Dynamic| abbreviated(&if is_secret { MASK.into() } else { value.clone() }, LONG_VALUE_CHARS);
+
         self.path.push(segment);
         match (actual, expected) {
+            (Some(actual), Some(expected)) if is_secret => {
+                if !self.are_equal(actual, expected) {
+                    self.add(|| SECRETS_DIFFER.to_owned());
+                }
+            }
             (Some(actual), Some(expected)) => self.compare(actual, expected),
-            (Some(actual), None) => {
-                self.add(|| format!("not expected, but is {}", abbreviated(actual, LONG_VALUE_CHARS)));
-            }
-            (None, Some(expected)) => {
-                self.add(|| format!("missing, expected {}", abbreviated(expected, LONG_VALUE_CHARS)));
-            }
+            (Some(actual), None) => self.add(|| format!("not expected, but is {}", shown(actual))),
+            (None, Some(expected)) => self.add(|| format!("missing, expected {}", shown(expected))),
             (None, None) => {}
         }
         self.path.pop();
@@ -210,7 +228,7 @@ impl Comparison<'_> {
         let max_lines = std::mem::take(&mut self.max_lines);
 
         // The path segment is a dummy that only serves to track the depth.
-        self.compare_at(PathSegment::Index(0), Some(actual), Some(expected));
+        self.compare_at(PathSegment::Index(0), [Some(actual), Some(expected)], false);
         let is_equal = self.differences.count == count_before;
 
         self.max_lines = max_lines;
@@ -254,9 +272,15 @@ fn is_long(text: &str) -> bool {
 fn describe(actual: &Dynamic, expected: &Dynamic, is_whole: bool) -> String {
     if let Some(actual) = actual.read_lock::<ImmutableString>()
         && let Some(expected) = expected.read_lock::<ImmutableString>()
-        && (is_long(&actual) || is_long(&expected))
     {
-        return describe_strings(&actual, &expected);
+        // An excerpt of a secret could not be recognized any more.
+        let (actual, expected) = (mask_argument(&actual, MASK), mask_argument(&expected, MASK));
+        if actual == expected && actual.contains(MASK) {
+            return SECRETS_DIFFER.to_owned();
+        }
+        if is_long(&actual) || is_long(&expected) {
+            return describe_strings(&actual, &expected);
+        }
     }
 
     let types = type_text(actual)

@@ -97,7 +97,7 @@ pub use permissions::{
     FinalSymlink, Permission, PermissionError, Permissions, PermittedPath, TempDirectory, check_variable, resolve,
     resolve_no_follow, temp_directory,
 };
-pub use printing::{compact, pretty};
+pub use printing::{compact, masked, pretty};
 pub use sorting::merge_sort;
 pub use suggestion::{did_you_mean, nearest};
 

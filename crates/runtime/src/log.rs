@@ -10,7 +10,7 @@ use agencysh_logging::secrets::mask;
 
 use crate::NativeContext;
 use crate::prelude::*;
-use crate::printing::{compact, escape_control_characters};
+use crate::printing::{escape_control_characters, masked};
 
 pub use agencysh_logging::{LogLevel, LogLevelError};
 
@@ -90,7 +90,7 @@ pub fn log(run: &Run, level: LogLevel, topic: &str, message: &Dynamic) -> Result
 /// Passes one message to the sink, unless the output limit is exceeded.
 fn write_record(run: &Run, sink: &LogFunction, level: LogLevel, topic: &str, message: &Dynamic) {
     let text = message.read_lock::<ImmutableString>().map(|text| text.to_string());
-    let message = mask(&text.unwrap_or_else(|| compact(message)));
+    let message = mask(&text.unwrap_or_else(|| masked(message)));
     if run.count_output(message.len()) {
         sink(&LogRecord {
             time: run.control.environment().system_now(),

@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::sync::Mutex;
 
 use agencysh_control::RunControl;
+use agencysh_logging::secrets::{MASK, is_secret_name, is_secret_option, mask_argument};
 
 use super::LargeInteger;
 use super::error::{format_error, is_error_map};
@@ -23,6 +24,15 @@ const MAX_STRING_CHARS: usize = 256;
 /// Formats a value on one line.
 pub fn compact(value: &Dynamic) -> String {
     Printer::default().text(value)
+}
+
+/// Like [`compact`] for a message, which must not show a secret.
+pub fn masked(value: &Dynamic) -> String {
+    Printer {
+        masks_secrets: true,
+        ..Printer::default()
+    }
+    .text(value)
 }
 
 /// Formats a value with a line for each element.
@@ -53,17 +63,24 @@ pub struct OutputStyle {
 
 /// Formats the arguments of `print`: strings as they are, other values as `term::compact` or `term::pretty` do.
 pub fn format_printed(run: &Run, values: &[&mut Dynamic]) -> Result<String> {
-    format_printed_with(run, values, &|_, _| None)
+    format_printed_with(run, values, &|_, _| None, false)
 }
 
 /// Gets a value and its depth, and returns the text to print in its place, or `None` for the usual form.
 pub type CustomFormat<'a> = &'a dyn Fn(&Dynamic, usize) -> Option<ImmutableString>;
 
-/// Like [`format_printed`], but asks `custom` first for each value and each of its parts.
-pub fn format_printed_with(run: &Run, values: &[&mut Dynamic], custom: CustomFormat<'_>) -> Result<String> {
+/// Like [`format_printed`], but asks `custom` first for each value and each of its parts. A line for the log
+/// needs `masks_secrets`.
+pub fn format_printed_with(
+    run: &Run,
+    values: &[&mut Dynamic],
+    custom: CustomFormat<'_>,
+    masks_secrets: bool,
+) -> Result<String> {
     let over_lines = lock(&run.extension::<OutputStyle>().pretty).unwrap_or(run.pretty);
     let printer = Printer {
         max_string_chars: Some(MAX_STRING_CHARS),
+        masks_secrets,
         custom: Some(custom),
         ..Printer::of_run(run, over_lines)
     };
@@ -82,6 +99,7 @@ struct Printer<'d> {
     /// Indentation per level; `None` prints one line.
     indent: Option<&'static str>,
     max_string_chars: Option<usize>,
+    masks_secrets: bool,
     custom: Option<CustomFormat<'d>>,
     /// Checked while printing, since values can be very large.
     control: Option<&'d RunControl>,
@@ -195,6 +213,7 @@ impl<'d> Printer<'d> {
         out.push(' ');
 
         let is_empty = items.len() == 0;
+        let mut follows_option = false;
         for (index, (key, item)) in items.enumerate() {
             if !self.has_time(index) {
                 out.push_str("...");
@@ -208,7 +227,13 @@ impl<'d> Printer<'d> {
                 out.push_str(&quoted(key));
                 out.push_str(" : ");
             }
-            self.write(item.borrow(), depth + 1, out);
+            let is_secret = key.map_or(follows_option, is_secret_name);
+            follows_option = self.masks_secrets && precedes_secret(item.borrow());
+            if self.masks_secrets && is_secret && !item.borrow().is_unit() {
+                out.push_str(&quoted(MASK));
+            } else {
+                self.write(item.borrow(), depth + 1, out);
+            }
         }
 
         if !is_empty {
@@ -219,9 +244,20 @@ impl<'d> Printer<'d> {
     }
 
     fn shortened<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        // This comes before the quoting, whose escape sequences would disguise a secret.
+        if self.masks_secrets {
+            return mask_argument(text, MASK).into();
+        }
+
         let end = self.max_string_chars.and_then(|max| text.char_indices().nth(max));
         end.map_or(Cow::Borrowed(text), |(end, _)| format!("{}...", &text[..end]).into())
     }
+}
+
+/// Returns whether an element of an array is an option whose value, the next element, is a secret.
+pub(crate) fn precedes_secret(element: &Dynamic) -> bool {
+    let text = element.read_lock::<ImmutableString>();
+    text.is_some_and(|text| is_secret_option(&text))
 }
 
 fn quoted(text: &str) -> String {

@@ -34,7 +34,7 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
     let handle = control.clone();
     interrupt::on_first_ctrl_c(move || handle.interrupt());
 
-    Ok(match take(options, args, *agency, known, &dump_options, &control) {
+    Ok(match take(args, *agency, known, &dump_options, &control) {
         Ok((dump, lacks_leader)) => match report(options, &dump) {
             ExitCode::OK if lacks_leader => ExitCode::UNREACHABLE,
             code => code,
@@ -45,7 +45,6 @@ pub(super) fn run(options: &GlobalOptions, args: &DumpArgs) -> CommandResult {
 
 /// Returns the dump, and whether the leader is missing from it because it was unreachable.
 fn take(
-    options: &GlobalOptions,
     args: &DumpArgs,
     client: ClientOptions,
     known: Vec<DumpTarget>,
@@ -71,15 +70,9 @@ fn take(
     }
     select_agents(&mut agents, &args.agent)?;
 
-    let secrets = options
-        .connection
-        .secrets()
-        .into_iter()
-        .map(String::into_bytes)
-        .collect();
     let mut progress = Progress::new();
     let check = || control.check();
-    let dump = dump_agency(&client, &agents, secrets, dump_options, &check, &mut |state| {
+    let dump = dump_agency(&client, &agents, dump_options, &check, &mut |state| {
         progress.show(state)
     });
     progress.clear();

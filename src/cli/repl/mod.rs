@@ -113,12 +113,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
         editor.bind_sequence(key, EventHandler::Conditional(Box::new(indentation.clone())));
     }
     editor.set_helper(Some(LineHelper::new(Rc::clone(&session), probe.clone(), indentation)));
-    let secrets = options.connection.secrets();
-    let mut history = History::open(
-        &mut editor,
-        in_home(".agencysh_history").filter(|_| !args.no_history),
-        secrets,
-    );
+    let mut history = History::open(&mut editor, in_home(".agencysh_history").filter(|_| !args.no_history));
 
     let new_prompt = |target| Prompt::new(args.prompt.clone(), target, probe.clone(), color);
     let mut prompt = new_prompt(target.clone());
@@ -143,7 +138,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
         match editor.readline(&text) {
             Ok(entry) => {
                 let entry = without_prompts(&entry);
-                history.add(&mut editor, &session.borrow(), &entry);
+                history.add(&mut editor, &entry);
                 let endpoint = runner.target.endpoint.clone();
                 if runner.run(&entry).is_break() {
                     break;

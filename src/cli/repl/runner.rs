@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use agencysh_client::{AgencyClient, ClientError, truncated};
-use agencysh_logging::secrets::mask_endpoint;
+use agencysh_logging::secrets::{mask_endpoint, mask_source};
 use agencysh_natives as natives;
 use agencysh_os::atomic_file;
 use agencysh_runtime::script::translation::is_javascript;
@@ -18,7 +18,7 @@ use super::language::{self, Language};
 use super::prompt::{self, REQUEST_TIMEOUT};
 use super::show::{self, ShownValue, is_opaque};
 use super::transcript::Transcript;
-use super::{arguments, completion, has_typed_ahead, history, pager, tokens};
+use super::{arguments, completion, has_typed_ahead, pager, tokens};
 use crate::cli::connection::TargetSummary;
 use crate::cli::{
     ExitCode, GlobalOptions, Reporter, UsageError, command_context, doc, interrupt, option_hints, output, run,
@@ -220,8 +220,8 @@ impl<'o> EntryRunner<'o> {
         if self.session.borrow().host().is_paused() {
             output::note("the variables, functions and imports of the paused script are not saved");
         }
-        if history::may_have_secret(&self.session.borrow(), &script, &self.options.connection.secrets()) {
-            output::note("the script may contain a secret; read it before you share it");
+        if mask_source(&script) != script {
+            output::note("the script contains a secret; read it before you share it");
         }
         Ok(())
     }

@@ -304,14 +304,11 @@ impl HostSettings {
     fn auth(&self, secret_file: Option<PathBuf>) -> Result<ClientAuth, SettingsError> {
         Self::at_most_one(self.credentials())?;
         if let Some(token) = &self.jwt_token {
-            return Ok(ClientAuth::Token(token.clone()));
+            return Ok(ClientAuth::token(token.clone()));
         }
         if let Some(username) = &self.username {
             let password = self.password.clone().unwrap_or_default();
-            return Ok(ClientAuth::Basic {
-                username: username.clone(),
-                password,
-            });
+            return Ok(ClientAuth::basic(username.clone(), password));
         }
         if let Some(secret) = &self.jwt_secret {
             return Ok(ClientAuth::secret(JwtSecret::new(secret.as_bytes())?));

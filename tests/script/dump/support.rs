@@ -48,7 +48,7 @@ pub(crate) fn take(
     agents: &[DumpTarget],
     options: &DumpOptions,
 ) -> Result<CompletedDump, DumpError> {
-    dump_agency(client, agents, Vec::new(), options, &|| Ok(()), &mut |_| {})
+    dump_agency(client, agents, options, &|| Ok(()), &mut |_| {})
 }
 
 /// Starts a mock agent with these response bodies.

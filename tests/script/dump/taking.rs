@@ -410,14 +410,7 @@ fn a_cancelled_dump_leaves_no_files() {
             }
         };
 
-        let result = dump_agency(
-            &client,
-            &agents,
-            Vec::new(),
-            &options,
-            &interrupt_after_request,
-            &mut |_| {},
-        );
+        let result = dump_agency(&client, &agents, &options, &interrupt_after_request, &mut |_| {});
         let error = result.unwrap_err();
         assert!(
             matches!(error, agencysh_dump::DumpError::Stopped(Stop::Interrupted)),

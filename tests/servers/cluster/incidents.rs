@@ -107,7 +107,7 @@ impl Shop {
         let folder = tempfile::tempdir().unwrap();
         let options = DumpOptions::new(DumpDestination::Exactly(folder.path().join("dump.zip")));
         let agents = discover_agents(client, Duration::MAX);
-        let taken = dump_agency(client, &agents, Vec::new(), &options, &|| Ok(()), &mut |_| {}).unwrap();
+        let taken = dump_agency(client, &agents, &options, &|| Ok(()), &mut |_| {}).unwrap();
         let cancel = client.control().cancel_check();
         let dump = Dump::open(&taken.archive, &cancel).unwrap();
         assert_eq!(self.status(&dump.snapshot(&cancel).unwrap()), live);

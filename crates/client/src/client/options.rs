@@ -8,6 +8,7 @@ use crate::auth::{TokenError, token_problem};
 use crate::http::{AllowedHosts, Auth, Endpoint, TlsOptions};
 use crate::{JwtSecret, TokenSource};
 use agencysh_control::RunControl;
+use agencysh_logging::secrets;
 
 /// Credentials for the agents.
 #[derive(Clone, Default, derive_more::Debug)]
@@ -31,7 +32,20 @@ pub enum ClientAuth {
 impl ClientAuth {
     /// JWTs signed with `secret`.
     pub fn secret(secret: JwtSecret) -> Self {
+        secrets::register(std::str::from_utf8(secret.identity()).unwrap_or_default());
         Self::Signed(Arc::new(TokenSource::new(secret, "none")))
+    }
+
+    /// A user and a password. The password is masked in all later messages and dumps.
+    pub fn basic(username: String, password: String) -> Self {
+        secrets::register(&password);
+        Self::Basic { username, password }
+    }
+
+    /// A signed JWT. It is masked in all later messages and dumps.
+    pub fn token(token: String) -> Self {
+        secrets::register(&token);
+        Self::Token(token)
     }
 
     /// Sets the `server_id` claim of signed tokens.

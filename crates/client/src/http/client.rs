@@ -20,6 +20,7 @@ use super::{
 };
 use crate::{log, unsupported};
 use agencysh_control::RunControl;
+use agencysh_logging::secrets;
 
 /// Longer timeouts could exceed the range of `Instant`.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
@@ -365,12 +366,17 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
 }
 
 fn authorization(auth: &Auth) -> String {
-    match auth {
-        Auth::Bearer(token) => format!("bearer {token}"),
+    let (scheme, credential) = match auth {
+        Auth::Bearer(token) => ("bearer", token.clone()),
         Auth::Basic { username, password } => {
-            format!("Basic {}", BASE64_STANDARD.encode(format!("{username}:{password}")))
+            secrets::register(password);
+            ("Basic", BASE64_STANDARD.encode(format!("{username}:{password}")))
         }
-    }
+    };
+
+    // A server may quote the header in its response.
+    secrets::register(&credential);
+    format!("{scheme} {credential}")
 }
 
 /// Parses a URL; escapes characters that a URI does not allow.

@@ -115,14 +115,12 @@ impl Request {
 
     /// Returns whether the request carries secrets: credentials, cookies, or a body, which may be a login.
     pub(super) fn is_confidential(&self) -> bool {
-        let has_secret_header = self.headers.iter().any(|(name, _)| is_secret_header(name));
+        let has_secret_header = self
+            .headers
+            .iter()
+            .any(|(name, _)| agencysh_logging::secrets::is_secret_name(name));
         self.auth.is_some() || !self.body.is_empty() || has_secret_header
     }
-}
-
-fn is_secret_header(name: &str) -> bool {
-    const SECRET_HEADERS: [&str; 3] = ["authorization", "cookie", "proxy-authorization"];
-    SECRET_HEADERS.iter().any(|secret| name.eq_ignore_ascii_case(secret))
 }
 
 /// An HTTP response.

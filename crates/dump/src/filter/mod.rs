@@ -1,32 +1,26 @@
 //! Masks secrets in response bodies on their way into an archive.
 //!
-//! [`Filter`] parses JSON while it streams and masks the values of members with secret names, private keys in PEM, and
-//! all secrets of the run. It buffers at most one token. In a body that is not JSON, only the secrets of the run are
-//! masked.
-//!
-//! * `names`: names of secret members
-//! * `secrets`: secrets of the run
+//! [`Filter`] parses JSON while it streams, and masks each value as its `zone` demands. It never changes a key, and it
+//! buffers at most one token. A body that is not JSON is searched for secrets like any other text.
 
-mod names;
-mod secrets;
 #[cfg(test)]
 mod tests;
+mod zone;
 
+use std::borrow::Cow;
 use std::io::{self, Write};
-use std::sync::Arc;
 
-use agencysh_logging::secrets::is_secret_name;
-pub use secrets::SecretMasker;
-use secrets::{MASK, escape_length};
+use agencysh_logging::secrets::{DATA_MASK, mask_with};
+use zone::Zone;
+
+/// Text that is not JSON is masked in pieces of about this size.
+const TEXT_PIECE_BYTES: usize = 1 << 20;
 
 /// Maximum length of a number or literal.
 const MAX_SCALAR_BYTES: usize = 1024;
 
 /// Maximum nesting; agents never send more.
 const MAX_DEPTH: usize = 10_000;
-
-/// Part of every PEM header of a private key.
-const PRIVATE_KEY: &[u8] = b"PRIVATE KEY-----";
 
 /// Operators of the agency, which are not masked in the log.
 const OPERATORS: &str = "set delete increment decrement push pop prepend shift erase replace observe unobserve \
@@ -59,7 +53,6 @@ enum Expected {
 /// Writes a body to `out` without secrets; ends with [`Filter::finish`].
 pub(super) struct Filter<W: Write> {
     out: W,
-    secrets: Arc<SecretMasker>,
     masker: Masker,
     /// Input that ends within a token.
     rest: Vec<u8>,
@@ -82,14 +75,10 @@ struct Masker {
     /// A string is not UTF-8. Such a body is not valid JSON either, but can still be parsed and masked.
     has_invalid_utf8: bool,
     expected: Expected,
-    /// Opening brackets of the current containers.
-    open: Vec<u8>,
-    /// Depth of the outermost secret container.
-    secret_depth: Option<usize>,
-    /// Depth of the object whose current member holds the licence or users.
-    credentials_depth: Option<usize>,
-    /// The next value belongs to a member with a secret name.
-    is_secret_next: bool,
+    /// The opening brackets and the zones of the current containers.
+    open: Vec<(u8, Zone)>,
+    /// The zone of the next value.
+    zone: Zone,
     /// The next value belongs to a member `op`.
     is_operator_next: bool,
 }
@@ -97,14 +86,11 @@ struct Masker {
 /// Input that is processed at once.
 struct Chunk<'d> {
     data: &'d [u8],
-    secrets: &'d SecretMasker,
     /// Position of the parser.
     at: usize,
     /// The input before this position has been written.
     written: usize,
-    // set by one fast scan of the chunk; if false, the individual tokens need not be searched
-    may_have_secrets: bool,
-    may_have_keys: bool,
+    /// If this is false, no string needs to be searched for a control character.
     has_control: bool,
 }
 
@@ -116,14 +102,13 @@ type TokenResult = Result<bool, NotJson>;
 
 impl<W: Write> Filter<W> {
     /// Writes only the value of `member` of the outermost object; `None` writes everything.
-    pub(super) fn new(out: W, secrets: Arc<SecretMasker>, member: Option<&'static str>) -> Self {
+    pub(super) fn new(out: W, member: Option<&'static str>) -> Self {
         let masker = Masker {
             member,
             ..Masker::default()
         };
         Self {
             out,
-            secrets,
             masker,
             rest: Vec::new(),
             min_input_bytes: 0,
@@ -132,7 +117,7 @@ impl<W: Write> Filter<W> {
     }
 
     pub(super) fn finish(mut self) -> io::Result<(W, BodySummary)> {
-        self.masker.process(&self.rest, &self.secrets, true);
+        self.masker.process(&self.rest, true);
         self.out.write_all(&self.masker.output)?;
 
         let summary = BodySummary {
@@ -146,18 +131,15 @@ impl<W: Write> Filter<W> {
 
 impl Masker {
     /// Processes all complete tokens; returns their length.
-    fn process(&mut self, data: &[u8], secrets: &SecretMasker, is_end: bool) -> usize {
+    fn process(&mut self, data: &[u8], is_end: bool) -> usize {
         if self.is_text {
-            return self.process_text(data, secrets, is_end);
+            return self.process_text(data, is_end);
         }
 
         let mut chunk = Chunk {
             data,
-            secrets,
             at: 0,
             written: 0,
-            may_have_secrets: secrets.may_occur(data),
-            may_have_keys: has_private_key(data),
             has_control: data.iter().any(|byte| *byte < b' '),
         };
 
@@ -176,7 +158,7 @@ impl Masker {
         if is_json {
             used
         } else {
-            used + self.process_text(&data[used..], secrets, is_end)
+            used + self.process_text(&data[used..], is_end)
         }
     }
 
@@ -211,7 +193,7 @@ impl Masker {
             return Ok(false);
         };
 
-        let container = self.open.last().copied();
+        let container = self.open.last().map(|(bracket, _)| *bracket);
         match (byte, self.expected) {
             (b'"', Expected::Key | Expected::KeyOrEnd) => self.string(chunk, true, is_end),
             (b':', Expected::Colon) | (b',', Expected::CommaOrEnd) => {
@@ -242,21 +224,13 @@ impl Masker {
         }
     }
 
-    /// Returns whether the value that begins now is secret.
-    fn take_is_secret(&mut self) -> bool {
-        std::mem::take(&mut self.is_secret_next) | self.secret_depth.is_some()
-    }
-
     fn open(&mut self, chunk: &mut Chunk<'_>, byte: u8) -> TokenResult {
         if self.open.len() == MAX_DEPTH {
             return Err(NotJson);
         }
-        if self.take_is_secret() {
-            self.secret_depth.get_or_insert(self.open.len());
-        }
 
         self.is_operator_next = false;
-        self.open.push(byte);
+        self.open.push((byte, self.zone));
         chunk.at += 1;
         self.expected = if byte == b'{' {
             Expected::KeyOrEnd
@@ -269,9 +243,6 @@ impl Masker {
     fn close(&mut self, chunk: &mut Chunk<'_>) -> TokenResult {
         self.open.pop();
         chunk.at += 1;
-        if self.secret_depth == Some(self.open.len()) {
-            self.secret_depth = None;
-        }
         self.end_value(chunk)
     }
 
@@ -281,9 +252,7 @@ impl Masker {
             self.copy_until(chunk, chunk.at);
             self.in_member = false;
         }
-        if self.credentials_depth == Some(self.open.len()) {
-            self.credentials_depth = None;
-        }
+        self.zone = self.open.last().map_or(Zone::Response, |(_, zone)| *zone);
 
         self.expected = if self.open.is_empty() {
             Expected::End
@@ -311,9 +280,8 @@ impl Masker {
         }
 
         let end = chunk.at + length;
-        let is_secret = self.take_is_secret() || chunk.may_have_secrets && chunk.secrets.may_occur(scalar);
-        if is_secret && !is_literal {
-            self.replace(chunk, end, &quoted(MASK));
+        if self.zone.is_secret() && !is_literal {
+            self.replace(chunk, end, &quoted(DATA_MASK));
         }
 
         self.is_operator_next = false;
@@ -333,68 +301,55 @@ impl Masker {
             return Err(NotJson);
         }
 
-        let is_secret = if is_key {
-            self.key(content);
-            false
-        } else {
-            let is_operator = std::mem::take(&mut self.is_operator_next)
-                && OPERATORS.split(' ').any(|operator| operator.as_bytes() == content);
-            self.take_is_secret() && !is_operator || chunk.may_have_keys && has_private_key(content)
-        };
-
-        if is_secret {
-            self.replace(chunk, end, &quoted(MASK));
-        } else if chunk.may_have_secrets
-            && let (Some(masked), _) = chunk.secrets.mask(content, content.len(), true)
-        {
-            self.replace(chunk, end, &quoted(&masked));
-        }
-
-        chunk.at = end;
         if is_key {
+            self.key(content);
+            chunk.at = end;
             self.expected = Expected::Colon;
             return Ok(true);
         }
+
+        let is_operator = std::mem::take(&mut self.is_operator_next)
+            && OPERATORS.split(' ').any(|operator| operator.as_bytes() == content);
+        if !is_operator && let Some(masked) = masked_string(content, self.zone) {
+            self.replace(chunk, end, &quoted(&masked));
+        }
+        chunk.at = end;
         self.end_value(chunk)
     }
 
     /// Determines how to treat the value of a member.
     fn key(&mut self, content: &[u8]) {
-        self.is_operator_next = self.secret_depth.is_some() && content == b"op";
+        self.is_operator_next = content == b"op";
         if self.open.len() == 1 && self.member.is_some_and(|member| member.as_bytes() == content) {
             // if a member occurs twice, only the first occurrence is written
             self.in_member = !self.has_member;
         }
-        if self.secret_depth.is_some() {
-            return;
-        }
 
-        let unescaped: String;
-        let name = if content.contains(&b'\\') {
-            unescaped = serde_json::from_slice(&quoted(content)).unwrap_or_default();
-            unescaped.as_bytes()
-        } else {
-            content
-        };
-
-        if names::holds_credentials(name) {
-            self.credentials_depth.get_or_insert(self.open.len());
+        // Most of a dump describes the cluster, so its keys are not even decoded.
+        if self.zone != Zone::Cluster {
+            self.zone = self.zone.of_member(&decoded(content));
         }
-        self.is_secret_next = is_secret_name(name) || self.credentials_depth.is_some() && names::is_credential(name);
     }
 
-    /// Processes non-JSON text, stopping where an incomplete secret may begin. Returns the number of bytes processed.
-    fn process_text(&mut self, data: &[u8], secrets: &SecretMasker, is_end: bool) -> usize {
+    /// Processes text that is not JSON, and returns the number of bytes processed.
+    fn process_text(&mut self, data: &[u8], is_end: bool) -> usize {
         // malformed JSON outside of the selected member is discarded, any other text is written
         if self.member.is_some() && !self.in_member && !self.open.is_empty() {
             return data.len();
         }
-
         self.member = None;
-        // the end of the input may be the beginning of a secret
-        let retained = if is_end { 0 } else { secrets.max_len.saturating_sub(1) };
-        let (masked, used) = secrets.mask(data, data.len().saturating_sub(retained), false);
-        self.put(masked.as_deref().unwrap_or(&data[..used]));
+
+        // A piece ends between two words, so that a secret is not cut in two.
+        let last_break = || data.iter().rposition(|byte| b"\n\"".contains(byte));
+        let used = match data.len() {
+            length if is_end => length,
+            ..TEXT_PIECE_BYTES => 0,
+            length => last_break().map_or(length, |at| at + 1),
+        };
+        for piece in data[..used].utf8_chunks() {
+            self.put(mask_with(piece.valid(), DATA_MASK).as_bytes());
+            self.put(piece.invalid());
+        }
         used
     }
 }
@@ -405,7 +360,7 @@ impl<W: Write> Write for Filter<W> {
         self.rest.extend_from_slice(bytes);
         if self.rest.len() >= self.min_input_bytes {
             let mut data = std::mem::take(&mut self.rest);
-            let used = self.masker.process(&data, &self.secrets, false);
+            let used = self.masker.process(&data, false);
             data.drain(..used);
             self.min_input_bytes = 2 * data.len();
             self.rest = data;
@@ -422,12 +377,27 @@ impl<W: Write> Write for Filter<W> {
     }
 }
 
-fn has_private_key(text: &[u8]) -> bool {
-    memchr::memmem::find(text, PRIVATE_KEY).is_some()
+/// Returns the replacement for the contents of a JSON string, or `None` if it has no secret.
+fn masked_string(content: &[u8], zone: Zone) -> Option<String> {
+    if zone.is_secret() {
+        return Some(DATA_MASK.to_owned());
+    }
+
+    let text = zone.is_searched().then(|| decoded(content))?;
+    Some(mask_with(&text, DATA_MASK)).filter(|masked| *masked != text)
 }
 
-fn quoted(content: &[u8]) -> Vec<u8> {
-    [b"\"", content, b"\""].concat()
+/// Resolves the escape sequences in the contents of a JSON string, as far as they are valid.
+fn decoded(content: &[u8]) -> Cow<'_, str> {
+    let text = String::from_utf8_lossy(content);
+    if !text.contains('\\') {
+        return text;
+    }
+    serde_json::from_str::<String>(&format!("\"{text}\"")).map_or(text, Cow::Owned)
+}
+
+fn quoted(text: &str) -> Vec<u8> {
+    serde_json::Value::from(text).to_string().into_bytes()
 }
 
 /// Number of bytes before the closing quote; `None` if there is no closing quote.
@@ -442,7 +412,7 @@ fn string_length(content: &[u8]) -> Result<Option<usize>, NotJson> {
             return Ok(Some(at));
         }
 
-        let end = at + escape_length(&content[at..]);
+        let end = at + if content.get(at + 1) == Some(&b'u') { 6 } else { 2 };
         let is_valid = match &content[at..end.min(content.len())] {
             [_] | [_, b'"' | b'\\' | b'/' | b'b' | b'f' | b'n' | b'r' | b't'] => true,
             [_, b'u', digits @ ..] => digits.iter().all(u8::is_ascii_hexdigit),

@@ -1,13 +1,14 @@
 //! Filtered bodies in chunks of all sizes.
 
+use agencysh_logging::secrets::{is_secret_name, register};
 use proptest::prelude::*;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::*;
 
 fn run(text: &[u8], secrets: &[&str], member: Option<&'static str>, chunk: usize) -> (Vec<u8>, BodySummary) {
-    let secrets = secrets.iter().map(|secret| secret.as_bytes().to_vec());
-    let mut filter = Filter::new(Vec::new(), Arc::new(SecretMasker::new(secrets)), member);
+    secrets.iter().copied().for_each(register);
+    let mut filter = Filter::new(Vec::new(), member);
     for part in text.chunks(chunk.max(1)) {
         filter.write_all(part).unwrap();
     }
@@ -32,8 +33,8 @@ fn m13_values_of_secret_members_are_masked_whatever_they_are() {
         (r#"{"password":"x","a":"y"}"#, r#"{"password":"***","a":"y"}"#),
         (r#"{"JWT": 17, "n": 17}"#, r#"{"JWT": "***", "n": 17}"#),
         (
-            r#"{"jwtFiles":["a",{"b":["c",1.5,null,true]}],"z":["c"]}"#,
-            r#"{"jwtFiles":["***",{"b":["***","***",null,true]}],"z":["c"]}"#,
+            r#"{"passwd":["a",{"b":["c",1.5,null,true]}],"z":["c"]}"#,
+            r#"{"passwd":["***",{"b":["***","***",null,true]}],"z":["c"]}"#,
         ),
         (r#"{"pass\u0077ord":"x"}"#, r#"{"pass\u0077ord":"***"}"#),
         (
@@ -78,7 +79,8 @@ fn m13_private_keys_are_masked_under_any_name() {
         r#"{"key":"-----BEGIN EC PRIVATE KEY-----\nMIH\n-----END EC PRIVATE KEY-----\n","#,
         r#""cert":"-----BEGIN CERTIFICATE-----"}"#
     );
-    let after = r#"{"key":"***","cert":"-----BEGIN CERTIFICATE-----"}"#;
+    let after = r#"{"key":"-----BEGIN EC PRIVATE KEY-----***-----END EC PRIVATE KEY-----\n","#.to_owned()
+        + r#""cert":"-----BEGIN CERTIFICATE-----"}"#;
     assert_eq!(masked(before, &[]), after);
 }
 
@@ -87,8 +89,8 @@ fn m13_known_secrets_are_masked_wherever_they_occur() {
     let secrets = ["hunter2!", "12345", "a\"b\\c", "zürich", "x/yz"];
     for (before, after) in [
         (r#"{"say":"is hunter2! it"}"#, r#"{"say":"is *** it"}"#),
-        (r#"{"hunter2!":["hunter2!hunter2!"]}"#, r#"{"***":["******"]}"#),
-        (r#"{"n":9123459,"m":1234}"#, r#"{"n":"***","m":1234}"#),
+        (r#"{"hunter2!":["hunter2!hunter2!"]}"#, r#"{"hunter2!":["******"]}"#),
+        (r#"{"index":12345}"#, r#"{"index":12345}"#),
         (
             r#"["a\"b\\c","z\u00fcrich","zürich","z\u00FCrich","x\/yz","x/yz"]"#,
             r#"["***","***","***","***","***","***"]"#,
@@ -96,6 +98,20 @@ fn m13_known_secrets_are_masked_wherever_they_occur() {
         ("no JSON: hunter2! and a\"b\\c", "no JSON: *** and ***"),
     ] {
         assert_eq!(masked(before, &secrets), after);
+    }
+}
+
+#[test]
+fn the_description_of_the_cluster_is_never_masked() {
+    for text in [
+        r#"{"arango":{"Plan":{"Databases":{"password":{"name":"inventory"}}},"Shop":{"password":"HIDE"}}}"#,
+        r#"{"/arango/Current/Collections/Users":{"op":"set","new":{"hash":{"token":"inventory"}}}}"#,
+        r#"{"/arango":{"op":"set","new":{"Target":{"ToDo":{"secret":1},"HotBackup":{"config":["HIDE"]}}}}}"#,
+        r#"{"configuration":{"endpoint":"tcp://inventory:1"},"a":{"configuration":{"password":"HIDE"}}}"#,
+        r#"{"app":{"Users":{"bob":{"password":"HIDE"}}}}"#,
+        r#"{"/agencysh/Users/hash":{"op":"set","new":{"user":"inventory","hash":"HIDE"}}}"#,
+    ] {
+        assert_eq!(masked(text, &["inventory"]), text.replace("HIDE", "***"));
     }
 }
 
@@ -205,7 +221,7 @@ fn text_that_is_not_json_is_recognised_and_copied() {
 #[test]
 fn secrets_after_invalid_utf8_are_masked() {
     let body = |rest: &str| [b"{\"a\":\"\xff\",", rest.as_bytes()].concat();
-    let before = body(r#""password":"x","key":"-----BEGIN PRIVATE KEY-----"}"#);
+    let before = body(r#""password":"x","key":"eyJa.b.c"}"#);
     for chunk in [1, 2, 10, usize::MAX] {
         let (output, summary) = run(&before, &[], None, chunk);
         assert_eq!(output, body(r#""password":"***","key":"***"}"#), "chunks of {chunk}");
@@ -213,16 +229,11 @@ fn secrets_after_invalid_utf8_are_masked() {
     }
 }
 
-#[test]
-fn short_secrets_are_not_masked() {
-    assert_eq!(masked("{\"abc\":\"abc\"}", &["abc", ""]), "{\"abc\":\"abc\"}");
-}
-
 fn any_json() -> impl Strategy<Value = Value> {
     let text = prop_oneof![
         "[a-z]{0,3}",
-        "\\PC{0,8}",
-        any::<String>(),
+        // These letters have escape sequences, but cannot form a URL with a password.
+        r#"[a-c"\\/é\n\x01😀]{0,8}"#,
         Just("opensesame".to_owned())
     ];
     let leaf = prop_oneof![
@@ -249,7 +260,7 @@ fn has_secret(value: &Value, hidden: bool) -> bool {
         Value::Array(items) => items.iter().any(|item| has_secret(item, hidden)),
         Value::Object(members) => members
             .iter()
-            .any(|(key, item)| key.contains("opensesame") || has_secret(item, hidden || is_secret_name(key))),
+            .any(|(key, item)| has_secret(item, hidden || key.split('/').any(is_secret_name))),
         _ => false,
     }
 }
@@ -273,9 +284,4 @@ proptest! {
         prop_assert_eq!(summary.is_json, serde_json::from_str::<Value>(&text).is_ok());
         prop_assert_eq!(String::from_utf8(output).unwrap(), text);
     }
-}
-
-#[test]
-fn a_plain_value_is_json() {
-    assert_eq!(json!({"a": 1}).to_string(), masked("{\"a\":1}", &[]));
 }

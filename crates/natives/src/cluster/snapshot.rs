@@ -2,15 +2,12 @@
 
 use std::path::Path;
 
-use agencysh_logging::secrets::is_secret_name;
+use agencysh_logging::secrets::{DATA_MASK, mask_json};
 use agencysh_runtime::prelude::*;
 use serde_json::{Value, json};
 
 use super::{Cluster, Role, Server, State, port_of};
 use crate::cluster_error;
-
-/// The text that replaces a secret.
-const MASKED: &str = "***";
 
 const VERSION: i64 = 2;
 
@@ -76,7 +73,7 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
 
     let mut snapshot = merge(own, &common);
     if !with_secrets {
-        mask_secrets(&mut snapshot);
+        mask_json("", &mut snapshot, DATA_MASK);
     }
     Ok(snapshot)
 }
@@ -146,76 +143,4 @@ fn instance_json(instance: &Server, jwt_secret: &Value, jwt_file: &Value) -> Val
         "exitStatus": instance.exit.map(|exit| json!({ "exit": exit.code, "signal": exit.signal })),
         "serverCrashedLocal": instance.state == State::Crashed,
     })
-}
-
-/// Masks secrets in objects, and the values of secret options in command-line arguments.
-fn mask_secrets(value: &mut Value) {
-    match value {
-        Value::Object(members) => {
-            for (key, value) in members.iter_mut().filter(|(_, value)| !value.is_null()) {
-                if is_secret_name(key) || key == "restKeyFile" {
-                    *value = MASKED.into();
-                } else {
-                    mask_secrets(value);
-                }
-            }
-        }
-        Value::Array(items) => mask_arguments(items),
-        _ => {}
-    }
-}
-
-/// Masks the values of secret options, in the forms `--name value` and `--name=value`.
-fn mask_arguments(items: &mut [Value]) {
-    let mut follows_secret_option = false;
-    for item in items {
-        let text = item.as_str().unwrap_or_default();
-        let expects_secret = is_secret_option(text) && !text.contains('=');
-
-        match text.split_once('=') {
-            _ if follows_secret_option => *item = MASKED.into(),
-            Some((name, _)) if is_secret_option(name) => *item = format!("{name}={MASKED}").into(),
-            _ => mask_secrets(item),
-        }
-        follows_secret_option = expects_secret;
-    }
-}
-
-fn is_secret_option(name: &str) -> bool {
-    !name.contains('/') && is_secret_name(name)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn m13_values_of_secret_options_are_masked() {
-        let words = json!([
-            "--server.jwt-secret",
-            "s3cret",
-            "--log.level",
-            "x",
-            "--server.jwt-secret=s3cret",
-            "--server.password=s3cret",
-            "--a",
-            "b",
-        ]);
-
-        let mut masked = json!({ "agent": words });
-        mask_secrets(&mut masked);
-        assert_eq!(
-            masked["agent"],
-            json!([
-                "--server.jwt-secret",
-                "***",
-                "--log.level",
-                "x",
-                "--server.jwt-secret=***",
-                "--server.password=***",
-                "--a",
-                "b",
-            ])
-        );
-    }
 }

@@ -39,16 +39,9 @@ pub(super) fn dump(run: &Run, agency: &Dynamic, agent: Option<&Dynamic>, options
         }
     }
 
+    register_secrets(options)?;
     #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
-    let completed = dump_agency(
-        &client,
-        &agents,
-        secrets(options)?,
-        &dump,
-        &|| run.control.check(),
-        &mut |_| {},
-    )
-    .map_err(dump_error)?;
+    let completed = dump_agency(&client, &agents, &dump, &|| run.control.check(), &mut |_| {}).map_err(dump_error)?;
     Ok(to_map(&completed))
 }
 
@@ -58,10 +51,12 @@ pub(crate) fn before_shutdown(run: &Run, cluster: &Cluster) -> Result<Dynamic> {
     natives::if_not_yet(run, Dynamic::from(cluster.clone()), "shutdown", defaults)
 }
 
-/// Further strings to mask.
-fn secrets(options: &CallOptions) -> Result<Vec<Vec<u8>>> {
-    let secrets = options.strings("secrets")?.unwrap_or_default();
-    Ok(secrets.into_iter().map(String::into_bytes).collect())
+/// Makes the strings of the option `secrets` count as credentials.
+fn register_secrets(options: &CallOptions) -> Result<()> {
+    for secret in options.strings("secrets")?.unwrap_or_default() {
+        agencysh_logging::secrets::register(&secret);
+    }
+    Ok(())
 }
 
 /// Reads the options of a dump; `number` and `output` default to the cluster's settings.
@@ -182,7 +177,6 @@ impl DumpSource {
     #[expect(clippy::disallowed_methods, reason = "`dump_options` has checked the path")]
     fn dump(
         &self,
-        secrets: Vec<Vec<u8>>,
         options: &DumpOptions,
         control: &RunControl,
         check: &dyn Fn() -> Result<(), Stop>,
@@ -195,7 +189,7 @@ impl DumpSource {
             total_timeout,
             ..options.clone()
         };
-        dump_agency(&client, &agents, secrets, &options, check, &mut |_| {}).map_err(dump_error)
+        dump_agency(&client, &agents, &options, check, &mut |_| {}).map_err(dump_error)
     }
 
     /// Returns the client of the agency, and its agents.
@@ -288,7 +282,8 @@ pub mod natives {
         let completed = run
             .extension::<DumpDeduplicator>()
             .dump_once([&source.key(), reason, &test], || {
-                source.dump(secrets(&options)?, &dump, &control, &|| run.control.check_run())
+                register_secrets(&options)?;
+                source.dump(&dump, &control, &|| run.control.check_run())
             })?;
         Ok(completed.map_or(Dynamic::UNIT, |result| to_map(&result).into()))
     }

@@ -108,7 +108,7 @@ pub mod natives {
     /// Option `timeout: seconds = 300`: for the whole dump.
     /// Option `reason: string`: why the dump is taken.
     /// Option `test: string`: the test that has caused it.
-    /// Option `secrets: array`: further strings to mask.
+    /// Option `secrets: array`: further strings that count as credentials from now on.
     /// Errors: `dump.failed` (number 15) when the archive cannot be written; `permission.files` (11). Unreachable
     /// agents are listed in the result.
     /// arangosh equivalent: `agencyMgr.dumpAgency()`, which overwrites earlier dumps.

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use agencysh_client::{ChangeSubscription, is_temporary};
 use agencysh_control::{Backoff, Stop};
-use agencysh_runtime::compact;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
+use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
 
 use crate::caught_error::CaughtError;
@@ -42,7 +42,7 @@ impl Obstacle {
 
     fn text(&self) -> String {
         let reason = self.reason();
-        reason.clone().into_string().unwrap_or_else(|_| compact(&reason))
+        reason.clone().into_string().unwrap_or_else(|_| masked(&reason))
     }
 }
 

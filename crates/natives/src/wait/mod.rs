@@ -6,8 +6,8 @@ mod attempts;
 
 use agencysh_client::AgencyClient;
 use agencysh_control::Backoff;
-use agencysh_runtime::compact;
 use agencysh_runtime::failures::Failures;
+use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
 
 use crate::agency::current_client;
@@ -68,7 +68,7 @@ fn wait_with(ctx: &Call, run: &Run, default_label: &str, options: &CallOptions) 
 
 fn expect_function(value: &Dynamic) -> Result<FnPtr> {
     value.clone().try_cast().ok_or_else(|| {
-        let found = compact(value);
+        let found = masked(value);
         NativeError::wrong_type(format!(
             "a wait needs a function, not {found}; write || before the expression"
         ))

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use agencysh_control::Stop;
-use agencysh_logging::secrets::{MASK, has_secret_value, mask};
+use agencysh_logging::secrets::{MASK, mask, mask_json, mask_source};
 use serde_json::{Map, Value, json};
 
 use super::stdlib::SOURCE_PREFIX;
@@ -30,23 +30,14 @@ impl Location {
     /// Masks the secrets in the line, and keeps the column at the same token.
     fn mask_secrets(&mut self) {
         let Some(text) = &mut self.text else { return };
-        let masked = mask(text);
+        let masked = mask_source(text);
         if masked != *text {
             let before = |column: usize| text.chars().take(column.saturating_sub(1)).collect::<String>();
-            self.column = self.column.map(|column| mask(&before(column)).chars().count() + 1);
+            self.column = self
+                .column
+                .map(|column| mask_source(&before(column)).chars().count() + 1);
             *text = masked;
         }
-    }
-}
-
-/// Masks the secrets in the value of a member.
-fn mask_member(name: &str, value: &mut Value) {
-    match value {
-        Value::String(text) if has_secret_value(name) => MASK.clone_into(text),
-        Value::String(text) => *text = mask(text),
-        Value::Array(items) => items.iter_mut().for_each(|item| mask_member(name, item)),
-        Value::Object(members) => members.iter_mut().for_each(|(name, value)| mask_member(name, value)),
-        _ => {}
     }
 }
 
@@ -149,7 +140,7 @@ impl ScriptError {
         self.cause = Cause::chain(self.causes().map(mask).collect::<Vec<_>>());
         self.context
             .iter_mut()
-            .for_each(|(name, value)| mask_member(name, value));
+            .for_each(|(name, value)| mask_json(name, value, MASK));
 
         let calls = self.trace.iter_mut().flat_map(|frame| &mut frame.location);
         calls.chain(&mut self.location).for_each(Location::mask_secrets);

@@ -2,8 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use agencysh_agency::{TreeChange, Value, diff_trees, json};
-use agencysh_logging::secrets::{MASK, is_secret_name, mask};
+use agencysh_agency::{TreeChange, Value, diff_trees};
+use agencysh_logging::secrets::{MASK, mask_json};
 
 use super::names::ServerNames;
 
@@ -51,10 +51,12 @@ pub(super) fn contrasted(path: &str, values: [Option<&Value>; 2], names: &Server
 }
 
 fn full_text(path: &str, value: Option<&Value>) -> String {
-    value.map_or_else(
-        || NO_VALUE.to_owned(),
-        |value| mask(&json::to_string(&masked(path, value))),
-    )
+    let Some(mut value) = value.map(serde_json::Value::from) else {
+        return NO_VALUE.to_owned();
+    };
+
+    mask_json(path.rsplit('/').next().unwrap_or_default(), &mut value, MASK);
+    value.to_string()
 }
 
 /// The part of a text that begins at the character `start`, with an ellipsis wherever something is left out.
@@ -64,23 +66,6 @@ fn excerpt(text: &str, start: usize) -> String {
     let before = if start > 0 { "…" } else { "" };
     let after = if rest.next().is_some() { "…" } else { "" };
     format!("{before}{kept}{after}")
-}
-
-fn masked(name: &str, value: &Value) -> Value {
-    if is_secret_name(name) {
-        Value::from(MASK)
-    } else if let Some(members) = value.as_object() {
-        Value::Object(
-            members
-                .iter()
-                .map(|(key, member)| (key.clone(), masked(key, member)))
-                .collect(),
-        )
-    } else if let Some(elements) = value.as_array() {
-        Value::from(elements.iter().map(|element| masked("", element)).collect::<Vec<_>>())
-    } else {
-        value.clone()
-    }
 }
 
 /// Such as `changes /arango/a from 1 to 2, removes /arango/b`.

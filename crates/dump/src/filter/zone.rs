@@ -1,0 +1,83 @@
+//! Decides by the path of a value in a response how it is masked.
+
+use agencysh_logging::secrets::is_secret_name;
+
+/// The sections below `/arango` that describe the cluster, apart from `Target`.
+const CLUSTER_SECTIONS: [&str; 4] = ["Plan", "Current", "Supervision", "Sync"];
+
+/// The members of a response that describe the agents.
+const AGENT_MEMBERS: [&str; 3] = ["configuration", "lastAcked", "leaderId"];
+
+/// The members of an operation in the log. Their values belong to the path of the operation.
+const OPERANDS: [&str; 3] = ["new", "old", "val"];
+
+/// The kind of place at which a value stands.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Zone {
+    /// The response as a whole.
+    #[default]
+    Response,
+    /// Any data that others have put into the agency. It is masked by name, and searched for credentials.
+    Foreign,
+    /// `/arango` itself.
+    Prefix,
+    /// `/arango/Target` itself.
+    Target,
+    /// `Target/HotBackup`. The transfer of a backup has the settings of a remote storage.
+    Backup,
+    /// `/agencysh` itself.
+    Emulator,
+    /// The description of the cluster. It has no secrets, but it has the names of databases, collections, indexes and
+    /// attributes. These must stay even if they equal a secret name or a password, or the diagnosis would change.
+    Cluster,
+    /// The licence, or users with their names.
+    Account,
+    /// The key of the licence, or the hash of a password. If it has members, it is a user with such a name.
+    AccountSecret,
+    /// The value of a secret name, with all that it contains.
+    Secret,
+}
+
+impl Zone {
+    /// Returns the zone of a member. In the log, its key may be a whole path.
+    pub(super) fn of_member(self, key: &str) -> Self {
+        key.split('/').filter(|name| !name.is_empty()).fold(self, Self::child)
+    }
+
+    /// Returns whether each string and number in this zone is a secret.
+    pub(super) fn is_secret(self) -> bool {
+        matches!(self, Self::AccountSecret | Self::Secret)
+    }
+
+    /// Returns whether the strings in this zone are searched for secrets.
+    pub(super) fn is_searched(self) -> bool {
+        !matches!(self, Self::Cluster | Self::Backup | Self::Account)
+    }
+
+    fn child(self, name: &str) -> Self {
+        match self {
+            Self::Cluster | Self::Secret => self,
+            Self::Prefix | Self::Target | Self::AccountSecret if OPERANDS.contains(&name) => self,
+            Self::Account | Self::AccountSecret => match name {
+                "license" | "hash" | "salt" => Self::AccountSecret,
+                _ => Self::Account,
+            },
+            Self::Target if name == "HotBackup" => Self::Backup,
+            Self::Backup if name == "config" => Self::Secret,
+            Self::Emulator if name == "Users" => Self::Account,
+            Self::Backup => self,
+            Self::Target => Self::Cluster,
+            Self::Prefix if CLUSTER_SECTIONS.contains(&name) => Self::Cluster,
+            Self::Prefix if name == "Target" => Self::Target,
+            Self::Response if AGENT_MEMBERS.contains(&name) => Self::Cluster,
+            _ => match name {
+                "arango" => Self::Prefix,
+                ".agency" => Self::Cluster,
+                "agencysh" => Self::Emulator,
+                ".license" | "authData" => Self::Account,
+                _ if is_secret_name(name) => Self::Secret,
+                _ => Self::Foreign,
+            },
+        }
+    }
+}
