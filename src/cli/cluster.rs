@@ -230,9 +230,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
     if !up.single {
         output::note(&format!("supervision: {}", describe_supervision(&topology)));
     }
-    if let Err(code) = output::try_write(&format!("ready: {}\n", topology.display())) {
-        return Ok(code);
-    }
+    output::write(&format!("ready: {}\n", topology.display()));
 
     while !cluster.is_down() && control.sleep(POLL_INTERVAL).is_ok() {}
     Ok(if is_expired() { ExitCode::DEADLINE } else { ExitCode::OK })

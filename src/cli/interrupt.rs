@@ -1,7 +1,8 @@
 //! Handles Ctrl-C. The first one interrupts the script, and the second one exits, except in the REPL. If a call ignores
 //! an interrupt or the deadline, the process exits.
 //!
-//! SIGTERM and SIGHUP count as Ctrl-C, so that the servers of a run are stopped and its files removed.
+//! SIGTERM, SIGHUP and the loss of stdout count as Ctrl-C, so that the cleanups of a run take place, its servers are
+//! stopped and its reports are written.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -13,6 +14,7 @@ use agencysh_os::lock;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::exit::ExitCode;
+use super::output;
 use super::report::Reporter;
 use crate::host::InterruptHandle;
 
@@ -42,7 +44,14 @@ pub(super) fn reset() {
 
 /// Returns whether Ctrl-C has been pressed, provided that neither `reset` nor `exit_on_next` was called since.
 pub(super) fn is_pressed() -> bool {
-    EXITS_ON_NEXT.load(Ordering::SeqCst)
+    EXITS_ON_NEXT.load(Ordering::SeqCst) || output::failure().is_some()
+}
+
+/// Acts like a first signal. If there has been one already, the run is ending anyway.
+pub(super) fn raise() {
+    if !EXITS_ON_NEXT.load(Ordering::SeqCst) {
+        call_handler(SignalKind::pipe());
+    }
 }
 
 /// Makes Ctrl-C interrupt the scripts of a host.
@@ -66,7 +75,7 @@ pub(super) fn on_ctrl_c_with_cleanups(
         // If a cleanup ends rather than the process, its error says what it leaves behind.
         let has_aborted = has_interrupted.swap(false, Ordering::SeqCst) && abort_cleanups();
         if !has_aborted {
-            exit_interrupted();
+            exit_now(ExitCode::INTERRUPTED);
         }
     });
 }
@@ -79,7 +88,7 @@ pub(super) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
         } else if signal == SignalKind::interrupt() {
             handle.abort();
         } else {
-            exit_interrupted();
+            exit_now(ExitCode::INTERRUPTED);
         }
     });
 }
@@ -103,8 +112,10 @@ pub(super) fn on_first_ctrl_c(handler: impl Fn() + Send + 'static) {
     on_ctrl_c_with_cleanups(handler, || false);
 }
 
-fn exit_interrupted() -> ! {
-    std::process::exit(i32::from(ExitCode::INTERRUPTED.0))
+/// Ends the process without any cleanup. This is only for a watchdog, and for a second signal.
+#[expect(clippy::exit, reason = "the run has not ended when it was told to")]
+pub(super) fn exit_now(code: ExitCode) -> ! {
+    std::process::exit(i32::from(code.0))
 }
 
 type SignalHandler = Box<dyn Fn(SignalKind) + Send>;
@@ -116,11 +127,20 @@ pub(super) fn on_signal(handler: impl Fn(SignalKind) + Send + 'static) {
     *lock(&HANDLER) = Some(Box::new(handler));
 
     // If this fails for lack of a thread or a file descriptor, a signal ends the process at once.
-    LISTEN.call_once(|| drop(listen(|kind| lock(&HANDLER).iter().for_each(|handler| handler(kind)))));
+    LISTEN.call_once(|| drop(listen()));
+
+    // Unlike a signal, the loss of stdout does not end the process while there is no handler.
+    if output::failure().is_some() {
+        raise();
+    }
 }
 
-/// Starts a thread that calls `handler` for each signal.
-fn listen(handler: fn(SignalKind)) -> std::io::Result<()> {
+fn call_handler(kind: SignalKind) {
+    lock(&HANDLER).iter().for_each(|handler| handler(kind));
+}
+
+/// Starts a thread that calls the handler for each signal.
+fn listen() -> std::io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     let handle = runtime.handle().clone();
     spawn_detached("agencysh-signals", move || runtime.block_on(std::future::pending()))?;
@@ -130,7 +150,7 @@ fn listen(handler: fn(SignalKind)) -> std::io::Result<()> {
         let mut signals = signal(kind)?;
         handle.spawn(async move {
             while signals.recv().await.is_some() {
-                handler(kind);
+                call_handler(kind);
             }
         });
     }
@@ -156,7 +176,7 @@ pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: im
                 let waited = GRACE_PERIOD.as_secs();
                 let message = format!("{reason}, but a built-in function has not returned within {waited} s; exiting");
                 reporter.message(&message, None);
-                std::process::exit(i32::from(ExitCode::of_stop(&reason).0));
+                exit_now(ExitCode::of_stop(&reason));
             }
         }
     });

@@ -260,7 +260,7 @@ pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
     let code = parse_and_run(&mut command, &argv).unwrap_or_else(|error| {
         print_clap_error(&error.format(&mut command)).for_program(argv::is_named_arangosh(&argv))
     });
-    code.0
+    output::failure().unwrap_or(code).0
 }
 
 /// Parses the command line and runs it. As usual with clap, the help and the version are errors, too.
@@ -298,6 +298,7 @@ fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error:
     // `test` reports the seed of each file itself.
     if let Some(seed) = *agencysh_runtime::lock(&used_seed)
         && name != "test"
+        && output::failure().is_none()
         && ![ExitCode::OK, ExitCode::USAGE].contains(&code)
     {
         output::note(&seed_note(name, seed, has_seed));
@@ -407,7 +408,7 @@ fn run_steps(options: &GlobalOptions, rewritten: &RewrittenArgs) -> ExitCode {
     }
 
     let mut test_files = Vec::new();
-    for step in steps {
+    for step in steps.iter().take_while(|_| output::failure().is_none()) {
         let result = match step {
             ScriptAction::RunFile(file) => run::run_file(options, file, arguments),
             ScriptAction::RunCode(code) => run::run_javascript(options, code, arguments),

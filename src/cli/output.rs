@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, OnceLock};
 
 use agencysh_logging::{LogLevelError, TopicLevels};
 use agencysh_natives::log::{LogLevel, LogRecord};
@@ -12,7 +12,7 @@ use agencysh_os::lock;
 use clap::{ColorChoice, ValueEnum};
 use rhai::{Array, Dynamic, ImmutableString};
 
-use super::ExitCode;
+use super::{ExitCode, interrupt};
 
 /// The exit code that shells report for a process killed by SIGPIPE.
 const BROKEN_PIPE: ExitCode = ExitCode(141);
@@ -28,6 +28,12 @@ const DEFAULT_COLUMNS: usize = 80;
 
 /// Set while the last line of the terminal shows the output of [`show_status`].
 static HAS_STATUS: AtomicBool = AtomicBool::new(false);
+
+/// The exit code of the process, once stdout has been lost.
+static FAILURE: OnceLock<ExitCode> = OnceLock::new();
+
+/// Set once a write has stayed blocked. Both streams may lead to the same pipe, so stderr is lost, too.
+static IS_BLOCKED: AtomicBool = AtomicBool::new(false);
 
 /// Collects the output while [`hold`] runs.
 static HELD: Mutex<Option<HeldOutput>> = Mutex::new(None);
@@ -66,11 +72,45 @@ pub(super) mod ansi {
     }
 }
 
-/// Writes to stdout. Exits if that fails: silently on a closed pipe, otherwise with an error.
+/// Writes to stdout. If that fails, the run is stopped as by a signal, and all further output is dropped.
 pub(super) fn write(text: &str) {
-    if let Err(code) = try_write(text) {
-        std::process::exit(i32::from(code.0));
+    if let Some(held) = lock(&HELD).as_mut() {
+        return held.text.push_str(text);
     }
+    if failure().is_some() {
+        return;
+    }
+    erase_status();
+
+    let mut stdout = io::stdout().lock();
+    let mut written = stdout.write_all(text.as_bytes());
+    if written.is_ok() && !text.ends_with('\n') {
+        // a prompt has to be visible before the user types
+        written = stdout.flush();
+    }
+
+    let code = match written {
+        Ok(()) => return,
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => BROKEN_PIPE,
+        Err(error) => {
+            // The disk may be full, for example. Truncated output must not look complete.
+            eprintln(&format!("error: the output cannot be written: {error}"));
+            ExitCode::FAILED
+        }
+    };
+    FAILURE.get_or_init(|| code);
+    interrupt::raise();
+}
+
+/// Gives up stdout and stderr, one of which is blocked, and makes the process end with `code`.
+pub(super) fn abandon(code: ExitCode) {
+    FAILURE.get_or_init(|| code);
+    IS_BLOCKED.store(true, Ordering::SeqCst);
+}
+
+/// Returns the code with which the process has to end if stdout has been lost.
+pub(super) fn failure() -> Option<ExitCode> {
+    FAILURE.get().copied()
 }
 
 /// Like [`write`], for untrusted data. On a terminal, control characters are escaped so that they have no effect.
@@ -95,34 +135,6 @@ pub(super) fn note(line: &str) {
 /// Formats indented JSON, and escapes even the control characters that JSON allows in strings.
 pub(super) fn json_text(json: &serde_json::Value) -> String {
     escape_within_lines(&format!("{json:#}"))
-}
-
-/// Like [`write`], for callers that clean up before they exit.
-///
-/// # Errors
-/// Returns the exit code. The error has already been reported.
-pub(super) fn try_write(text: &str) -> Result<(), ExitCode> {
-    if let Some(held) = lock(&HELD).as_mut() {
-        held.text.push_str(text);
-        return Ok(());
-    }
-    erase_status();
-
-    let mut stdout = io::stdout().lock();
-    let mut written = stdout.write_all(text.as_bytes());
-    if written.is_ok() && !text.ends_with('\n') {
-        // a prompt has to be visible before the user types
-        written = stdout.flush();
-    }
-
-    written.map_err(|error| match error.kind() {
-        io::ErrorKind::BrokenPipe => BROKEN_PIPE,
-        _ => {
-            // The disk may be full, for example. Truncated output must not look complete.
-            eprintln(&format!("error: the output cannot be written: {error}"));
-            ExitCode::FAILED
-        }
-    })
 }
 
 /// Destination of log lines.
@@ -253,6 +265,9 @@ pub(super) fn log(record: &LogRecord, json: bool, outputs: &[LogOutput]) {
 pub(super) fn eprintln(line: &str) {
     if let Some(held) = lock(&HELD).as_mut().filter(|held| !held.text.is_empty()) {
         return held.notes.push(line.to_owned());
+    }
+    if IS_BLOCKED.load(Ordering::SeqCst) {
+        return;
     }
     erase_status();
 

@@ -58,6 +58,10 @@ impl Reporter {
 
     /// Prints a runtime error of a script, or a finding of `check`.
     pub(super) fn script_error(&self, error: &ScriptError) {
+        if is_caused_by_output(error) {
+            return;
+        }
+
         // a script's own message may have several lines, such as the difference of two values
         output::eprintln(&self.render_escaped(error, escape_within_lines, Calls::Locations));
     }
@@ -103,7 +107,9 @@ impl Reporter {
 
     /// Prints an error of a built-in command. Line breaks in it come from data, and are escaped.
     pub(super) fn command_error(&self, error: &ScriptError) {
-        output::eprintln(&self.render_escaped(error, escape_control_characters, Calls::Locations));
+        if !is_caused_by_output(error) {
+            output::eprintln(&self.render_escaped(error, escape_control_characters, Calls::Locations));
+        }
     }
 
     /// Prints an error in the command line.
@@ -172,4 +178,9 @@ fn call_text(call: &FoldedFrame<'_>, error: &ScriptError, calls: Calls) -> Strin
         return format!("{call}\n    {}", without_middle(text.trim(), MAX_CALL_CHARS));
     }
     call.to_string()
+}
+
+/// Returns whether an error only says that the loss of stdout has stopped the run. A failed cleanup is still reported.
+fn is_caused_by_output(error: &ScriptError) -> bool {
+    output::failure().is_some() && error.stop_name() == Some("interrupted") && !error.context.contains_key("cleanup")
 }

@@ -240,6 +240,34 @@ fn l13_log_lines_are_colored_on_a_terminal_only() {
 }
 
 #[test]
+fn a_closed_pipe_lets_cleanups_run_and_reports_be_written() {
+    let code = r#"errors::finally(|| loop { print(1); }, || { print(2); fs::write("cleaned", "") })"#;
+    let test = format!("fn test_a() {{ }} fn test_b() {{ {code} }}");
+
+    for (arguments, file) in [
+        (&["eval", code][..], "cleaned"),
+        (
+            &["test", "--report=junit=a.xml", "--report=jsonl", "a_test.rhai"],
+            "a.xml",
+        ),
+    ] {
+        let folder = Folder::new();
+        folder.file("a_test.rhai", &test);
+        let (reader, writer) = std::io::pipe().unwrap();
+        drop(reader);
+
+        let mut command = Command::new(env!("CARGO_BIN_EXE_agencysh"));
+        let output = command
+            .current_dir(folder.path())
+            .args(arguments)
+            .stdout(writer)
+            .output();
+        assert_eq!(output.unwrap().status.code(), Some(141), "{arguments:?}");
+        assert!(folder.path().join(file).exists(), "{arguments:?}");
+    }
+}
+
+#[test]
 fn a_closed_pipe_exits_silently() {
     let mut child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(["eval", "loop { print(\"line\"); }"])

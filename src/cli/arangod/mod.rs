@@ -384,7 +384,7 @@ fn stop_with_parent() {
 fn shut_down() -> ! {
     let _ = nix::sys::signal::raise(nix::sys::signal::Signal::SIGTERM);
     std::thread::sleep(SHUTDOWN_TIMEOUT);
-    std::process::exit(i32::from(ExitCode::FAILED.0))
+    super::interrupt::exit_now(ExitCode::FAILED)
 }
 
 /// Raises the limit of open files, and so of connections, as far as the system allows.

@@ -126,7 +126,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
         return Ending::Exit(runner.code);
     }
 
-    loop {
+    while output::failure().is_none() {
         prompt.request_status();
         // On a dumb terminal, the output would follow the prompt directly.
         let text = if output::is_dumb_terminal() && has_typed_ahead() {

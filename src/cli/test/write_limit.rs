@@ -45,12 +45,12 @@ impl WriteLimit {
         run_detached("agencysh-report", write, remaining, |error| error)?
     }
 
-    /// Writes to stdout, or exits if that stays blocked.
+    /// Writes to stdout, or gives it up if it stays blocked.
     pub(super) fn print(self, text: &str) {
         self.write_stream(output::write, text.to_owned());
     }
 
-    /// Writes a line to stderr, or exits if that stays blocked.
+    /// Writes a line to stderr, or gives it up if it stays blocked.
     pub(super) fn eprintln(self, line: &str) {
         self.write_stream(output::eprintln, line.to_owned());
     }
@@ -63,7 +63,7 @@ impl WriteLimit {
 
         // There is no message, because both streams may lead to the same pipe.
         if written.is_err() {
-            std::process::exit(i32::from(self.exit_code().unwrap_or(ExitCode::FAILED).0));
+            output::abandon(self.exit_code().unwrap_or(ExitCode::FAILED));
         }
     }
 }
