@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use agencysh_control::RunControl;
 use agencysh_natives::NativeError;
 use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
 use agencysh_runtime::script::lookup::{CheckedFiles, Files, Lookup, Search, absolute_file, shortest_path};
@@ -23,6 +24,7 @@ pub(super) fn translate(
     source: &str,
     form: &Form,
     lookup: &Lookup<'_>,
+    control: &RunControl,
 ) -> Result<TranslatedScript, NativeError> {
     let text = Text {
         name,
@@ -30,7 +32,7 @@ pub(super) fn translate(
         form,
         session: None,
     };
-    script_of(text, agencysh_port::translate_text(text, lookup))
+    script_of(text, agencysh_port::translate_text(text, lookup, control))
 }
 
 impl Host {
@@ -51,7 +53,9 @@ impl Host {
             session: Some(session),
         };
         let resolver = &self.interpreter.resolver;
-        let result = resolver.with_lookup(name, |lookup| agencysh_port::translate_text(text, lookup));
+        let result = resolver.with_lookup(name, |lookup| {
+            agencysh_port::translate_text(text, lookup, &self.context.control)
+        });
 
         let undeclared_names = result.as_ref().map(|translation| translation.undeclared_names.clone());
         Ok(TranslatedEntry {
@@ -81,8 +85,15 @@ impl Host {
     pub(super) fn untranslated_places(&self, file: &Path, script: &Path) -> Vec<ScriptError> {
         let files = CheckedFiles(|file: &Path| self.interpreter.resolver.check_readable(file, Some(script)));
 
+        let search = self.javascript_search();
+        let translated = match agencysh_port::translate(&[absolute_file(file)], &search, &files, &self.context.control)
+        {
+            Ok(translated) => translated,
+            Err(stop) => return vec![NativeError::from(stop).into()],
+        };
+
         let mut places = Vec::new();
-        for file in agencysh_port::translate(&[absolute_file(file)], &self.javascript_search(), &files) {
+        for file in translated {
             let name = shortest_path(&file.source);
             let text = Text {
                 name: &name.to_string_lossy(),
@@ -102,6 +113,9 @@ impl Host {
 /// Converts a result of the translator.
 fn script_of(text: Text<'_>, result: Result<Translation, TranslateError>) -> Result<TranslatedScript, NativeError> {
     let translation = result.map_err(|reason| {
+        if let TranslateError::Stopped(stop) = reason {
+            return stop.into();
+        }
         let message = format!("cannot translate '{}': {reason}", text.name);
         NativeError::without_number("port.not_translated", ErrorName::SyntaxError, message)
     })?;

@@ -13,6 +13,7 @@
 //! For running, no other code is read. `port` has to write the other files as well, so `project` follows the `requires`
 //! to them, and links them with imports, which read better.
 
+mod cancel;
 mod emit;
 mod entry;
 mod eval;
@@ -46,6 +47,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use agencysh_control::{RunControl, Stop};
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
 use agencysh_runtime::script::translation::{Form, FunctionOrigin};
 pub use entry::split_entries;
@@ -134,31 +136,32 @@ pub enum TranslateError {
         /// The line of the first error.
         line: Line,
     },
+    /// The run has ended, for example because of its deadline or its memory limit.
+    #[error(transparent)]
+    Stopped(#[from] Stop),
 }
 
-/// The translator is recursive. This stack size is enough for the deepest nesting that the parser accepts.
-const STACK_BYTES: usize = 256 << 20;
-
 /// Translates the root files first, then all files that they require or load. Each file is translated once.
-pub fn translate(roots: &[PathBuf], search: &Search, files: &dyn Files) -> Vec<TranslatedFile> {
-    on_large_stack(|| project::translate(roots, search, files))
+///
+/// # Errors
+/// The run has ended.
+pub fn translate(
+    roots: &[PathBuf],
+    search: &Search,
+    files: &dyn Files,
+    control: &RunControl,
+) -> Result<Vec<TranslatedFile>, Stop> {
+    cancel::run(control, || project::translate(roots, search, files))
 }
 
 /// Translates one text. `lookup` only tells which of its modules are missing, and which are ours.
 ///
 /// # Errors
-/// The text is not JavaScript.
-pub fn translate_text(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translation, TranslateError> {
-    on_large_stack(|| unit::translate(text, lookup))
-}
-
-fn on_large_stack<T: Send>(translate: impl Fn() -> T + Send + Copy) -> T {
-    std::thread::scope(|scope| {
-        let builder = std::thread::Builder::new().stack_size(STACK_BYTES);
-        match builder.spawn_scoped(scope, translate) {
-            Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
-            // without a thread, the caller's stack has to do; only deeply nested code needs more
-            Err(_) => translate(),
-        }
-    })
+/// The text is not JavaScript, or the run has ended.
+pub fn translate_text(
+    text: Text<'_>,
+    lookup: &Lookup<'_>,
+    control: &RunControl,
+) -> Result<Translation, TranslateError> {
+    cancel::run(control, || unit::translate(text, lookup))?
 }

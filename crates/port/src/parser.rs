@@ -3,9 +3,12 @@
 mod expressions;
 mod identifiers;
 
-use expressions::with_holes;
-use tree_sitter::Node;
+use std::ops::ControlFlow;
 
+use expressions::with_holes;
+use tree_sitter::{Node, ParseOptions, ParseState};
+
+use crate::cancel;
 use crate::syntax::{
     Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Key, Member, MemberKind, Name,
     Pattern, PatternEntry, Program, Span, Stmt, StmtKind,
@@ -26,7 +29,19 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
         return Err(SyntaxError { offset: 0 });
     }
 
-    let tree = parser.parse(source, None).ok_or(SyntaxError { offset: 0 })?;
+    let mut progress = |_: &ParseState| {
+        if cancel::is_due() {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        }
+    };
+    let options = ParseOptions::new().progress_callback(&mut progress);
+    let mut read = |offset: usize, _| source.as_bytes().get(offset..).unwrap_or_default();
+    let Some(tree) = parser.parse_with_options(&mut read, None, Some(options)) else {
+        cancel::unwind()
+    };
+
     let root = tree.root_node();
     let mut comments = Vec::new();
     check(root, source, &mut comments)?;
@@ -69,6 +84,7 @@ fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<()
 }
 
 fn span(node: Node<'_>) -> Span {
+    cancel::check();
     Span {
         start: node.start_byte(),
         end: node.end_byte(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use agencysh_control::RunControl;
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
 use agencysh_runtime::script::translation::Form;
 
@@ -43,7 +44,7 @@ fn translate_tree(files: &[(&str, &str)]) -> Vec<TranslatedFile> {
         module_path: vec![root.join("modules")],
         working_dir: root.to_owned(),
     };
-    translate(&[files[0].0.into()], &search, &tree)
+    translate(&[files[0].0.into()], &search, &tree, &RunControl::default()).unwrap()
 }
 
 fn translation(source: &str) -> Translation {
@@ -345,7 +346,14 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
             folder: &search.working_dir,
             is_rhai: false,
         };
-        assert_eq!(translate_text(entry, &lookup).unwrap().text.trim(), expected, "{text}");
+        assert_eq!(
+            translate_text(entry, &lookup, &RunControl::default())
+                .unwrap()
+                .text
+                .trim(),
+            expected,
+            "{text}"
+        );
     }
 }
 
@@ -358,5 +366,23 @@ fn pasted_text_is_split_after_each_statement_but_a_function() {
     );
     for whole in ["fn f() {}\nf()", "var a = 1; /* x\ny */ var b = 2"] {
         assert_eq!(split_entries(whole), [whole]);
+    }
+}
+
+#[test]
+fn a_translation_obeys_the_deadline_and_the_memory_limit() {
+    let source = "f([1, 2, 3], function (a) { return a + 1; });\n".repeat(100_000);
+    let search = Search {
+        module_path: Vec::new(),
+        working_dir: "/tree".into(),
+    };
+    let tree = Tree([("/tree/a.js".into(), source)].into());
+
+    let expired = RunControl::after(Some(std::time::Duration::ZERO));
+    let limited = RunControl::default();
+    limited.limit_memory(1 << 20);
+    for (control, kind) in [(expired, "deadline.reached"), (limited, "limit.memory")] {
+        let stop = translate(&["a.js".into()], &search, &tree, &control).unwrap_err();
+        assert_eq!(stop.kind(), kind);
     }
 }

@@ -136,6 +136,7 @@ fn class(node: &mut Class, visitor: &mut impl Visitor) {
 }
 
 pub(crate) fn expr(node: &mut Expr, visitor: &mut impl Visitor) {
+    crate::cancel::check();
     match &mut node.kind {
         ExprKind::Template(parts) => {
             for part in parts {

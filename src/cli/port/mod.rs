@@ -144,7 +144,13 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
     for (settings, own_roots) in groups {
         let builder = settings.apply(builder.clone());
         let search = options::build(builder.clone())?.javascript_search();
-        let mut files = agencysh_port::translate(&own_roots, &search, &CheckedFiles(|_: &Path| Ok(())));
+        let mut files = agencysh_port::translate(
+            &own_roots,
+            &search,
+            &CheckedFiles(|_: &Path| Ok(())),
+            &Default::default(),
+        )
+        .expect("nothing stops this translation");
 
         // a file that is a root of another batch gets the settings of its own project
         files.retain(|file| file.is_root || (!roots.contains(&file.source) && modules.insert(file.source.clone())));

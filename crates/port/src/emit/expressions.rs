@@ -38,6 +38,7 @@ const MISSING_GLOBALS: &str = "AggregateError ArrayBuffer Atomics BigInt BigInt6
 impl<'a> Emitter<'a> {
     /// Translates an expression as a value. Array and object literals become `js` objects: shared, not copied.
     pub(super) fn value(&mut self, expr: &'a Expr) -> rhai::Expr {
+        crate::cancel::check();
         match &expr.kind {
             ExprKind::Array(_) | ExprKind::Object(_) if self.evaluated(expr).is_none() => {
                 self.literal(expr, self.is_plain(expr))

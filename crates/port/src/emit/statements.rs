@@ -91,6 +91,7 @@ impl<'a> Emitter<'a> {
 
     /// Adds a statement with its comments.
     pub(super) fn statement(&mut self, stmt: &'a Stmt, tail: Tail) {
+        crate::cancel::check();
         self.at.line = self.source.line_of(stmt.span.start);
         self.comments_before(stmt.span.start);
         self.blank_before(stmt.span.start);

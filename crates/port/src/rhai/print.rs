@@ -307,6 +307,7 @@ impl Printer {
 
     /// An expression, in parentheses if its precedence is below `minimum`.
     fn expr(&mut self, expr: &Expr, minimum: u8) -> Printed {
+        crate::cancel::check();
         if precedence(expr) < minimum {
             return self.parenthesized(expr);
         }

@@ -234,6 +234,7 @@ impl<'a> Types<'a> {
     }
 
     pub(crate) fn expr(&self, expr: &Expr) -> Type {
+        crate::cancel::check();
         if let Some(path) = self.scopes.path(expr) {
             return path.builtin().map_or(Type::any(), builtin_type);
         }

@@ -481,6 +481,7 @@ impl<'a> Walker<'a> {
     }
 
     fn expr(&mut self, expr: &'a Expr, parent: Parent<'a>) {
+        crate::cancel::check();
         self.scopes.parents.insert(address(expr), parent);
         self.scopes.member_names.extend(expr.member().map(|(_, name)| name));
         if expr.link().is_some() && self.scopes.is_written(expr) {

@@ -137,7 +137,9 @@ impl Resolver {
             "v8",
             &format!("translating {name}").into(),
         )?;
-        let script = Arc::new(self.with_lookup(name, |lookup| translator(name, text, form, lookup))?);
+        let script = Arc::new(self.with_lookup(name, |lookup| {
+            translator(name, text, form, lookup, &self.context.control)
+        })?);
         self.sources.add_translation(name, Arc::clone(&script));
         Ok(script)
     }
