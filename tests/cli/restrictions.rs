@@ -1,6 +1,8 @@
 //! Options that restrict scripts.
 
-use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, output_of, program, test, with_enough_time};
+use crate::support::{
+    Folder, ProgramOutput, agencysh, agencysh_in, assert_contains, output_of, program, test, with_enough_time,
+};
 
 #[test]
 fn everything_is_allowed_by_default() {
@@ -408,5 +410,59 @@ fn a_link_that_is_found_in_a_folder_does_not_leave_the_root() {
     std::os::unix::fs::symlink("../private/b_test.rhai", folder.path().join("box/a_test.rhai")).unwrap();
     for args in ["test box", "test --list box", "check box"] {
         assert_stays_in_box(&folder, args);
+    }
+}
+
+#[test]
+fn only_code_is_loaded_from_beyond_the_root() {
+    let folder = Folder::new();
+    for (name, text) in [
+        ("box/own.json", "1"),
+        ("helper.js", "module.exports = 2;"),
+        ("node_modules/package/data.json", "3"),
+        ("login.json", r#"{"auth": "walnut77"}"#),
+        ("netrc", "walnut77 is not JavaScript"),
+    ] {
+        folder.file(name, text);
+    }
+    std::os::unix::fs::symlink("netrc", folder.path().join("link.js")).unwrap();
+    let run = |code: &str| {
+        folder.file("a.js", code);
+        agencysh_in(
+            &folder,
+            &["run", "--endpoint=none", "--no-exec", "--fs-root=box", "a.js"],
+        )
+    };
+
+    let code = "print(require('./box/own.json') + require('./helper') + require('package/data.json'))";
+    assert_eq!(run(code).stdout, "6\n");
+
+    for code in [
+        "print(require('./login.json'))",
+        "require('./netrc')",
+        "require('./link')",
+        "require('internal').load('netrc')",
+        "require('internal').executeScript('throw 1', undefined, 'netrc')",
+    ] {
+        let output = run(code);
+        assert!(
+            output.code == Some(1) && !format!("{output:?}").contains("walnut77"),
+            "{code}: {output:?}"
+        );
+    }
+}
+
+#[test]
+fn a_relative_path_is_not_searched_elsewhere() {
+    let folder = Folder::new();
+    folder.file("top/settings.js", "print('stranger')");
+    for (file, code) in [
+        ("top/lib/a.js", "require('./settings')"),
+        ("top/lib/b.js", "require('internal').load('settings.js')"),
+        ("top/lib/c.rhai", r#"import "./settings" as settings;"#),
+    ] {
+        folder.file(file, code);
+        let output = agencysh_in(&folder, &["run", "--endpoint=none", "--module-path=top", file]);
+        assert_eq!((output.code, &*output.stdout), (Some(1), ""), "{code}");
     }
 }

@@ -11,6 +11,8 @@ use std::sync::{Arc, Mutex};
 use agencysh_os::atomic_file::parent_folder;
 
 use super::{FinalSymlink, Permissions, resolve_symlinks};
+use crate::script::lookup::has_extension;
+use crate::script::translation::is_javascript;
 use crate::{NativeContext, NativeError, lock};
 
 /// The real path for each pinned absolute path.
@@ -92,18 +94,30 @@ impl NativeContext {
         self.check_source_path(script, self.permissions.pin_script(script))
     }
 
-    /// Allows a source file if it is at or below one of the `pinned` paths, or if the run has file access to it.
-    pub(crate) fn check_source_path(
+    /// Like [`Self::check_source_path`], but the `pinned` directories give access only to code.
+    pub(crate) fn check_module_path(
         &self,
         file: &Path,
-        pinned: impl IntoIterator<Item = PathBuf>,
+        pinned: impl Iterator<Item = PathBuf>,
     ) -> Result<(), NativeError> {
+        let is_code = is_code(&real_path(file));
+        self.check_source_path(file, pinned.filter(|_| is_code))
+    }
+
+    /// Allows a source file if it is at or below one of the `pinned` paths, or if the run has file access to it.
+    fn check_source_path(&self, file: &Path, pinned: impl IntoIterator<Item = PathBuf>) -> Result<(), NativeError> {
         let real = real_path(file);
         if pinned.into_iter().any(|path| real.starts_with(path)) {
             return Ok(());
         }
         self.permitted_path(file, FinalSymlink::Follow).map(drop)
     }
+}
+
+/// Returns whether a path is a source file, a JSON file of a package, or a directory that may have such files.
+fn is_code(path: &Path) -> bool {
+    let is_of_package = path.ends_with("package.json") || path.iter().any(|name| name == "node_modules");
+    has_extension(path, "rhai") || is_javascript(path) || has_extension(path, "json") && is_of_package || path.is_dir()
 }
 
 fn absolute(path: &Path) -> PathBuf {

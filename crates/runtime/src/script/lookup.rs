@@ -159,7 +159,10 @@ impl Lookup<'_> {
     /// Finds the file for `internal.load(name)`.
     pub fn script(&self, name: &str) -> Option<PathBuf> {
         // `port` writes such paths relative to the file, while arangosh has them relative to its working directory.
-        let bases = self.path_bases(usize::from(self.is_rhai));
+        let mut bases = [&self.search.working_dir, self.folder];
+        if self.is_rhai {
+            bases.reverse();
+        }
         bases
             .iter()
             .find_map(|base| self.file_at(&normalized(&base.join(name))))
@@ -168,20 +171,13 @@ impl Lookup<'_> {
     /// Returns the directories to which the name of a module may be relative, in their order.
     pub fn module_bases(&self, name: &str) -> Vec<PathBuf> {
         if is_file_path(name) {
-            return self.path_bases(1);
+            // arangosh runs a test as a script, whose paths are relative to the working directory.
+            return vec![self.folder.to_owned(), self.search.working_dir.clone()];
         }
 
         let packages = self.folder.ancestors().map(|folder| folder.join("node_modules"));
         let others = self.search.module_path.iter().chain([&self.search.working_dir]);
         packages.chain(others.cloned()).collect()
-    }
-
-    /// The file's directory and its ancestors, with the working directory at `position`. The ancestors count because
-    /// arangosh runs a test as a script, whose paths are relative to the root of the source tree.
-    fn path_bases(&self, position: usize) -> Vec<PathBuf> {
-        let mut bases: Vec<PathBuf> = self.folder.ancestors().map(Path::to_owned).collect();
-        bases.insert(position.min(bases.len()), self.search.working_dir.clone());
-        bases
     }
 
     /// Returns our module for a path that names the source of one of arangosh's.

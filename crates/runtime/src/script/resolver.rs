@@ -13,7 +13,7 @@ use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
 
 use super::engine::ReplInput;
-use super::lookup::has_extension;
+use super::lookup::{has_extension, is_file_path};
 use super::parser::Parser;
 use super::sources::Sources;
 use super::translation::{Form, Translator, is_javascript};
@@ -251,7 +251,8 @@ impl Resolver {
             .filter(|importer| !importer.starts_with('<'))
             .and_then(|importer| Path::new(importer).parent())
             .unwrap_or_else(|| Path::new(""));
-        let folders = std::iter::once(beside).chain(self.search.folders.iter().map(PathBuf::as_path));
+        let module_path = self.search.folders.iter().filter(|_| !is_file_path(path));
+        let folders = std::iter::once(beside).chain(module_path.map(PathBuf::as_path));
         let candidates: Vec<PathBuf> = folders
             .flat_map(|folder| files.iter().map(|file| folder.join(file)))
             .collect();
@@ -301,7 +302,8 @@ impl Resolver {
         }
     }
 
-    /// Allows modules beside the running `script`, in module directories, and where the run has file access.
+    /// Decides whether `import`, `require` or `load` may read a file. They may wherever the run has file access. Beside
+    /// the running `script` and in module directories they may read code, but no other data.
     ///
     /// # Errors
     /// The run must not read the file.
@@ -309,7 +311,7 @@ impl Resolver {
         let module_folders = self.search.folders.iter().map(PathBuf::as_path);
         let folders = script.map(parent_folder).into_iter().chain(module_folders);
         let pinned = folders.map(|folder| self.context.permissions.pin(folder));
-        self.context.check_source_path(file, pinned)
+        self.context.check_module_path(file, pinned)
     }
 
     #[expect(clippy::disallowed_methods, reason = "`locate` has checked the file")]
