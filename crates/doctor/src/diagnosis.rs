@@ -5,12 +5,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use agencysh_model::Snapshot;
+use agencysh_model::{Change, Refusal, Snapshot, Step};
 use serde_json::Value as Json;
 
+use crate::Finding;
 use crate::checks::{self, Check, Keys, Scope};
 use crate::finding::Problem;
-use crate::{Change, Finding, Refusal, Step};
 
 /// The meaning of each finding, under its id as a heading.
 const FINDINGS_PAGE: &str = include_str!("../findings.md");

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_model::{Collection, Log, Node, Shard, Snapshot};
+use agencysh_model::words::{count, listed};
+use agencysh_model::{Collection, Log, Node, Shard, Snapshot, Step};
 use serde::Serialize;
 use serde_json::Value as Json;
 
-use crate::Step;
 use crate::checks::{Check, Tag};
-use crate::words::{count, listed};
 
 /// Number of collections, logs or jobs that a consequence names.
 const MAX_SUBJECTS: usize = 3;

@@ -1,25 +1,20 @@
-//! Diagnosis and repairs of a cluster, on the [model](agencysh_model) of its agency's tree; no I/O.
+//! Diagnosis of a cluster, on the [model](agencysh_model) of its agency's tree; no I/O.
 //!
 //! * [`diagnose`] returns the [`Finding`]s of a snapshot; [`explain`] says what one means.
-//! * [`fix`] and the functions in [`repair`] decide on a [`Change`]: one transaction whose preconditions cover all that
-//!   the decision has read.
+//! * [`fix`] combines the fixes of findings into one [`Change`](agencysh_model::Change).
 //! * [`overview()`] assigns the findings to collections and shards, dates them, and says why jobs wait.
 //! * [`can_restart`] tells whether servers can go down without an outage.
 
-mod change;
 mod checks;
 mod diagnosis;
 mod events;
 mod finding;
 mod overview;
-pub mod repair;
 mod restart;
 #[cfg(test)]
 mod tests;
 mod waiting;
-pub mod words;
 
-pub use change::{Change, Edit, Refusal, Step};
 pub use diagnosis::{diagnose, explain, finding_ids, fix};
 pub use events::{Event, EventFilter, EventKind, EventRecorder};
 pub use finding::{Finding, Impact, Severity};

@@ -2,11 +2,10 @@
 
 use std::collections::{HashMap, HashSet};
 
+use agencysh_model::repair::shard::describe;
+use agencysh_model::words::{count, listed, names, word};
 use agencysh_model::{Job, JobKind, JobState, Log, Outage, Role, Shard, ShardGroup, Snapshot};
 use serde::Serialize;
-
-use crate::repair::shard::describe;
-use crate::words::{count, listed, names, word};
 
 /// Jobs that take a replica or a leadership away from a server.
 const JOBS_THAT_TAKE_REPLICAS: [JobKind; 4] = [

@@ -4,9 +4,8 @@
 //! the supervision does. Reasons do not name the job's own shard, so that equal reasons of sub-jobs can be merged.
 
 use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::words::{bring_back, count, duration, listed, names, plain, server_with_state, word};
 use agencysh_model::{Job, JobKind, JobState, Lock, Shard, Snapshot, Tree, paths};
-
-use crate::words::{bring_back, count, duration, listed, names, plain, server_with_state, word};
 
 #[derive(Debug)]
 pub(crate) struct Wait {

@@ -11,11 +11,13 @@
 //! | [`Log`] | the same for replicated logs, and whether one is ready |
 //! | [`Outage`] | why a shard or log cannot be read or written |
 //! | [`Job`], [`Lock`], [`Lease`] | jobs and their locks; maintenance and hot backups |
+//! | [`repair`], [`Change`] | whether a change is allowed, and the transaction that makes it |
 //!
 //! These views are lenient, because a cluster in trouble has invalid entries. The types in [`collection`] and [`log`]
 //! are strict: they represent the entries themselves, for code that writes them.
 
 mod availability;
+mod change;
 pub mod collection;
 mod comparison;
 mod history;
@@ -28,6 +30,7 @@ mod node;
 mod parts;
 pub mod paths;
 mod readiness;
+pub mod repair;
 mod replicated_log;
 mod server;
 mod shard;
@@ -35,10 +38,12 @@ mod snapshot;
 pub mod timestamp;
 mod transaction;
 pub mod tree;
+pub mod words;
 
 use std::sync::Arc;
 
 pub use availability::Outage;
+pub use change::{Change, Edit, Refusal, Step};
 pub use collection::{GroupPlan, GroupTarget, MutableAttributes, ShardSheaf};
 pub use comparison::{Comparison, ReplicaChecksum};
 pub use history::{Ballot, Candidacy, Gap, Revision};

@@ -4,10 +4,9 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use agencysh_client::{AgencyClient, ClientError, Outcome};
-use agencysh_doctor::repair::Decision;
-use agencysh_doctor::words::shown;
-use agencysh_doctor::{Change, Edit, Step};
-use agencysh_model::{Snapshot, Transaction, paths};
+use agencysh_model::repair::Decision;
+use agencysh_model::words::shown;
+use agencysh_model::{Change, Edit, Snapshot, Step, Transaction, paths};
 use agencysh_natives::{self as natives, NativeError, NativeResult, Permission};
 use agencysh_os::atomic_file;
 use clap::Args;

@@ -1,4 +1,4 @@
-//! The commands that change a cluster. `agencysh_doctor` makes the decisions; this module reads, asks and writes.
+//! The commands that change a cluster. `agencysh_model` makes the decisions; this module reads, asks and writes.
 //!
 //! * `change`: the protocol of all changes: show, ask, write the undo file, send
 //! * `progress`: follows jobs until they end
@@ -10,7 +10,7 @@ mod server;
 mod settings;
 mod shard;
 
-use agencysh_doctor::Refusal;
+use agencysh_model::Refusal;
 use agencysh_natives::{self as natives, NativeError, NativeResult};
 use clap::Subcommand;
 

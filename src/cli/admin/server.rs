@@ -4,11 +4,11 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_doctor::Change;
-use agencysh_doctor::repair::server::{self, Replicas};
-use agencysh_doctor::repair::{job, maintenance};
-use agencysh_doctor::words::{listed, server_with_state};
-use agencysh_model::{Role, Server, Tree, paths};
+use agencysh_model::repair::server::{self, Replicas};
+use agencysh_model::repair::server::{self, Replicas};
+use agencysh_model::repair::{job, maintenance};
+use agencysh_model::words::{listed, server_with_state};
+use agencysh_model::{Change, Role, Server, Tree, paths};
 use agencysh_natives::NativeResult;
 use clap::{Subcommand, ValueEnum};
 use serde_json::json;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_doctor::repair::collection::{self, Settings};
-use agencysh_doctor::repair::maintenance;
+use agencysh_model::repair::collection::{self, Settings};
+use agencysh_model::repair::maintenance;
 use agencysh_model::{Tree, paths};
 use agencysh_natives::NativeResult;
 use clap::{ArgGroup, Args, Subcommand};

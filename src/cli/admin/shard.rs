@@ -6,11 +6,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_doctor::Change;
-use agencysh_doctor::repair::rebalance::{self, Move, Rebalancing};
-use agencysh_doctor::repair::shard;
-use agencysh_doctor::words::{count, names, server_with_state};
-use agencysh_model::{Comparison, Shard, Snapshot, paths};
+use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
+use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
+use agencysh_model::repair::shard;
+use agencysh_model::words::{count, names, server_with_state};
+use agencysh_model::{Change, Comparison, Shard, Snapshot, paths};
 use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, Subcommand};
 use serde_json::json;

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use agencysh_client::AgencyClient;
-use agencysh_doctor::words::{listed, names};
 use agencysh_doctor::{Verdict, can_restart};
 use agencysh_dump::source::Source;
 use agencysh_model::Snapshot;
+use agencysh_model::words::{listed, names};
 use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::json;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_doctor::words::count;
 use agencysh_doctor::{Finding, Severity, diagnose, fix};
 use agencysh_dump::source::Source;
+use agencysh_model::words::count;
 use agencysh_natives::{self as natives, NativeResult, source_error};
 use clap::{Args, ValueEnum};
 use serde_json::json;

@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use agencysh_doctor::words::count;
 use agencysh_doctor::{JobSummary, job_summaries};
 use agencysh_model::Snapshot;
+use agencysh_model::words::count;
 use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
 use serde_json::{Value as Json, json};

@@ -2,9 +2,9 @@
 
 use std::time::SystemTime;
 
-use agencysh_doctor::repair::find_server;
-use agencysh_doctor::words::duration;
+use agencysh_model::repair::find_server;
 use agencysh_model::timestamp::timestamp;
+use agencysh_model::words::duration;
 use agencysh_model::{Role, Server, Snapshot};
 use agencysh_natives::{self as natives, NativeResult};
 use serde_json::Value as Json;

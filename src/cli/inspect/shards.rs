@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use agencysh_doctor::words::{count, listed, word};
 use agencysh_doctor::{CollectionHealth, Impact, Overview, Replica, ReplicaState, ShardHealth, overview};
+use agencysh_model::words::{count, listed, word};
 use agencysh_model::{Comparison, Role, Snapshot};
 use agencysh_natives::{NativeResult, source_error};
 use clap::{Args, ValueEnum};

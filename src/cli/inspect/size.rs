@@ -1,7 +1,7 @@
 //! `size`: what makes an agency large.
 
-use agencysh_doctor::words::count;
 use agencysh_doctor::{Subtree, TreeSize, tree_size};
+use agencysh_model::words::count;
 use agencysh_model::{Snapshot, Tree, paths};
 use agencysh_natives::{NativeResult, source_error};
 use clap::Args;

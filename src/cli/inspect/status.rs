@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, HashSet};
 use std::io::IsTerminal;
 use std::time::Duration;
 
-use agencysh_doctor::words::{count, listed};
 use agencysh_doctor::{EventRecorder, Impact, JobSummary, Overview, Problem, overview};
 use agencysh_dump::source::Source;
+use agencysh_model::words::{count, listed, names};
 use agencysh_model::{Role, Snapshot, paths};
 use agencysh_natives::{NativeResult, source_error};
 use clap::Args;
@@ -59,6 +59,14 @@ pub(super) fn run(context: &CommandContext<'_>, args: &StatusArgs) -> NativeResu
         overview.date_problems(&snapshot, &record_events(context, &source)?.events());
     }
     show(context, &snapshot, &overview)?;
+
+    let unasked = &snapshot.tree.liveness().unasked;
+    if !unasked.is_empty() {
+        let coordinators = names(&snapshot, unasked.iter().map(String::as_str));
+        context.note(&format!(
+            "note: cannot tell whether the DB-servers can be reached from {coordinators}, which cannot be asked"
+        ));
+    }
 
     let code = if has_problems(&snapshot, &overview) {
         ExitCode::FINDINGS

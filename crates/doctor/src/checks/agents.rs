@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use agencysh_model::words::{count, listed, shown, word};
 use agencysh_model::{AgentState, Node, Snapshot, Tree};
 
 use crate::Impact::{Blocked, Degraded, Note};
 use crate::finding::Problem;
-use crate::words::{count, listed, shown, word};
 
 // Ids that the overview refers to.
 pub(crate) const AGENCY_WITHOUT_LEADER: &str = "agency-without-leader";

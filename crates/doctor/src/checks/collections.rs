@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, HashMap};
 
 use agencysh_agency::Value;
-use agencysh_model::{Collection, Node, Shard, Snapshot, Tree, is_creator_running};
+use agencysh_model::words::{count, plain, shown, word};
+use agencysh_model::{Collection, Node, Shard, Snapshot, Step, Tree, is_creator_running};
 
 use super::{Entry, IN_USE_AT_ONCE, NO_ACCESS};
 use crate::Impact::{self, Blocked, Degraded, Leftover, Note, Unavailable};
-use crate::Step;
 use crate::finding::Problem;
-use crate::words::{count, plain, shown, word};
 
 checks! {
     "collection-creation-stuck": DatabaseEntries["Plan/Collections"] => creation_stuck;

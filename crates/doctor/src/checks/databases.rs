@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 
 use agencysh_agency::Value;
 use agencysh_model::collection::system_collection_names;
-use agencysh_model::{Node, Role, Server, Snapshot, Tree, child_str, is_creator_running};
+use agencysh_model::words::plain;
+use agencysh_model::{Node, Role, Server, Snapshot, Step, Tree, child_str, is_creator_running};
 use serde_json::json;
 
 use super::collections::abandoned_creation;
 use super::{Entry, IN_USE_AT_ONCE};
 use crate::Impact::{self, Blocked, Degraded, Leftover, Note};
-use crate::Step;
 use crate::finding::Problem;
-use crate::words::plain;
 
 checks! {
     "database-missing": Entries["Current/Databases"] => missing;

@@ -3,11 +3,11 @@
 use std::fmt;
 use std::ops::RangeInclusive;
 
+use agencysh_model::words::{bring_back, listed, server_with_state, servers_with_state};
 use agencysh_model::{Role, Snapshot, Tree, paths};
 
 use crate::Impact::{Note, Unavailable};
 use crate::finding::Problem;
-use crate::words::{bring_back, listed, server_with_state, servers_with_state};
 
 checks! {
     "tree-incomplete": Cluster => tree_incomplete;

@@ -5,14 +5,13 @@
 
 use std::collections::HashSet;
 
-use agencysh_model::{Collection, Log, Node, Outage, Shard, Snapshot, Tree};
+use agencysh_model::words::{count, listed, names, plain};
+use agencysh_model::{Collection, Log, Node, Outage, Shard, Snapshot, Step, Tree};
 use serde_json::json;
 
 use super::{Entry, NO_ACCESS, NOT_AS_REQUESTED};
 use crate::Impact::{Leftover, Note, Unavailable};
-use crate::Step;
 use crate::finding::Problem;
-use crate::words::{count, listed, names, plain};
 
 checks! {
     "group-log-missing": DatabaseEntries["Plan/CollectionGroups"] => log_missing;

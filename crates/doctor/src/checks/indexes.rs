@@ -2,13 +2,12 @@
 
 use agencysh_agency::Value;
 use agencysh_model::collection::{EDGE_COLLECTION, index_id, indexes, is_true};
-use agencysh_model::{Collection, Snapshot, child_str, is_creator_running};
+use agencysh_model::words::plain;
+use agencysh_model::{Collection, Snapshot, Step, child_str, is_creator_running};
 use serde_json::json;
 
 use crate::Impact::{self, Degraded, Leftover, Note};
-use crate::Step;
 use crate::finding::Problem;
-use crate::words::plain;
 
 checks! {
     "primary-index-missing": Collections => primary_index_missing;

@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use agencysh_agency::Value;
-use agencysh_model::{Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot, Tree, child_str};
+use agencysh_model::words::{collection_of_job, count, duration, listed, names, plain, word};
+use agencysh_model::{Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot, Step, Tree, child_str, repair};
 
 use super::Entry;
 use crate::Impact::{self, Degraded, Leftover, Note};
 use crate::finding::Problem;
 use crate::waiting::why_waiting;
-use crate::words::{collection_of_job, count, duration, listed, names, plain, word};
-use crate::{Step, repair};
 
 checks! {
     "job-malformed": OpenJobs => malformed;

@@ -2,13 +2,12 @@
 
 use agencysh_agency::Value;
 use agencysh_model::collection::{SHARDING_STRATEGIES, index_id};
-use agencysh_model::{JobState, Log, Node, Role, SECTIONS, Snapshot, Tree, is_valid_key};
+use agencysh_model::words::{plain, shown};
+use agencysh_model::{JobState, Log, Node, Role, SECTIONS, Snapshot, Step, Tree, is_valid_key};
 
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Note};
-use crate::Step;
 use crate::finding::Problem;
-use crate::words::{plain, shown};
 
 checks! {
     "version-missing": Cluster => version_missing;

@@ -3,14 +3,13 @@
 use std::time::{Duration, SystemTime};
 
 use agencysh_agency::Value;
-use agencysh_model::{Job, Lease, Node, Snapshot, Tree, paths};
+use agencysh_model::repair::server::{START_FAILOVER, has_missed_failover};
+use agencysh_model::words::{bring_back, duration, listed, plain, shown, word};
+use agencysh_model::{Job, Lease, Node, Snapshot, Step, Tree, paths};
 
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
-use crate::Step;
 use crate::finding::Problem;
-use crate::repair::server::{START_FAILOVER, has_missed_failover};
-use crate::words::{bring_back, duration, listed, plain, shown, word};
 
 // Ids that the overview refers to.
 pub(crate) const SUPERVISION_MAINTENANCE: &str = "supervision-maintenance";

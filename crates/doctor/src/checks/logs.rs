@@ -1,12 +1,11 @@
 //! Replicated logs: their leaders, their quorums, and the agreement of Target, Plan and Current.
 
-use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, child_str};
+use agencysh_model::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state};
+use agencysh_model::{Log, Node, Outage, ParticipantFlags, Snapshot, Step, child_str};
 
 use super::{Entry, NO_ACCESS, NO_WRITES, NOT_AS_REQUESTED, REPLICA_LESS};
 use crate::Impact::{Degraded, Leftover, Note, Unavailable};
-use crate::Step;
 use crate::finding::Problem;
-use crate::words::{bring_back, count, listed, names, plain, server_with_state, servers_with_state};
 
 checks! {
     "log-without-leader": Logs if has_database => without_leader, Replicas;

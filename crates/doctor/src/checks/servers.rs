@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::words::{bring_back, collection_of_job, duration, listed, server_with_state, shown, word};
 use agencysh_model::{
-    BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot, Tree,
+    BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot, Step,
+    Tree, repair,
 };
 
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note};
 use crate::finding::Problem;
-use crate::words::{bring_back, collection_of_job, duration, listed, server_with_state, shown, word};
-use crate::{Step, repair};
 
 checks! {
     "server-failed": Servers => failed;

@@ -4,16 +4,17 @@
 
 use std::collections::HashSet;
 
-use agencysh_model::{Job, JobState, Outage, Role, Shard, ShardGroup, Snapshot, Tree};
+use agencysh_model::repair::server::START_FAILOVER;
+use agencysh_model::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
+use agencysh_model::words::{
+    bring_back, bring_back_one, count, names, plain, server_with_state, servers_with_state, word,
+};
+use agencysh_model::{Job, JobState, Outage, Role, Shard, ShardGroup, Snapshot, Step, Tree};
 
 use super::{NO_ACCESS, NO_WRITES, REPLICA_LESS, satellite_replicas};
 use crate::Impact::{Degraded, Note, Unavailable};
-use crate::Step;
 use crate::finding::Problem;
-use crate::repair::server::START_FAILOVER;
-use crate::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
 use crate::waiting::why_waiting;
-use crate::words::{bring_back, bring_back_one, count, names, plain, server_with_state, servers_with_state, word};
 
 checks! {
     "shard-on-failed-server": Shards if has_no_log => on_failed_server, Replicas;

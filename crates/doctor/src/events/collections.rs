@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agencysh_agency::Value;
+use agencysh_model::words::{listed, plain};
 use agencysh_model::{Collection, Tree, child_str};
 
 use super::EventKind;
 use super::entry::LogEntry;
 use super::occurrence::{Affected, Occurrence};
 use super::timeline::Timeline;
-use crate::words::{listed, plain};
 
 /// Returns the database and id of each collection in which more than the servers of its shards may have changed.
 pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTreeSet<(&'a str, &'a str)> {

@@ -5,13 +5,13 @@
 
 use std::collections::HashMap;
 
+use agencysh_model::words::listed;
 use agencysh_model::{Log, Outage, Shard, Tree};
 
 use super::EventKind;
 use super::occurrence::{Affected, Occurrence};
 use crate::Severity;
 use crate::checks::{NO_ACCESS, NO_WRITES};
-use crate::words::listed;
 
 /// The worst problem of a shard or log. Servers are given by their ids.
 #[derive(Clone, Debug, PartialEq, Eq)]

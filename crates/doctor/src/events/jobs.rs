@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::SystemTime;
 
 use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::words::plain;
 use agencysh_model::{Job, JobKind, JobState, Tree};
 
 use super::EventKind;
@@ -14,7 +15,6 @@ use super::occurrence::{Affected, Occurrence};
 use super::timeline::{OccurrenceId, Timeline};
 use crate::Severity;
 use crate::checks::named_servers;
-use crate::words::plain;
 
 const STATE_KEYS: [(JobState, &str); 4] = [
     (JobState::ToDo, "ToDo"),

@@ -2,13 +2,13 @@
 //! are covered by the events of their collection.
 
 use agencysh_agency::Value;
+use agencysh_model::words::listed;
 use agencysh_model::{Log, ParticipantFlags};
 
 use super::EventKind;
 use super::entry::LogEntry;
 use super::occurrence::{Affected, Occurrence};
 use super::timeline::Timeline;
-use crate::words::listed;
 
 pub(super) fn observe(entry: &LogEntry<'_>, timeline: &mut Timeline) {
     for (database, target) in entry.database_entries("Target", "ReplicatedLogs") {

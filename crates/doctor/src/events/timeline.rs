@@ -6,10 +6,11 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::{Duration, SystemTime};
 
+use agencysh_model::words::{count, listed};
+
 use super::occurrence::{Affected, Occurrence};
 use super::{Event, EventFilter, EventKind};
 use crate::finding::subject_phrase;
-use crate::words::{count, listed};
 
 /// The pause that ends a burst, and the time during which a transient state can be withdrawn.
 const SETTLE_TIME: Duration = Duration::from_secs(3);

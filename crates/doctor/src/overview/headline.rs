@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agencysh_model::Snapshot;
+use agencysh_model::words::{count, listed};
 
 use super::{CollectionHealth, Problem, ReplicaState};
 use crate::checks::{SUPERVISION_MAINTENANCE, Tag};
 use crate::finding::{Subject, subject_phrase};
 use crate::waiting::has_no_leader;
-use crate::words::{count, listed};
 use crate::{Finding, Impact};
 
 /// Number of consequences that a headline names.

@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::parse_timestamp;
+use agencysh_model::words::{collection_of_job, plain};
 use agencysh_model::{Job, JobState, Snapshot, Tree, child_str};
 
 use super::JobSummary;
 use crate::waiting::{stopped_by, why_waiting};
-use crate::words::{collection_of_job, plain};
 
 pub(super) fn jobs(snapshot: &Snapshot) -> Vec<JobSummary> {
     let unreadable = Job::all_open(&snapshot.tree).find(Job::blocks_all_jobs);

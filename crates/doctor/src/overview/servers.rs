@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 use std::time::SystemTime;
 
+use agencysh_model::words::listed;
 use agencysh_model::{Role, Server, Snapshot};
 
 use super::{ReplicaCounts, ServerHealth};
-use crate::words::listed;
 
 pub(super) fn servers(snapshot: &Snapshot) -> Vec<ServerHealth> {
     let tree = &snapshot.tree;

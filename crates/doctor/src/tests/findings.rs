@@ -236,7 +236,9 @@ fn each_fault_is_found_and_its_fix_removes_the_finding() {
 
 #[test]
 fn each_finding_has_a_fault_and_an_explanation() {
-    let tested: BTreeSet<&str> = faults().iter().map(|(id, ..)| *id).chain(["tree-incomplete"]).collect();
+    // These need more than a tree, so the tests of incidents have them.
+    let others = ["tree-incomplete", "server-restarting", "server-unreachable"];
+    let tested: BTreeSet<&str> = faults().iter().map(|(id, ..)| *id).chain(others).collect();
     assert_eq!(Vec::from_iter(tested), finding_ids());
     assert_eq!(
         include_str!("../../findings.md").matches("\n### ").count(),
@@ -541,6 +543,6 @@ fn no_value_at_any_path_causes_a_panic() {
         let snapshot = cluster.clone().set(path, value.clone()).snapshot();
         crate::overview(&snapshot, &[]);
         crate::can_restart(&snapshot, &["PRMR-A"]);
-        crate::repair::rebalance::plan(&snapshot, 10);
+        agencysh_model::repair::rebalance::plan(&snapshot, 10);
     }
 }

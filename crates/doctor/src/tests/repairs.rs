@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use agencysh_model::Snapshot;
+use agencysh_model::repair::collection::Settings;
+use agencysh_model::repair::{Decision, collection, job, maintenance, rebalance, server, shard};
+use agencysh_model::{Change, Snapshot, Step};
 use serde_json::{Value as Json, json};
 
 use super::{FUTURE, PAST, TestCluster, ids};
-use crate::repair::collection::Settings;
-use crate::repair::{Decision, collection, job, maintenance, rebalance, server, shard};
-use crate::{Change, Step, fix};
+use crate::fix;
 
 /// Applies a repair, and returns its change.
 #[track_caller]

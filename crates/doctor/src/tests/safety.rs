@@ -5,16 +5,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_model::Transaction;
+use agencysh_model::repair::collection::Settings;
+use agencysh_model::repair::{collection, rebalance, server, shard};
+use agencysh_model::{Change, Transaction};
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value as Json, json};
 
 use super::{FUTURE, TestCluster, ids};
-use crate::repair::collection::Settings;
-use crate::repair::{collection, rebalance, server, shard};
-use crate::{Change, fix};
+use crate::fix;
 
 /// Collection 10 is a prototype; the others may be distributed like it. The server X has left the cluster.
 const COLLECTIONS: [u32; 3] = [10, 20, 30];
@@ -367,7 +367,7 @@ fn run(seed: u64) -> Option<(&'static str, bool)> {
         }
         let before = cluster.tree.clone();
         apply_safely(&mut cluster, transaction, warning).unwrap_or_else(|violation| {
-            let steps: Vec<_> = change.steps().iter().map(crate::Step::action).collect();
+            let steps: Vec<_> = change.steps().iter().map(agencysh_model::Step::action).collect();
             let transaction = Json::from(transaction.to_value());
             panic!("seed {seed}: {violation}\nsteps: {steps:?}\ntransaction: {transaction}\ntree: {before}")
         })

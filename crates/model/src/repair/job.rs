@@ -1,11 +1,10 @@
 //! Jobs that the supervision runs on an operator's behalf.
 
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Job, JobKind, JobState, Snapshot, paths};
 use serde_json::{Map, Value as Json, json};
 
 use super::{Decision, refuse};
-use crate::{Refusal, Step};
+use crate::timestamp::timestamp;
+use crate::{Job, JobKind, JobState, Refusal, Snapshot, Step, paths};
 
 /// The `creator` of jobs that these commands create.
 pub(super) const CREATOR: &str = "agencysh";

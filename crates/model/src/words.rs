@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use agencysh_agency::{Value, json};
-use agencysh_model::{HealthStatus, Job, Role, Server, Snapshot, Tree};
+
+use crate::{HealthStatus, Job, Role, Server, Snapshot, Tree};
 
 /// Number of names in a list before the rest is only counted.
 const MAX_LISTED: usize = 5;
@@ -55,7 +56,7 @@ pub fn shown(value: Option<&Value>) -> String {
 }
 
 /// A string without quotes, any other value as by [`shown`].
-pub(crate) fn plain(value: Option<&Value>) -> String {
+pub fn plain(value: Option<&Value>) -> String {
     value
         .and_then(Value::as_str)
         .map_or_else(|| shown(value), str::to_owned)
@@ -98,14 +99,14 @@ pub fn server_with_state(snapshot: &Snapshot, id: &str) -> String {
 }
 
 /// Several servers, each as by [`server_with_state`].
-pub(crate) fn servers_with_state(snapshot: &Snapshot, ids: &[&str]) -> String {
+pub fn servers_with_state(snapshot: &Snapshot, ids: &[&str]) -> String {
     let mut servers: Vec<String> = ids.iter().map(|id| server_with_state(snapshot, id)).collect();
     servers.sort_unstable();
     listed(servers)
 }
 
 /// The advice for bringing these servers back. Usually that is to start them.
-pub(crate) fn bring_back(snapshot: &Snapshot, ids: &[&str]) -> String {
+pub fn bring_back(snapshot: &Snapshot, ids: &[&str]) -> String {
     let mut servers: Vec<_> = ids.iter().map(|id| snapshot.tree.server(id)).collect();
     servers.sort_by_key(Server::name);
 
@@ -123,7 +124,7 @@ pub(crate) fn bring_back(snapshot: &Snapshot, ids: &[&str]) -> String {
 }
 
 /// The advice for bringing back any one of these servers.
-pub(crate) fn bring_back_one(snapshot: &Snapshot, ids: &[&str]) -> String {
+pub fn bring_back_one(snapshot: &Snapshot, ids: &[&str]) -> String {
     let servers = || ids.iter().map(|id| snapshot.tree.server(id));
     if servers().any(|server| advice_if_running(snapshot, &server).is_some()) {
         let steps: Vec<String> = ids.iter().map(|id| bring_back(snapshot, &[*id])).collect();
@@ -150,7 +151,7 @@ fn advice_if_running(snapshot: &Snapshot, server: &Server<'_>) -> Option<String>
 }
 
 /// The full name of the collection that a job names, or its id if the collection was dropped.
-pub(crate) fn collection_of_job(tree: &Tree, job: &Job) -> Option<String> {
+pub fn collection_of_job(tree: &Tree, job: &Job) -> Option<String> {
     let (database, id) = (job.string("database")?, job.string("collection")?);
     let collection = tree.collection(database, id);
     Some(collection.map_or_else(|| format!("{database}/{id}"), |collection| collection.full_name()))

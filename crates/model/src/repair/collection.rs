@@ -1,12 +1,11 @@
 //! Settings of the collections of a database.
 
-use agencysh_model::collection::{EDGE_COLLECTION, SHARDING_STRATEGIES};
-use agencysh_model::{Collection, Node, Role, Shard, Snapshot};
 use serde_json::Value as Json;
 
 use super::{Decision, refuse};
+use crate::collection::{EDGE_COLLECTION, SHARDING_STRATEGIES};
 use crate::words::{count, listed, plain};
-use crate::{Refusal, Step};
+use crate::{Collection, Node, Refusal, Role, Shard, Snapshot, Step};
 
 /// New settings. A field that is `None` leaves its setting unchanged.
 #[derive(Clone, Debug, Default)]

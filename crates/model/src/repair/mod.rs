@@ -9,10 +9,8 @@ pub mod rebalance;
 pub mod server;
 pub mod shard;
 
-use agencysh_model::{Role, Server, Snapshot};
-
 use crate::words::listed;
-use crate::{Refusal, Step};
+use crate::{Refusal, Role, Server, Snapshot, Step};
 
 /// The result of a decision.
 pub type Decision = Result<Step, Refusal>;

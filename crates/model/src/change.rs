@@ -11,9 +11,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use agencysh_agency::Value;
-use agencysh_model::{Node, Read, Reads, Snapshot, Transaction, Tree, paths};
 use serde::Serialize;
 use serde_json::json;
+
+use crate::{Node, Read, Reads, Snapshot, Transaction, Tree, paths};
 
 /// Sections whose version the servers watch.
 const VERSIONED_SECTIONS: [&str; 2] = [paths::PLAN, paths::CURRENT];
@@ -46,7 +47,8 @@ pub struct Step {
 }
 
 impl Step {
-    pub(crate) fn new(verb: &'static str, object: impl Into<String>) -> Self {
+    /// A step without edits, such as `remove` and `the lock of s17`.
+    pub fn new(verb: &'static str, object: impl Into<String>) -> Self {
         Self {
             verb,
             object: object.into(),
@@ -57,30 +59,35 @@ impl Step {
         }
     }
 
-    pub(crate) fn removal(object: impl Into<String>, node: &Node<'_>) -> Self {
+    /// A step that deletes a node.
+    pub fn removal(object: impl Into<String>, node: &Node<'_>) -> Self {
         Self::new("remove", object).delete(node)
     }
 
-    pub(crate) fn replacement(node: &Node<'_>, value: impl Serialize) -> Self {
+    /// A step that gives a node another value.
+    pub fn replacement(node: &Node<'_>, value: impl Serialize) -> Self {
         let verb = if node.exists() { "change" } else { "add" };
         Self::new(verb, node.short_path()).set(node, value)
     }
 
-    pub(crate) fn set(self, node: &Node<'_>, value: impl Serialize) -> Self {
+    /// Adds the write of a value.
+    pub fn set(self, node: &Node<'_>, value: impl Serialize) -> Self {
         Self {
             edits: self.edits.set(node.path(), value),
             ..self
         }
     }
 
-    pub(crate) fn delete(self, node: &Node<'_>) -> Self {
+    /// Adds the deletion of a node.
+    pub fn delete(self, node: &Node<'_>) -> Self {
         Self {
             edits: self.edits.delete(node.path()),
             ..self
         }
     }
 
-    pub(crate) fn erase(self, node: &Node<'_>, element: &Value) -> Self {
+    /// Adds the removal of an element from an array, if it is there.
+    pub fn erase(self, node: &Node<'_>, element: &Value) -> Self {
         if !node.elements().contains(element) {
             return self;
         }
@@ -89,19 +96,21 @@ impl Step {
     }
 
     /// Adds 1 to a version or another counter. An undo adds 1 again, because servers expect it never to decrease.
-    pub(crate) fn raise(self, node: &Node<'_>) -> Self {
+    pub fn raise(self, node: &Node<'_>) -> Self {
         Self {
             edits: self.edits.increment(node.path()),
             ..self
         }
     }
 
-    pub(crate) fn warn(mut self, warning: impl Into<String>) -> Self {
+    /// Adds a warning.
+    pub fn warn(mut self, warning: impl Into<String>) -> Self {
         self.warnings.push(warning.into());
         self
     }
 
-    pub(crate) fn irreversible(self, reason: &'static str) -> Self {
+    /// Marks the step as one that cannot be undone.
+    pub fn irreversible(self, reason: &'static str) -> Self {
         Self {
             irreversible: Some(reason),
             ..self

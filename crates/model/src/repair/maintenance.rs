@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Lease, Role, Snapshot, paths};
 use serde_json::json;
 
 use super::server::{Replicas, START_FAILOVER, has_missed_failover, replicas_on};
 use super::{Decision, find_server, refuse};
+use crate::timestamp::timestamp;
 use crate::words::{self, count, names, server_with_state, word};
-use crate::{Refusal, Step};
+use crate::{Lease, Refusal, Role, Snapshot, Step, paths};
 
 /// Maximum duration of a maintenance. An unlimited one is too easily forgotten.
 pub const MAX_DURATION: Duration = Duration::from_secs(366 * 86_400);

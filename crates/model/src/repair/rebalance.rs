@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use agencysh_agency::Value;
-use agencysh_model::{Job, JobKind, Role, Shard, Snapshot};
 use serde::Serialize;
 
 use super::job::CREATOR;
 use super::server::Replicas;
 use super::shard::describe;
+use crate::{Job, JobKind, Role, Shard, Snapshot};
 
 /// A move of a replica or its leadership, together with the shards that are distributed like it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

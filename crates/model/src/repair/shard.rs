@@ -1,14 +1,15 @@
 //! Moves, forced failovers, and the replacement of followers.
 
-use agencysh_model::{Comparison, Job, JobKind, ReplicaChecksum, Role, Server, Shard, ShardGroup, Snapshot, server_id};
 use serde_json::json;
 
 use super::{Decision, find_server, job, refuse};
 use crate::words::{count, listed, names, server_with_state, word};
-use crate::{Refusal, Step};
+use crate::{
+    Comparison, Job, JobKind, Refusal, ReplicaChecksum, Role, Server, Shard, ShardGroup, Snapshot, Step, server_id,
+};
 
 /// The reason why a change of the leader cannot be undone.
-pub(crate) const LEADER_CHANGE: &str = "the new leader accepts writes at once, and the former one does not have them";
+pub const LEADER_CHANGE: &str = "the new leader accepts writes at once, and the former one does not have them";
 
 fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Refusal> {
     let shard = snapshot.tree.find_shard(name);
@@ -16,7 +17,7 @@ fn find_shard<'a>(snapshot: &'a Snapshot, name: &'a str) -> Result<Shard<'a>, Re
 }
 
 /// Such as `s11 of shop/orders and 2 shards that are distributed like it`.
-pub(crate) fn describe(group: &ShardGroup<'_>) -> String {
+pub fn describe(group: &ShardGroup<'_>) -> String {
     let prototype = group.prototype();
     let name = format!("{} of {}", prototype.name, prototype.collection.full_name());
     match group.shards().len() - 1 {
@@ -48,7 +49,7 @@ fn idle_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal> {
 }
 
 /// The group of a shard whose planned servers may be edited.
-pub(crate) fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal> {
+pub fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, Refusal> {
     if shard.collection.has_logs() {
         refuse!(
             "{} has a replicated log, whose leader and participants only the supervision changes",
@@ -69,7 +70,7 @@ pub(crate) fn changeable_group<'a>(shard: &Shard<'a>) -> Result<ShardGroup<'a>, 
 
 /// Edits the planned servers of each shard in a group: filters them, drops duplicates, and puts a new `leader` first.
 /// The former leader becomes the last follower, as after a failover by the supervision.
-pub(crate) fn replan(step: Step, group: &ShardGroup<'_>, leader: Option<&str>, keeps: impl Fn(&str) -> bool) -> Step {
+pub fn replan(step: Step, group: &ShardGroup<'_>, leader: Option<&str>, keeps: impl Fn(&str) -> bool) -> Step {
     group.shards().iter().fold(step, |step, shard| {
         let mut entries = shard.servers.clone();
         if let Some(leader) = leader {

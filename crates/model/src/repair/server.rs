@@ -1,14 +1,13 @@
 //! Clean-out, resignation, failover and removal of servers.
 
 use agencysh_agency::Value;
-use agencysh_model::timestamp::timestamp;
-use agencysh_model::{Job, JobKind, Role, Server, Snapshot, Tree};
 use serde_json::json;
 
 use super::shard::needs_failover;
 use super::{Decision, find_server, job, refuse};
+use crate::timestamp::timestamp;
 use crate::words::{count, listed, server_with_state, word};
-use crate::{Refusal, Step};
+use crate::{Job, JobKind, Refusal, Role, Server, Snapshot, Step, Tree};
 
 const SERVER_ENTRIES: [&str; 11] = [
     "Plan/DBServers",
@@ -25,7 +24,7 @@ const SERVER_ENTRIES: [&str; 11] = [
 ];
 
 /// The command for a server that [has missed its failover](has_missed_failover).
-pub(crate) const START_FAILOVER: &str = "agencysh doctor --fix failover-not-started";
+pub const START_FAILOVER: &str = "agencysh doctor --fix failover-not-started";
 
 /// Which replicas on a server are meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +106,7 @@ fn server_job(
 }
 
 /// Says why the other DB-servers are too few to take the shards of this one, if they are.
-pub(crate) fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<String> {
+pub fn server_shortage(snapshot: &Snapshot, server: &Server<'_>) -> Option<String> {
     let tree = &snapshot.tree;
     let targets = tree
         .planned_servers(Role::DbServer)
@@ -191,7 +190,7 @@ pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
 
 /// Returns whether a `FAILED` DB-server has shards whose failover will not start by itself. The supervision starts a
 /// failover only at the moment at which the server becomes `FAILED`, and not if the server is in maintenance then.
-pub(crate) fn has_missed_failover(tree: &Tree, server: &Server<'_>) -> bool {
+pub fn has_missed_failover(tree: &Tree, server: &Server<'_>) -> bool {
     if !server.is_failed() || !server.is_planned() || server.is_listed_as_failed() {
         return false;
     }
@@ -205,7 +204,7 @@ pub(crate) fn has_missed_failover(tree: &Tree, server: &Server<'_>) -> bool {
 }
 
 /// Writes what the supervision writes when a DB-server becomes `FAILED`.
-pub(crate) fn start_failover(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
+pub fn start_failover(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
     let step = Step::new("start", format!("the failover of {}", server.name()));
     let step = step.set(&server.entry("Target/FailedServers"), json!([]));
     let parameters = [("server", json!(server.id)), ("failedLeaderAddsFollower", json!(true))];
@@ -221,7 +220,7 @@ pub fn remove(snapshot: &Snapshot, name: &str) -> Decision {
 }
 
 /// Like [`remove`], for a server that is known already.
-pub(crate) fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
+pub fn removal(snapshot: &Snapshot, server: &Server<'_>) -> Decision {
     let (tree, name) = (&snapshot.tree, server.name());
     if !server.is_failed() {
         refuse!(
