@@ -5,6 +5,9 @@
 //! A job is started exactly once, also during an election, or else the `outcome` of the error is "unchanged" or
 //! "unknown". The option `timeout` limits the start, not the job.
 //!
+//! The rules are those of the commands `shard move`, `server clean-out` and `server resign`. A job that they refuse
+//! raises `change.refused`, and one that is open already is returned instead of a second one.
+//!
 //! ```rhai
 //! let shard = db::create("orders", #{ replicationFactor: 2 }).shards()[0];
 //! let follower = shard.followers()[0];
@@ -22,10 +25,11 @@ import "agency/support/store" as store;
 ///
 /// `jobs::move_shard(shard: Shard, options: map) -> Job`
 ///
+/// The shards that are distributed like it move, too. If `from` is the leader and `to` a follower, they change roles.
 /// Option `to: Server | string`: required.
 /// Option `from: Server | string`: the leader by default.
 /// Option `timeout: seconds = 120`.
-/// Errors: `argument.invalid` for a move that is impossible; `cluster.unknown_server`; `cluster.unknown_shard`.
+/// Errors: `change.refused`; `argument.invalid`; `cluster.unknown_server`; `cluster.unknown_shard`.
 fn move_shard(shard, options) {
     store::check_shard(shard);
     if options.to == () {
@@ -34,20 +38,11 @@ fn move_shard(shard, options) {
 
     operation::changing(`the move of shard ${shard}`, options, || {
         let planned = settled_plan(shard, options.timeout);
-        let source = store::dbserver_id(shard.cluster, options.from ?? planned.leader);
-        let destination = store::dbserver_id(shard.cluster, options.to);
-        check_move(shard, planned, source, destination);
-
         start(shard.cluster, #{
-            type: "moveShard",
-            database: shard.database,
-            collection: planned.collection_id,
+            type: "move_shard",
             shard: shard.name,
-            fromServer: source,
-            toServer: destination,
-            isLeader: source == planned.leader,
-            remainsFollower: source == planned.leader,
-            tryUndo: false,
+            from: store::dbserver_id(shard.cluster, options.from ?? planned.leader),
+            to: store::dbserver_id(shard.cluster, options.to),
         })
     })
 }
@@ -57,8 +52,8 @@ fn move_shard(shard, options) {
 /// `jobs::clean_out(server: Server | string, options?: map) -> Job`
 ///
 /// Option `timeout: seconds = 120`.
-/// Errors: `argument.invalid` unless it is a DB-server; `cluster.unknown_server`.
-fn clean_out(server, options) { start_for(server, options, #{ type: "cleanOutServer" }) }
+/// Errors: `change.refused`; `argument.invalid` unless it is a DB-server; `cluster.unknown_server`.
+fn clean_out(server, options) { start_for(server, options, #{ type: "clean_out" }) }
 
 /// Starts to hand over all shards and logs that a DB-server leads to their followers, and returns the job.
 ///
@@ -69,7 +64,7 @@ fn clean_out(server, options) { start_for(server, options, #{ type: "cleanOutSer
 /// Errors: as for `clean_out`.
 /// arangosh equivalent: `instanceManager.resignLeaderShip`.
 fn resign_leadership(server, options) {
-    start_for(server, options, #{ type: "resignLeadership", undoMoves: options.undo_moves })
+    start_for(server, options, #{ type: "resign", undo_moves: options.undo_moves })
 }
 
 /// Returns the job with an id.
@@ -107,14 +102,12 @@ fn all(options) {
     })
 }
 
-private fn start(cluster, record) {
-    store::add_job(cluster, record + #{ creator: "agencysh script", timeCreated: store::timestamp_in(0) })
-}
+private fn start(cluster, change) { store::job_handle(cluster, model::apply(cluster.agency(), change)) }
 
-private fn start_for(server, options, record) {
-    operation::changing(`the start of ${record.type} for ${server}`, options, || {
+private fn start_for(server, options, change) {
+    operation::changing(`the start of ${change.type} for ${server}`, options, || {
         let cluster = if type_of(server) == "Server" { server.cluster } else { cluster::current() };
-        start(cluster, record + #{ server: store::dbserver_id(cluster, server) })
+        start(cluster, change + #{ server: store::dbserver_id(cluster, server) })
     })
 }
 
@@ -129,18 +122,4 @@ private fn settled_plan(shard, timeout) {
         !planned.lags_behind_log
     }, #{ label: `shard ${shard} to follow its log`, timeout: timeout });
     planned
-}
-
-private fn check_move(shard, planned, source, destination) {
-    let replicas = planned.planned.map(|id| store::server_name(shard, id)).join(", ");
-    let problem = if planned.prototype != shard.name {
-        `it is distributed like shard ${planned.prototype}; move that one`
-    } else if source !in planned.planned {
-        `'from' must be one of its servers, ${replicas}`
-    } else if destination in planned.planned && (source != planned.leader || source == destination) {
-        `it is on ${replicas} already; name another server in 'to'`
-    };
-    if problem != () {
-        throw errors::of_kind("argument.invalid", `shard ${shard} cannot move: ${problem}`);
-    }
 }

@@ -13,7 +13,6 @@
 //! ```
 
 import "agency/support/operation" as operation;
-import "agency/support/requests" as requests;
 
 const FAIL_POINTS_PATH = "/_admin/debug/failat";
 
@@ -49,10 +48,9 @@ fn bump_reboot_id(options) {
 ///
 /// `server.remove(options?: map) -> ()`
 ///
-/// It is no error if the server has been removed already.
+/// The rule is that of the command `server remove`. It is no error if the server has been removed already.
 /// Option `timeout: seconds = 120`.
-/// Errors: those of `wait::poll`, after which the coordinator may still complete the removal; `cluster.no_coordinator`;
-/// `agency.unauthorized` and `agency.forbidden`; `usage.role` for an agent.
+/// Errors: those of `wait::poll`, which say what is in the way; those of `agency.write`; `usage.role` for an agent.
 /// arangosh equivalent: `agencyMgr.removeServerFromAgency(serverId)`.
 fn remove(options) {
     let server = this;
@@ -60,9 +58,8 @@ fn remove(options) {
         throw errors::of_kind("usage.role", `only DB-servers and coordinators can be removed, not ${server.name}`);
     }
 
-    // A coordinator would go on trying after the timeout, so it is asked only once the agency responds.
-    operation::procedure(`the removal of ${server}`, options, || server.health(), |health| {
-        wait::poll(|| try_remove(server, options.timeout), options + #{ label: `a coordinator to remove ${server}` })
+    operation::changing(`the removal of ${server}`, options, || {
+        wait::poll(|| try_remove(server), options + #{ label: `${server} to become removable` })
     })
 }
 
@@ -108,17 +105,15 @@ fn fail_points(options) { json::parse(fail_point_request(this, "GET", `${global:
 
 private fn reboot_id_path(server) { `Current/ServersKnown/${server.id}/rebootId` }
 
-/// Returns `true` if the server is gone, or else the coordinator's objection.
-private fn try_remove(server, timeout) {
-    // The coordinator itself tries for up to a minute before it responds, so it gets all the time that is left.
-    let request = #{ json: server.id, timeout: timeout };
+/// Returns `true` if the server is gone, or else the reason why it cannot be removed yet.
+private fn try_remove(server) {
     try {
-        requests::to_coordinator(server.cluster, "POST", "/_admin/cluster/removeServer", request);
+        model::apply(server.cluster.agency(), #{ type: "remove_server", server: server.id });
         return true;
     } catch (error) {
-        switch errors::normalize(error).code {
-            404 => return true,
-            412 => return error.message,
+        switch errors::normalize(error).kind {
+            "usage.name" => return true,
+            "change.refused" => return error.message,
             _ => throw error,
         }
     }

@@ -14,10 +14,11 @@ const ROLLING_RESTART_SECONDS = 3600;
 ///
 /// `servers::set_maintenance(on: boolean, options?: map) -> ()`
 ///
-/// The mode ends by itself after an hour.
+/// The mode ends by itself after an hour. As with the command `maintenance`, it cannot change during a hot backup.
+/// Option `force: boolean = false`: ends the mode and removes the lock of a hot backup, which may then be inconsistent.
 /// Option `wait: boolean = true`: returns when the supervision has changed its mode.
 /// Options of `revive_all`.
-/// Errors: those of `agency.set` and `wait::poll`.
+/// Errors: `change.refused`; those of `agency.write` and `wait::poll`.
 /// arangosh equivalent: PUT `/_admin/cluster/maintenance`.
 ///
 /// ```rhai
@@ -33,8 +34,8 @@ fn set_maintenance(on, options) {
     let mode = if on { "Maintenance" } else { "Normal" };
     let write = || {
         let agency = operation::cluster_in(options).agency();
-        let end = store::timestamp_in(global::MAINTENANCE_SECONDS);
-        if on { agency.set(global::MAINTENANCE, end) } else { agency.remove(global::MAINTENANCE) }
+        let start = #{ type: "maintenance_on", seconds: global::MAINTENANCE_SECONDS };
+        model::apply(agency, if on { start } else { #{ type: "maintenance_off", force: options.force } });
         agency
     };
 
@@ -145,7 +146,7 @@ private fn restart_without_failover(server, upgrade, limit) {
 
     // Timestamps sort by time, and a value without an end, such as "on", sorts after them.
     let end = wait::retry(|| cluster.agency().get(global::MAINTENANCE), limit);
-    if server.role == "coordinator" || `${end}` > store::timestamp_in(0) {
+    if server.role == "coordinator" || `${end}` > time::iso8601(time::now()) {
         return errors::finally(restart, start_again, down);
     }
 
@@ -167,7 +168,16 @@ private fn during_maintenance(location, action) {
         set_maintenance(true, location);
         action.call();
     };
-    errors::finally(work, || set_maintenance(false, location + #{ wait: false }), #{
+
+    // A hot backup holds the mode, and ends it by itself.
+    let end = || {
+        try {
+            set_maintenance(false, location + #{ wait: false });
+        } catch (error) {
+            if errors::normalize(error).kind != "change.refused" { throw; }
+        }
+    };
+    errors::finally(work, end, #{
         left_behind: "maintenance mode may prevent failovers for an hour; servers::set_maintenance(false) ends it",
     });
 }

@@ -412,3 +412,83 @@ fn the_replicas_of_a_dump_cannot_be_compared() {
         "{result:?}"
     );
 }
+
+#[test]
+fn commands_and_scripts_make_the_same_decisions() {
+    let changes = [
+        (
+            "shard move SHARD FIRST SECOND",
+            r#"jobs::move_shard(cluster::current().shard("SHARD"), #{ to: "SECOND" })"#,
+        ),
+        ("server clean-out SECOND", r#"jobs::clean_out("SECOND")"#),
+        ("server resign FIRST", r#"jobs::resign_leadership("FIRST")"#),
+        (
+            "server remove SECOND",
+            r#"cluster::current().find("SECOND").remove(#{ timeout: 1 })"#,
+        ),
+        ("maintenance on", "servers::set_maintenance(true, #{ wait: false })"),
+        ("maintenance off", "servers::set_maintenance(false, #{ wait: false })"),
+        (
+            "maintenance off --force",
+            "servers::set_maintenance(false, #{ wait: false, force: true })",
+        ),
+    ];
+    // For each state, the positions of the changes that it forbids.
+    let states = [
+        ("Test", json!(1), &[3][..]),
+        ("Target/HotBackup/Create", json!("2999-01-01T00:00:00Z"), &[3, 4, 5]),
+        ("Supervision/Health/FIRST/Status", json!("BAD"), &[0, 2, 3]),
+        ("Supervision/Health/SECOND/Status", json!("FAILED"), &[0, 1]),
+        ("Target/CleanedServers", json!(["SECOND"]), &[0, 1, 3]),
+        ("Supervision/Shards/SHARD", json!("9001"), &[0, 3]),
+    ];
+
+    // Without a supervision, the tree changes only when this test writes it.
+    let options = LaunchOptions {
+        supervision: false,
+        ..LaunchOptions::embedded(1, 0, 0)
+    };
+    let servers = agencysh::Cluster::launch(options).unwrap();
+    let (client, folder) = (servers.agency().unwrap(), Folder::new());
+    let cluster = Cluster {
+        servers,
+        client,
+        folder,
+    };
+
+    let named = |text: &str| {
+        text.replace("SHARD", "s11")
+            .replace("FIRST", "PRMR-A")
+            .replace("SECOND", "PRMR-B")
+    };
+    let for_all = |entry: Value| json!({"PRMR-A": entry, "PRMR-B": entry, "PRMR-C": entry});
+    let tree = json!({
+        "Plan": {
+            "DBServers": for_all(json!("none")),
+            "Databases": {"_system": {"name": "_system"}},
+            "Collections": {"_system": {"10": {"name": "c", "replicationFactor": 1, "shards": {"s11": ["PRMR-A"]}}}},
+        },
+        "Current": {
+            "ServersRegistered": for_all(json!({"endpoint": "tcp://127.0.0.1:1"})),
+            "Collections": {"_system": {"10": {"s11": {"servers": ["PRMR-A"]}}}},
+        },
+        "Supervision": {"Health": for_all(json!({"Status": "GOOD"}))},
+        "Sync": {"LatestID": 100},
+    });
+
+    for (path, value, refused) in states {
+        for (position, (command, script)) in changes.into_iter().enumerate() {
+            cluster.set("/arango", tree.clone());
+            cluster.set(&named(path), serde_json::from_str(&named(&value.to_string())).unwrap());
+
+            let by_command = cluster.run(&named(&format!("{command} --dry-run")));
+            let by_script = output_of(program().args(["--endpoint", &cluster.url("agent1"), "eval", &named(script)]));
+            for result in [by_command, by_script] {
+                let is_refused = result.stderr.contains("nothing is changed: ");
+                let decision = (is_refused, result.code == Some(0));
+                let expected = refused.contains(&position);
+                assert_eq!(decision, (expected, !expected), "{command} with {path}: {result:?}");
+            }
+        }
+    }
+}

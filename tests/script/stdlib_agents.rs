@@ -1,6 +1,5 @@
 //! Agency modules against mock agents in virtual time.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use agencysh::{LogLevel, LogRecord};
@@ -123,37 +122,16 @@ fn md85_all_agents_get_a_new_delay_and_rejections_are_reported_together() {
     assert!(agents[2].requests().iter().any(|request| request.method == "PUT"));
 }
 
-/// Removes a server, and returns the kind of the error or "removed". The first coordinator is unreachable; the second
-/// responds with these statuses, and then hangs.
-fn removal(statuses: &'static [u16]) -> Value {
+#[test]
+fn md36_an_unreachable_coordinator_is_skipped() {
     let network = MockNetwork::new();
-    let count = AtomicUsize::new(0);
-    let server = network.serve(move |request| {
-        if request.target != "/_admin/cluster/removeServer" {
-            return json(200, "[{}]");
-        }
-        assert_eq!(request.body, r#""PRMR-a""#);
-        let status = statuses.get(count.fetch_add(1, Ordering::SeqCst));
-        status.map_or(MockResponse::Hang, |status| json(*status, "{}"))
-    });
+    let server = network.serve(|request| json(200, if request.target == "/_api/version" { "7" } else { "[{}]" }));
 
     let url = &server.url;
     let script = format!(
-        r#"let cluster = cluster::adopt(#{{
-            agents: ["{url}"],
-            dbservers: [#{{ id: "PRMR-a", endpoint: "{CLOSED_PORT}" }}],
-            coordinators: ["{CLOSED_PORT}", "{url}"],
-        }});
-        try {{ cluster.find("PRMR-a").remove(); }} catch (error) {{ return error.kind; }}
-        "removed""#
+        r#"import "agency/support/requests" as requests;
+        let cluster = cluster::adopt(#{{ agents: ["{url}"], coordinators: ["{CLOSED_PORT}", "{url}"] }});
+        requests::to_coordinator(cluster, "GET", "/_api/version", #{{}})"#
     );
-    run(&network, &script).0
-}
-
-#[test]
-fn m64_md36_md91_a_removal_is_repeated_while_it_may_still_succeed() {
-    assert_eq!(removal(&[404]), "removed");
-    assert_eq!(removal(&[412, 503, 200]), "removed");
-    assert_eq!(removal(&[403, 200]), "agency.forbidden");
-    assert_eq!(removal(&[412]), "http.timeout");
+    assert_eq!(run(&network, &script).0, 7);
 }

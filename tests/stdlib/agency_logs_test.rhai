@@ -165,7 +165,7 @@ fn test_md94_a_shard_moves_and_its_leader_resigns() {
     let list = `Plan/Collections/shop/${orders.id}/shards/${shard.name}`;
 
     for options in [#{ to: shard.leader() }, #{ from: joining, to: follower }, #{ from: follower, to: follower }] {
-        assert::throws(|| jobs::move_shard(shard, options), "argument.invalid");
+        assert::throws(|| jobs::move_shard(shard, options), "change.refused");
     }
     jobs::move_shard(shard, #{ to: joining }).wait_until_finished();
     assert::equal(agency::current().get(list), [joining.id, follower.id]);

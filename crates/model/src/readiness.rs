@@ -1,7 +1,8 @@
-//! The rule that says whether a replicated log is ready: it can commit, and has become what its Target requests.
+//! The rules that say whether a replicated log or a shard is ready: it accepts writes, and has become what was asked
+//! for.
 
 use crate::log::effective_write_concern;
-use crate::{Log, Outage, ParticipantFlags, Shard, child_str};
+use crate::{Log, Outage, ParticipantFlags, Role, Shard, child_str};
 
 impl<'a> Log<'a> {
     /// Returns why the log is not ready, as a clause for a message; `None` if it is ready.
@@ -131,7 +132,53 @@ impl<'a> Log<'a> {
     }
 }
 
-impl Shard<'_> {
+impl<'a> Shard<'a> {
+    /// The server that should lead the shard. With a replicated log this is the log's leader, so there is none during
+    /// an election.
+    pub fn intended_leader(&self) -> Option<&'a str> {
+        self.log().map_or_else(|| self.leader(), |log| log.leader())
+    }
+
+    /// The servers that should have a replica of the shard, including its leader.
+    pub fn intended_replicas(&self) -> Vec<&'a str> {
+        self.log().map_or_else(|| self.planned(), |log| log.participants())
+    }
+
+    /// Returns whether the [intended leader](Self::intended_leader) has taken over.
+    pub fn has_established_leader(&self) -> bool {
+        match self.log() {
+            Some(log) => log.is_established() && !log.has_leader_restarted(),
+            None => self.is_led_as_planned(),
+        }
+    }
+
+    /// Returns why the shard does not have a leader and the intended number of replicas in sync, as a clause for a
+    /// message; `None` if it has. `name_of` returns the name of a server for that message.
+    pub fn problem(&self, name_of: impl Fn(&str) -> String) -> Option<String> {
+        let Some(leader) = self.intended_leader() else {
+            return Some("it has no leader".to_owned());
+        };
+        if !self.has_established_leader() {
+            return Some(format!("{} has not taken over as its leader", name_of(leader)));
+        }
+
+        let replicas = self.intended_replicas();
+        if let Some(late) = replicas.iter().find(|id| !self.is_in_sync(id)) {
+            return Some(format!("{} is not in sync", name_of(late)));
+        }
+        if self.running_job().is_some() {
+            return Some("a job is changing it".to_owned());
+        }
+
+        // The supervision adds and removes followers only some time after the replication factor has changed.
+        let dbservers = self.tree().planned_servers(Role::DbServer);
+        let usable = dbservers.filter(|server| !server.is_cleaned()).count() as u64;
+        let factor = self.prototype().collection.replication_factor();
+        let count = replicas.len() as u64;
+        let unmet = factor.filter(|factor| *factor > 0 && (count > *factor || count < usable.min(*factor)));
+        unmet.map(|factor| format!("it has {count} replicas, and the replication factor {factor}"))
+    }
+
     /// Returns whether the shard lists other servers, or another leader, than its replicated log has.
     pub fn lags_behind_log(&self) -> bool {
         self.log().is_some_and(|log| {

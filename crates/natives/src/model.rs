@@ -2,16 +2,19 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use agencysh_agency::absolute_path;
-use agencysh_client::AgencyClient;
+use agencysh_client::{AgencyClient, Outcome};
 use agencysh_cluster::{Cluster, State};
 use agencysh_dump::Dump;
 use agencysh_dump::source::{Moment, Source, SourceError};
-use agencysh_model::{Agents, LivenessReport, Server, Snapshot, Tree, paths};
+use agencysh_model::repair::{self, Decision};
+use agencysh_model::{Agents, Change, LivenessReport, Refusal, Server, Snapshot, Tree, paths};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
+use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use crate::agency::{current_client, strings, within_timeout};
@@ -72,6 +75,57 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
 /// `dump.missing`, `dump.malformed`.
 pub fn snapshot_of_dump(run: &Run, dump: &Dump) -> Result<Snapshot> {
     read_part(run, |cancel| dump.snapshot(cancel))
+}
+
+/// Converts the refusal of a change, for commands and scripts alike.
+pub fn refusal_error(refusal: Refusal) -> NativeError {
+    match refusal {
+        Refusal::UnknownName(message) => usage_error("usage.name", message),
+        Refusal::WrongState(message) => usage_error("change.refused", format!("nothing is changed: {message}")),
+    }
+}
+
+/// A change that a script asks for. Each is also a command.
+#[derive(Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
+enum ChangeRequest {
+    MoveShard { shard: String, from: String, to: String },
+    CleanOut { server: String },
+    Resign { server: String, undo_moves: bool },
+    RemoveServer { server: String },
+    MaintenanceOn { seconds: u64 },
+    MaintenanceOff { force: bool },
+}
+
+impl ChangeRequest {
+    fn decide(&self, snapshot: &Snapshot) -> Decision {
+        match self {
+            Self::MoveShard { shard, from, to } => repair::shard::move_replica(snapshot, shard, from, to),
+            Self::CleanOut { server } => repair::server::clean_out(snapshot, server),
+            Self::Resign { server, undo_moves } => repair::server::resign(snapshot, server, *undo_moves),
+            Self::RemoveServer { server } => repair::server::remove(snapshot, server),
+            Self::MaintenanceOn { seconds } => repair::maintenance::start(snapshot, Duration::from_secs(*seconds)),
+            Self::MaintenanceOff { force } => repair::maintenance::stop(snapshot, *force),
+        }
+    }
+
+    /// Makes the change, and returns the id of its job. If the cluster changes in between, it is decided again.
+    fn apply(&self, agency: &AgencyClient) -> Result<Option<String>> {
+        loop {
+            let change = Change::of(&agency.snapshot_of_tree()?, |snapshot| self.decide(snapshot));
+            let change = change.map_err(refusal_error)?;
+            let job = change.steps().iter().find_map(|step| step.job.clone());
+
+            let Some(transaction) = change.transaction() else {
+                return Ok(job);
+            };
+            match agency.write(&[transaction])?.outcome(0) {
+                Outcome::Applied { .. } => return Ok(job),
+                Outcome::PreconditionFailed => {}
+                _ => return Err(usage_error("agency.not_applied", "the agency has rejected the change")),
+            }
+        }
+    }
 }
 
 /// The numbers of shards or logs that a server leads and follows.
@@ -251,6 +305,30 @@ pub mod natives {
             ));
         };
         Ok(super::Model(Arc::new(snapshot)))
+    }
+
+    /// Changes a cluster by the rules of the commands, and returns the id of the job that does the work, or `()`.
+    ///
+    /// `model::apply(agency: Agency, change: map, options?: map) -> string | ()`
+    ///
+    /// `jobs`, `servers::set_maintenance` and `server.remove` are built on this function, and wait for the effect, too.
+    /// The `type` of a change is "move_shard" with `shard`, `from` and `to`; "clean_out" or "remove_server" with
+    /// `server`; "resign" with `server` and `undo_moves`; "maintenance_on" with `seconds`; or "maintenance_off" with
+    /// `force`. If the same job is open already, its id is returned.
+    /// Errors: `change.refused` if the command would refuse the change; `usage.name` for an unknown server or shard;
+    /// `argument.invalid` (number 10); those of `agency.write`.
+    ///
+    /// ```rhai
+    /// let change = #{ type: "remove_server", server: "DBServer0001" };
+    /// assert::throws(|| model::apply(agency::current(), change), "change.refused");
+    /// ```
+    fn apply(run: &Run, agency: AgencyClient, change: Map, options: CallOptions) -> Result<Dynamic> {
+        run.require(agencysh_runtime::Permission::AgencyWrites)?;
+        let request = serde_json::from_value::<ChangeRequest>(to_json(&change.into())?);
+        let request = request.map_err(|error| NativeError::bad_parameter(format!("invalid change: {error}")))?;
+
+        let job = within_timeout(&agency, &options, |agency| request.apply(agency))?;
+        Ok(job.map_or(Dynamic::UNIT, Dynamic::from))
     }
 
     /// Reads the paths on a command line as `get` does: from a dump, or else through an agent or a coordinator.

@@ -51,6 +51,7 @@ const NATIVE_PERMISSIONS: &[Row] = &[
     ),
     ("cluster", &[Network, Processes], &[Files], "adopt"),
     ("cluster", &[AgencyWrites], &[], "configure_agents set_log_level"),
+    ("model", &[AgencyWrites], &[], "apply"),
     ("dump", &[Files], &[], "agency agent if_not_yet open"),
     ("dump", &[], &[Files], "diff"),
     ("env", &[Environment], &[], "all get has remove set"),

@@ -10,8 +10,7 @@ mod server;
 mod settings;
 mod shard;
 
-use agencysh_model::Refusal;
-use agencysh_natives::{self as natives, NativeError, NativeResult};
+use agencysh_natives::{NativeResult, refusal_error};
 use clap::Subcommand;
 
 use super::ExitCode;
@@ -70,16 +69,5 @@ impl AdminCommand {
             Self::Collection(settings::CollectionCommand::Set(args)) => settings::set_collections(context, args),
             Self::Maintenance(command) => settings::maintenance(context, command),
         }
-    }
-}
-
-fn refusal_error(refusal: Refusal) -> NativeError {
-    match refusal {
-        Refusal::UnknownName(message) => usage_error("name", message),
-        Refusal::WrongState(message) => NativeError::without_number(
-            "change.refused",
-            natives::ErrorName::Error,
-            format!("nothing is changed: {message}"),
-        ),
     }
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_model::repair::server::{self, Replicas};
-use agencysh_model::repair::server::{self, Replicas};
 use agencysh_model::repair::{job, maintenance};
 use agencysh_model::words::{listed, server_with_state};
 use agencysh_model::{Change, Role, Server, Tree, paths};
@@ -102,7 +101,7 @@ pub(super) fn run(context: &CommandContext<'_>, command: &ServerCommand) -> Nati
         }),
         ServerCommand::Resign { server: name, change } => context.change(
             change,
-            |snapshot| server::resign(snapshot, name),
+            |snapshot| server::resign(snapshot, name, true),
             |client| has_none_left(context, client, name, Replicas::Leaders),
         ),
         ServerCommand::Remove {

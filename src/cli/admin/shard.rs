@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use agencysh_client::AgencyClient;
 use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
-use agencysh_model::repair::rebalance::{self, Move, Rebalancing};
 use agencysh_model::repair::shard;
 use agencysh_model::words::{count, names, server_with_state};
 use agencysh_model::{Change, Comparison, Shard, Snapshot, paths};
@@ -168,7 +167,7 @@ fn run_resync(
         options,
         |snapshot| shard::resync(snapshot, name, server, &comparison),
         |client| match comparison.difference(id) {
-            Some(_) => check_replacement(context, client, name, id, in_sync.len()),
+            Some(_) => check_replacement(context, client, name, id),
             None => Ok(true),
         },
     )
@@ -178,14 +177,13 @@ fn compare(client: &AgencyClient, shard: &str) -> NativeResult<Comparison> {
     Ok(client.compare_replicas(&[shard])?.remove(shard).unwrap_or_default())
 }
 
-/// Waits until a shard has its former number of `replicas` in sync, and compares them. Returns false if the `removed`
-/// follower is back and still differs.
+/// Waits until a shard is in sync again, and compares its replicas. Returns false if that is not possible, or if the
+/// `removed` follower is back and still differs.
 fn check_replacement(
     context: &CommandContext<'_>,
     client: &AgencyClient,
     name: &str,
     removed: &str,
-    replicas: usize,
 ) -> NativeResult<bool> {
     let clock = client.control().environment();
     let began = clock.now();
@@ -194,13 +192,13 @@ fn check_replacement(
         let Snapshot { tree, now, .. } = client.snapshot_of_tree()?;
         if tree
             .find_shard(name)
-            .is_none_or(|shard| shard.complete_copies().len() >= replicas)
+            .is_none_or(|shard| shard.problem(str::to_owned).is_none())
         {
             break;
         }
         if tree.maintenance(now).is_active() || clock.since(began) >= REPLACEMENT_TIMEOUT {
             context.note("no new follower is in sync yet; check later with `agencysh shards --checksums`");
-            return Ok(true);
+            return Ok(false);
         }
         client.control().sleep(POLL_INTERVAL)?;
     }
@@ -213,7 +211,7 @@ fn check_replacement(
         Some(obstacle) => format!("the replicas of {name} were not compared again: {obstacle}"),
         None => format!("the replicas of {name} are equal now"),
     });
-    Ok(comparison.diverged.iter().all(|id| id != removed))
+    Ok(comparison.obstacle.is_none() && comparison.diverged.iter().all(|id| id != removed))
 }
 
 fn describe_stale_followers(snapshot: &Snapshot, shard: &Shard<'_>) -> Option<String> {

@@ -90,25 +90,17 @@ fn new_id(cluster) {
     wait::retry(|| cluster.agency().unique_id(), #{ label: "a new id", kinds: ["agency.unknown_outcome"] })
 }
 
-/// Writes a job, and returns it. A coordinator could do that, too, but only the agency client can tell whether a write
-/// without a response was applied.
-fn add_job(cluster, record) {
-    let job = job_handle(cluster, new_id(cluster));
-    cluster.agency().set(`Target/ToDo/${job.id}`, record + #{ jobId: job.id });
-    job
-}
-
-/// Writes a job that reconfigures a log, and returns it.
+/// Writes a job that reconfigures a log, and returns it. A coordinator could do that, too, but only the agency client
+/// can tell whether a write without a response was applied.
 fn add_log_job(log, operations) {
     if type_of(operations) != "array" || operations.is_empty() {
         throw errors::of_kind("argument.invalid", `a job needs at least one change of ${log}`);
     }
     let record = #{ type: "reconfigureReplicatedLog", database: log.database, logId: log.id, operations: operations };
-    add_job(log.cluster, record)
+    let job = job_handle(log.cluster, new_id(log.cluster));
+    log.cluster.agency().set(`Target/ToDo/${job.id}`, record + #{ jobId: job.id });
+    job
 }
-
-/// Returns the time some seconds from now as the supervision writes it, without fractions.
-fn timestamp_in(seconds) { `${time::iso8601(time::now() + seconds).split(".")[0]}Z` }
 
 /// Lists the ids of the logs that are in Target or Plan, in ascending order.
 fn log_ids(cluster, database) {

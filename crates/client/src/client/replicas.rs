@@ -184,12 +184,11 @@ fn cause(error: &ClientError) -> String {
 
 /// The leader, and then the followers that are in sync; nothing while the leader changes.
 fn in_sync_replicas<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
-    let (leader, mut followers) = match shard.log() {
-        Some(log) => (log.leader().filter(|_| log.is_established()), log.participants()),
-        None => (shard.leader().filter(|_| shard.is_led_as_planned()), shard.planned()),
+    let Some(leader) = shard.intended_leader().filter(|_| shard.has_established_leader()) else {
+        return Vec::new();
     };
-    let Some(leader) = leader else { return Vec::new() };
 
+    let mut followers = shard.intended_replicas();
     followers.retain(|id| *id != leader && shard.is_in_sync(id));
     [vec![leader], followers].concat()
 }

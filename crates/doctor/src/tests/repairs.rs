@@ -241,7 +241,7 @@ fn a_server_is_cleaned_out_only_if_the_others_can_take_its_shards() {
     assert_eq!(repair(&mut group(), clean_out).steps()[0].job.as_deref(), Some("10000"));
 
     let resignation = repair(group().collection(30, "A"), |snapshot| {
-        server::resign(snapshot, "PRMR-A")
+        server::resign(snapshot, "PRMR-A", true)
     });
     assert_eq!(
         resignation.steps()[0].warnings,

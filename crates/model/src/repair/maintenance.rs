@@ -67,7 +67,7 @@ pub fn stop(snapshot: &Snapshot, force: bool) -> Decision {
         Lease::Active { .. } => {
             refuse!(
                 "a hot backup holds its lock and needs the maintenance; wait for its end, or if none runs: \
-                 agencysh maintenance off --force"
+                 agencysh maintenance off --force, or the option `force` in a script"
             )
         }
     }

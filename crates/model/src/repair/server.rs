@@ -43,10 +43,9 @@ pub fn replicas_on(tree: &Tree, id: &str, which: Replicas) -> Vec<String> {
         Replicas::Leaders => leader == Some(id),
     };
     // With replication version 2, a shard's list in the Plan follows its log only some time after a job has ended.
-    let shards = tree.shards().filter(|shard| match shard.log() {
-        Some(log) => is_on(log.leader(), log.participants()),
-        None => is_on(shard.leader(), shard.planned()),
-    });
+    let shards = tree
+        .shards()
+        .filter(|shard| is_on(shard.intended_leader(), shard.intended_replicas()));
     let shards = shards.filter(|shard| shard.leader() == Some(id) || !shard.collection.is_satellite());
     let logs = tree.logs().filter(|log| is_on(log.leader(), log.participants()));
 
@@ -61,11 +60,18 @@ fn server_job(
     snapshot: &Snapshot,
     server: &Server<'_>,
     kind: JobKind,
+    undo_moves: Option<bool>,
     step: Step,
     check: impl FnOnce(Step) -> Decision,
 ) -> Decision {
     if let Some(open) = Job::all_open(&snapshot.tree).find(|job| job.string("server") == Some(server.id)) {
-        if open.kind() == Some(kind) {
+        let undoes_moves = snapshot
+            .tree
+            .node(open.path())
+            .at("undoMoves")
+            .boolean()
+            .unwrap_or(true);
+        if open.kind() == Some(kind) && undo_moves.is_none_or(|wanted| wanted == undoes_moves) {
             return Ok(job::resume(step, &open));
         }
         refuse!(
@@ -102,7 +108,9 @@ fn server_job(
         );
     }
 
-    job::create(snapshot, check(step)?, kind, [("server", json!(server.id))])
+    let undo_moves = undo_moves.map(|undo| ("undoMoves", json!(undo)));
+    let parameters = [("server", json!(server.id))].into_iter().chain(undo_moves);
+    job::create(snapshot, check(step)?, kind, parameters)
 }
 
 /// Says why the other DB-servers are too few to take the shards of this one, if they are.
@@ -136,7 +144,7 @@ pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
     let replicas = count(replicas_on(tree, server.id, Replicas::All).len(), "replica");
     let step = Step::new("clean", format!("out {} with its {replicas}", server.name()));
 
-    server_job(snapshot, &server, JobKind::CleanOutServer, step, |step| {
+    server_job(snapshot, &server, JobKind::CleanOutServer, None, step, |step| {
         if let Some(shortage) = server_shortage(snapshot, &server) {
             refuse!("{shortage}; add one first");
         }
@@ -151,41 +159,49 @@ pub fn clean_out(snapshot: &Snapshot, name: &str) -> Decision {
     })
 }
 
-/// Hands the leaderships of a DB-server to in-sync followers before a restart. They move back afterwards.
+/// Hands the leaderships of a DB-server to in-sync followers before a restart. With `undo_moves`, they
+/// move back afterwards.
 ///
 /// # Errors
 /// The server is unknown, not `GOOD` or busy.
-pub fn resign(snapshot: &Snapshot, name: &str) -> Decision {
+pub fn resign(snapshot: &Snapshot, name: &str, undo_moves: bool) -> Decision {
     let tree = &snapshot.tree;
     let server = find_server(snapshot, name, Some(Role::DbServer))?;
     let step = Step::new("move", format!("the leaderships of {} to its followers", server.name()));
 
-    server_job(snapshot, &server, JobKind::ResignLeadership, step, |step| {
-        if !tree
-            .planned_servers(Role::DbServer)
-            .any(|other| other.id != server.id && other.is_available())
-        {
-            refuse!("there is no other DB-server");
-        }
+    server_job(
+        snapshot,
+        &server,
+        JobKind::ResignLeadership,
+        Some(undo_moves),
+        step,
+        |step| {
+            if !tree
+                .planned_servers(Role::DbServer)
+                .any(|other| other.id != server.id && other.is_available())
+            {
+                refuse!("there is no other DB-server");
+            }
 
-        // The job checks Current itself, so the warning need not add preconditions.
-        let unrecorded = tree.without_recording();
-        let led = unrecorded
-            .shards()
-            .filter(|shard| shard.leader() == Some(server.id) && shard.collection.distribute_shards_like().is_none());
-        let staying = led.filter(|shard| shard.group().successors().is_empty());
-        let staying: Vec<_> = staying
-            .map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()))
-            .collect();
-        if staying.is_empty() {
-            return Ok(step);
-        }
+            // The job checks Current itself, so the warning need not add preconditions.
+            let unrecorded = tree.without_recording();
+            let led = unrecorded.shards().filter(|shard| {
+                shard.leader() == Some(server.id) && shard.collection.distribute_shards_like().is_none()
+            });
+            let staying = led.filter(|shard| shard.group().successors().is_empty());
+            let staying: Vec<_> = staying
+                .map(|shard| format!("{} of {}", shard.name, shard.collection.full_name()))
+                .collect();
+            if staying.is_empty() {
+                return Ok(step);
+            }
 
-        Ok(step.warn(format!(
-            "it stays the leader of {}: no follower can take over",
-            listed(staying)
-        )))
-    })
+            Ok(step.warn(format!(
+                "it stays the leader of {}: no follower can take over",
+                listed(staying)
+            )))
+        },
+    )
 }
 
 /// Returns whether a `FAILED` DB-server has shards whose failover will not start by itself. The supervision starts a

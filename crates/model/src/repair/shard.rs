@@ -167,6 +167,8 @@ pub fn move_replica(snapshot: &Snapshot, shard: &str, from: &str, to: &str) -> D
             "the prototype of {} is missing or has a prototype itself; see `agencysh doctor`",
             shard.name
         );
+    } else if prototype.lags_behind_log() {
+        refuse!("{} does not list the servers of its log yet; try again", prototype.name);
     } else if !planned.contains(&from.id) {
         refuse!(
             "{} is on {}, not on {}",

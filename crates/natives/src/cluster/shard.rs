@@ -4,7 +4,7 @@ use agencysh_client::AgencyClient;
 use agencysh_model::{Shard as PlannedShard, Tree, paths};
 use agencysh_runtime::prelude::*;
 
-use super::wait::{Observation, Verdict, leader_of, replicas_of, wait_in_scope};
+use super::wait::{Observation, Verdict, wait_in_scope};
 use super::{Cluster, Role, ServerHandle, Shard, identifier};
 use crate::agency::within_timeout;
 use crate::cluster_error;
@@ -149,7 +149,7 @@ pub mod natives {
     fn leader(shard: &mut Shard, options: CallOptions) -> Result<ServerHandle> {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
-            let Some(id) = leader_of(&find_planned(shard, &tree)?) else {
+            let Some(id) = find_planned(shard, &tree)?.intended_leader() else {
                 let message = format!("{shard} has no leader now; wait_for_failover(former) returns the next one");
                 return Err(NativeError::arango("cluster.no_leader", ErrorCode::Internal, message));
             };
@@ -173,9 +173,10 @@ pub mod natives {
         within_timeout(&shard.cluster.agency().map_err(cluster_error)?, &options, |agency| {
             let tree = read_tree(agency)?;
             let planned = find_planned(shard, &tree)?;
-            let followers = replicas_of(&planned)
+            let followers = planned
+                .intended_replicas()
                 .into_iter()
-                .filter(|id| Some(*id) != leader_of(&planned));
+                .filter(|id| Some(*id) != planned.intended_leader());
             followers.map(|id| find_server(shard, id).map(Dynamic::from)).collect()
         })
     }
@@ -209,7 +210,7 @@ pub mod natives {
 
         let goal = format!("a failover of {shard}");
         let id = wait_for_shard(run, shard, &goal, &options, |seen, planned| {
-            if let Some(former) = former.id.as_deref().filter(|id| leader_of(planned) == Some(id)) {
+            if let Some(former) = former.id.as_deref().filter(|id| planned.intended_leader() == Some(id)) {
                 return Err(format!("{} is still the leader", seen.name(former)));
             }
             seen.check_leader(planned).map(str::to_owned)

@@ -87,16 +87,6 @@ pub(super) struct Observation<'a> {
     agency: &'a AgencyClient,
 }
 
-/// The leader of a shard. With replication version 2 this is its log's leader, so there is none during an election.
-pub(super) fn leader_of<'a>(shard: &Shard<'a>) -> Option<&'a str> {
-    shard.log().map_or_else(|| shard.leader(), |log| log.leader())
-}
-
-/// The servers that should have a replica of a shard, its leader included.
-pub(super) fn replicas_of<'a>(shard: &Shard<'a>) -> Vec<&'a str> {
-    shard.log().map_or_else(|| shard.planned(), |log| log.participants())
-}
-
 impl Observation<'_> {
     fn server(&self, id: &str) -> Option<&Server> {
         self.servers.iter().find(|server| server.id.as_deref() == Some(id))
@@ -126,7 +116,7 @@ impl Observation<'_> {
 
     /// The replicas of a shard with their health, and the job that changes it.
     pub(super) fn describe_shard(&self, shard: &Shard<'_>) -> String {
-        let replicas = replicas_of(shard).into_iter();
+        let replicas = shard.intended_replicas().into_iter();
         let replicas: Vec<String> = replicas.map(|id| self.describe_replica(shard, id)).collect();
         let job = shard.running_job().map(|id| format!("; job {id} is running"));
         format!("replicas: {}{}", replicas.join(", "), job.unwrap_or_default())
@@ -172,14 +162,10 @@ impl Observation<'_> {
 
     /// Checks that the planned leader of a shard is healthy and has taken over, and returns its id.
     pub(super) fn check_leader<'t>(&self, shard: &Shard<'t>) -> Verdict<&'t str> {
-        let leader = leader_of(shard).ok_or("it has no leader")?;
+        let leader = shard.intended_leader().ok_or("it has no leader")?;
         self.check_server(leader)?;
 
-        let has_taken_over = match shard.log() {
-            Some(log) => log.is_established() && !log.has_leader_restarted(),
-            None => shard.is_led_as_planned(),
-        };
-        if !has_taken_over {
+        if !shard.has_established_leader() {
             return Err(format!("{} has not taken over as its leader", self.name(leader)));
         }
         Ok(leader)
@@ -188,35 +174,10 @@ impl Observation<'_> {
     /// Checks that a shard has a leader and the required number of healthy replicas in sync.
     pub(super) fn check_in_sync(&self, shard: &Shard<'_>) -> Verdict {
         self.check_leader(shard)?;
-
-        let replicas = replicas_of(shard);
-        for id in &replicas {
+        for id in shard.intended_replicas() {
             self.check_server(id)?;
-            if !shard.is_in_sync(id) {
-                return Err(format!("{} is not in sync", self.name(id)));
-            }
         }
-
-        if shard.running_job().is_some() {
-            return Err("a job is changing it".to_owned());
-        }
-
-        // the supervision adds and removes followers only some time after the replication factor has changed
-        let dbservers = self.tree.planned_servers(MemberRole::DbServer);
-        let usable = dbservers.filter(|server| !server.is_cleaned()).count() as u64;
-        let factor = shard
-            .prototype()
-            .collection
-            .replication_factor()
-            .filter(|factor| *factor > 0);
-
-        let count = replicas.len() as u64;
-        match factor {
-            Some(factor) if count > factor || count < factor.min(usable) => {
-                Err(format!("it has {count} replicas, and the replication factor {factor}"))
-            }
-            _ => Ok(()),
-        }
+        shard.problem(|id| self.name(id)).map_or(Ok(()), Err)
     }
 
     /// Checks that all servers are healthy, all shards are in sync, and no job is open.
