@@ -271,9 +271,10 @@ fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error:
 
     let mut cli = Cli::from_arg_matches(&matches)?;
     cli.options.complete(&matches, &rewritten);
-    if let Err(error) = option_scope::check(command, argv, &rewritten, &matches) {
-        return Ok(usage_error(&cli.options, Err(error)));
-    }
+    cli.options.target_option = match option_scope::check(command, argv, &rewritten, &matches) {
+        Ok(option) => option,
+        Err(error) => return Ok(usage_error(&cli.options, Err(error))),
+    };
 
     if rewritten.checks_configuration() {
         let checked = cli.options.builder().and_then(|_| cli.options.connection.target());

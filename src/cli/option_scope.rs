@@ -109,6 +109,7 @@ fn broken_restrictions(path: &str) -> OptionSet {
 }
 
 /// Checks that each shared option has an effect. `argv` is the command line as the user has typed it.
+/// Returns the option that selects servers, if one was typed.
 ///
 /// # Errors
 /// The command does not honour an option, or an option stands where it would be lost.
@@ -117,12 +118,12 @@ pub(super) fn check(
     argv: &[OsString],
     rewritten: &RewrittenArgs,
     matches: &ArgMatches,
-) -> CommandResult<()> {
+) -> CommandResult<Option<&'static str>> {
     let levels = std::iter::successors(matches.subcommand(), |(_, inner)| inner.subcommand());
     let path = levels.map(|(name, _)| name).collect::<Vec<_>>().join(" ");
     // `arangod` refuses all options before its name with a message of its own.
     if path == "arangod" {
-        return Ok(());
+        return Ok(None);
     }
 
     let mut given = Vec::new();
@@ -162,7 +163,10 @@ pub(super) fn check(
     }
     let is_repl = path.is_empty() && rewritten.steps.is_empty() && output::is_interactive();
     check_honoured(&path, &given, is_repl)?;
-    check_script_arguments(program, argv, matches)
+    check_script_arguments(program, argv, matches)?;
+
+    let mut selectors = RUNNING_SERVERS.iter().chain(OWN_SERVERS).copied();
+    Ok(selectors.find(|name| given.contains(name)))
 }
 
 /// Returns whether an option has a value that is not its default.

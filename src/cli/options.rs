@@ -104,6 +104,9 @@ pub(super) struct GlobalOptions {
     /// The scripts that an option of arangosh declares to be JavaScript
     #[arg(skip)]
     javascript_files: Vec<PathBuf>,
+    /// The option that selects servers, if it was typed rather than configured
+    #[arg(skip)]
+    pub(super) target_option: Option<&'static str>,
     #[arg(skip)]
     pub(super) is_named_arangosh: bool,
     /// Set if scripts can pause for the REPL
@@ -112,6 +115,13 @@ pub(super) struct GlobalOptions {
 }
 
 impl GlobalOptions {
+    /// Makes a host refuse a dump if an option has selected servers, which would be ignored.
+    pub(super) fn exclude_dumps(&self, host: &Host) {
+        if let Some(option) = self.target_option {
+            let _ = host.run_native(|run| Ok(run.extension::<agencysh_natives::TargetOption>().0.set(option)));
+        }
+    }
+
     /// Adds what clap does not derive: `-o`, `--json`, the precedence of options, and the defaults of arangosh.
     pub(super) fn complete(&mut self, matches: &ArgMatches, rewritten: &RewrittenArgs) {
         self.format = format_shortcut(matches).unwrap_or(self.format);
@@ -120,6 +130,7 @@ impl GlobalOptions {
         self.javascript_files = rewritten.javascript_files();
 
         self.connection.has_arangosh_options = rewritten.has_arangosh_options;
+        self.connection.register_secrets();
         self.connection.prefer_command_line(matches);
         self.is_named_arangosh = is_named_arangosh(&rewritten.args);
         if self.is_named_arangosh {

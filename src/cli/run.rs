@@ -422,6 +422,7 @@ fn run_code_on_dump(
         host.interrupt_handle(),
         options.reporter(),
         || {
+            options.exclude_dumps(&host);
             use_dump_as_agency(&host, source)?;
             host.run_text("<eval>", code, ScriptKind::Snippet, args)
         },

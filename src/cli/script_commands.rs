@@ -80,6 +80,7 @@ pub(super) fn run_in_host(
         Err(missing) => (options.offline_host()?, Some(missing)),
     };
 
+    options.exclude_dumps(&host);
     match (command(&host), missing) {
         (Err(error), Some(missing)) if error.is_no_target() => Err(missing),
         (result, _) => Ok(result.unwrap_or_else(|error| report(&options.reporter(), &error))),

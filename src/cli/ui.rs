@@ -44,6 +44,7 @@ pub(super) fn run(options: &GlobalOptions, args: &UiArgs) -> CommandResult {
     } else {
         options.offline_host()?
     };
+    options.exclude_dumps(&host);
     let shown = show(options, args, &host);
     Ok(shown.unwrap_or_else(|(problem, code)| options.fail(&problem, code)))
 }

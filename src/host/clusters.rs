@@ -121,9 +121,8 @@ fn adopt_snapshot(run: &NativeContext, mut snapshot: ClusterSnapshot, urls: &[St
         *path = run.permitted_path(path, FinalSymlink::Follow)?.into();
     }
 
-    snapshot
-        .attach(target.access_to(urls), run.control.clone())
-        .map_err(cluster_error)
+    let access = target.access_with(urls, snapshot.access().map_err(cluster_error)?);
+    Ok(snapshot.attach(access, run.control.clone()))
 }
 
 /// Adopts the servers of a topology file or a description.
@@ -142,13 +141,16 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
         *file = run.permitted_path(file, FinalSymlink::Follow)?.into();
     }
 
-    let mut defaults = TargetAccess::of(run)?.access_to(&urls);
-    match source {
-        // The command line outranks a file, but not what the script itself says.
-        ClusterSource::File(_) => attachment.tls.insecure = defaults.tls.insecure,
-        ClusterSource::Map(map) => defaults.tls.insecure &= !map.contains_key("insecure"),
-    }
-    let access = attachment.access_or(defaults).map_err(cluster_error)?;
+    let (target, described) = (TargetAccess::of(run)?, attachment.access().map_err(cluster_error)?);
+    let access = match source {
+        ClusterSource::File(_) => target.access_with(&urls, described),
+        // A map is what the script itself says, like the options of a call.
+        ClusterSource::Map(map) => {
+            let mut defaults = target.access_to(&urls);
+            defaults.tls.insecure &= !map.contains_key("insecure");
+            described.or(defaults)
+        }
+    };
     Ok(attachment.attach(access, run.control.clone()))
 }
 

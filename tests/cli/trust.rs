@@ -273,6 +273,53 @@ fn every_client_of_a_topology_has_the_secret_of_the_command_line() {
 }
 
 #[test]
+fn the_ca_of_the_command_line_outranks_that_of_a_topology() {
+    let setup = Setup::new("server", "root");
+    let other = setup.folder.file("other.pem", "no certificate");
+    let agent = serde_json::json!({
+        "name": "agent1", "id": "A", "role": "agent", "pid": 0, "url": setup.url, "endpoint": setup.url,
+        "data": "", "log": "",
+    });
+    let description = serde_json::json!({"agents": [agent], "ca_file": other});
+    let topology = setup.folder.file("topology.json", description.to_string());
+
+    let code = format!("cluster::adopt(`{topology}`).agency().get(`x`)");
+    for target in [&*setup.url, "none"] {
+        let result = agencysh(&["--endpoint", target, "--ca-file", &setup.ca, "eval", &code]);
+        // The server refuses the request, but only after the handshake.
+        assert_contains(&result.stderr, "agency.unauthorized");
+    }
+}
+
+#[test]
+fn a_reconnect_has_the_credentials_of_the_target_and_no_others() {
+    let [target, stranger] = [(); 2].map(|()| MockServer::start(|_| json(200, r#"{"server": "arango"}"#)));
+    let code = format!(
+        "arango::reconnect(`{}`); arango::reconnect(`{}`)",
+        target.url, stranger.url
+    );
+    agencysh(&["--endpoint", &target.url, "--jwt-token=t", "eval", &code]);
+
+    assert_eq!(target.requests()[0].header("authorization"), Some("bearer t"));
+    let first = &stranger.requests()[0];
+    assert!(first.target.contains("/_api/version") && first.header("authorization").is_none());
+}
+
+#[test]
+fn a_target_beside_a_dump_is_refused() {
+    let folder = Folder::new();
+    let dump = folder.file("dump.json", r#"[{"arango": {"Plan": {"Version": 1}}}]"#);
+    for command in ["status", "get Plan --dump", "ui --html /dev/null"] {
+        let line = format!("--endpoint 127.0.0.1:1 {command} {dump}");
+        let result = agencysh(&line.split(' ').collect::<Vec<_>>());
+        assert!(
+            result.code == Some(2) && result.stderr.contains("--endpoint"),
+            "{line}: {result:?}"
+        );
+    }
+}
+
+#[test]
 fn a_reconnect_does_not_carry_credentials_from_verified_tls_to_plain_http() {
     let setup = Setup::new("server", "root");
     let plain = MockServer::start(|_| json(200, "{}"));

@@ -73,6 +73,18 @@ pub struct ServerAccess {
     pub tls: TlsOptions,
 }
 
+impl ServerAccess {
+    /// Takes what is not set from `defaults`.
+    #[must_use]
+    pub fn or(self, defaults: Self) -> Self {
+        let has_credentials = !matches!(self.auth, ClientAuth::None);
+        Self {
+            auth: if has_credentials { self.auth } else { defaults.auth },
+            tls: self.tls.or(defaults.tls),
+        }
+    }
+}
+
 /// Runs the servers of one cluster. They are started on first use, and are GOOD when that call returns. Servers are
 /// given by their own names, such as `dbserver1`; methods that take a `RunControl` return when it stops.
 ///

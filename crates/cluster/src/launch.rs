@@ -9,9 +9,7 @@ use agencysh_emulator::environment::Simulation;
 
 use crate::in_process::InProcess;
 use crate::processes::Processes;
-use crate::{
-    Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result, ServerAccess,
-};
+use crate::{Attachment, Backend, BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions, Result};
 
 impl LaunchOptions {
     /// Creates the environment of a run with this cluster: a new simulation, or the real environment.
@@ -83,7 +81,7 @@ impl Cluster {
     /// The file cannot be read.
     pub fn adopt(topology: impl AsRef<Path>) -> Result<Self> {
         let attachment = Attachment::from_topology(topology.as_ref())?;
-        let access = attachment.access_or(ServerAccess::default())?;
+        let access = attachment.access()?;
         Ok(attachment.attach(access, RunControl::default()))
     }
 }

@@ -174,11 +174,11 @@ impl ClusterSnapshot {
         files.chain([&mut self.root_dir, &mut self.ca_file]).flatten()
     }
 
-    /// Attaches to the servers, without any request to them. `defaults` apply unless the snapshot has a secret or a CA.
+    /// Returns the credentials and trust settings that are named here.
     ///
     /// # Errors
     /// The secret is invalid.
-    pub fn attach(self, defaults: ServerAccess, control: RunControl) -> Result<Cluster> {
+    pub fn access(&self) -> Result<ServerAccess> {
         let secret = self.arangods.iter().find_map(|instance| instance.jwt.as_deref());
         // redacted in snapshots without `with_secrets`
         let secret = secret
@@ -189,20 +189,23 @@ impl ClusterSnapshot {
             .iter()
             .find_map(|instance| instance.jwt_secret_file.as_deref());
         let secret = secret.or_else(|| file.map(JwtSecret::from_file));
-        let access = ServerAccess {
-            auth: secret.transpose()?.map_or(defaults.auth, ClientAuth::secret),
+        Ok(ServerAccess {
+            auth: secret.transpose()?.map_or(ClientAuth::None, ClientAuth::secret),
             tls: TlsOptions {
-                ca_file: self.ca_file.clone().or(defaults.tls.ca_file),
-                ..defaults.tls
+                ca_file: self.ca_file.clone(),
+                ..TlsOptions::default()
             },
-        };
+        })
+    }
 
+    /// Creates the cluster, without any request to its servers.
+    pub fn attach(self, access: ServerAccess, control: RunControl) -> Cluster {
         let number = self.instance_count;
         let backend = Arc::new(SnapshotCluster { snapshot: self, access });
-        Ok(match number {
+        match number {
             Some(number) => Cluster::numbered(backend, control, number),
             None => Cluster::new(backend, control),
-        })
+        }
     }
 }
 

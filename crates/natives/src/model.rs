@@ -1,7 +1,7 @@
 //! `model`: the typed view of a cluster, for scripts.
 
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use agencysh_agency::absolute_path;
@@ -50,6 +50,10 @@ fn usage_error(kind: &str, message: impl Into<String>) -> NativeError {
     NativeError::without_number(kind, ErrorName::Error, message)
 }
 
+/// The option with which a command was told to read servers. Such a command must not read a dump instead.
+#[derive(Default)]
+pub struct TargetOption(pub OnceLock<&'static str>);
+
 /// Opens the source of a command: the dump at a path (optionally at a moment in its log), or else the run's agency.
 ///
 /// # Errors
@@ -64,6 +68,11 @@ pub fn open_source(run: &Arc<Run>, dump: Option<&str>, at: Option<Moment>) -> Re
         }
         return Ok(Source::Live(current_client(run)?));
     };
+
+    if let Some(option) = run.extension::<TargetOption>().0.get() {
+        let message = format!("--{option} has no effect, because the dump '{path}' is read; leave out one of the two");
+        return Err(usage_error("usage.dump", message));
+    }
 
     let dump = open_dump_with(run, path, |error| source_error(SourceError::Dump(error)))?;
     Ok(Source::of_dump(dump, at, run.control.clone()))

@@ -37,6 +37,8 @@ pub struct TargetAccess {
     servers: Vec<Endpoint>,
     own: ServerAccess,
     others: TlsOptions,
+    /// Whether the user has named servers. The trust settings are then meant for those.
+    is_named: bool,
 }
 
 impl TargetAccess {
@@ -49,13 +51,14 @@ impl TargetAccess {
             endpoints, auth, tls, ..
         } = lock(&run.extension::<TargetSettings>().0).clone();
         let mut target = Self {
+            is_named: !endpoints.is_empty(),
             servers: endpoints,
             others: tls.clone(),
             own: ServerAccess { auth, tls },
         };
 
         // Without named servers, a client certificate can only be meant for those that the script chooses.
-        if !target.servers.is_empty() {
+        if target.is_named {
             target.others = target.others.without_client_cert();
         }
 
@@ -106,5 +109,17 @@ impl TargetAccess {
             tls: self.others.clone(),
             ..ServerAccess::default()
         }
+    }
+
+    /// Like [`Self::access_to`] for servers whose topology file or snapshot has settings of its own. What the user has
+    /// said outranks these, unless it was said about another cluster.
+    pub fn access_with(&self, urls: &[impl AsRef<str>], mut described: ServerAccess) -> ServerAccess {
+        let own = self.access_to(urls);
+        if self.contains(urls) || !self.is_named {
+            return own.or(described);
+        }
+
+        described.tls.insecure = own.tls.insecure;
+        described.or(own)
     }
 }

@@ -43,9 +43,12 @@ pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Optio
         return Ok(Some(auth));
     }
 
-    let password = options.string("password")?.unwrap_or_default();
-    let username = options.string("username")?;
-    Ok(username.map(|username| ClientAuth::basic(username, password)))
+    let (username, password) = (options.string("username")?, options.string("password")?);
+    ensure!(
+        username.is_some() || password.is_none(),
+        "the option 'password' needs the option 'username'"
+    );
+    Ok(username.map(|username| ClientAuth::basic(username, password.unwrap_or_default())))
 }
 
 /// Reads the options `insecure`, `ca_file`, `client_cert` and `client_key`.

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::probe::{Features, Probe};
 use super::{Attachment, Owner};
 use crate::server::FIRST_PSEUDO_PID;
-use crate::{Action, Capabilities, Cluster, ClusterError, Result, Server, ServerAccess, State};
+use crate::{Action, Capabilities, Cluster, ClusterError, Result, Server, State};
 
 /// Lent servers get pseudo process ids, so that JavaScript's `suspendExternal(server.pid)` reaches the harness.
 const FIRST_PID: i64 = 2 * FIRST_PSEUDO_PID;
@@ -51,7 +51,7 @@ impl Cluster {
     pub fn attach(servers: &Value, harness: impl ServerControl + 'static, start_timeout: Duration) -> Result<Self> {
         let description = serde_json::from_value(servers.clone()).map_err(ClusterError::Description)?;
         let mut attachment = Attachment::from_description(&description)?;
-        let access = attachment.access_or(ServerAccess::default())?;
+        let access = attachment.access()?;
         let control = RunControl::default();
 
         let probe = Probe::new(

@@ -164,15 +164,15 @@ impl Attachment {
         })
     }
 
-    /// Returns the credentials and trust settings that are named here, and takes the others from `defaults`.
+    /// Returns the credentials and trust settings that are named here.
     ///
     /// # Errors
     /// The secret cannot be read.
-    pub fn access_or(&self, defaults: ServerAccess) -> Result<ServerAccess> {
+    pub fn access(&self) -> Result<ServerAccess> {
         let secret = self.jwt_secret_file.as_deref().map(JwtSecret::from_file).transpose()?;
         Ok(ServerAccess {
-            auth: secret.map_or(defaults.auth, ClientAuth::secret),
-            tls: self.tls.clone().or(defaults.tls),
+            auth: secret.map_or(ClientAuth::None, ClientAuth::secret),
+            tls: self.tls.clone(),
         })
     }
 

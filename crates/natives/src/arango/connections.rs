@@ -3,16 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agencysh_client::ClientAuth;
 use agencysh_client::connection::{Connection, ConnectionError, ConnectionOptions, ServerDetails};
 use agencysh_client::http::{Endpoint, TlsOptions};
-use agencysh_client::{ClientAuth, JwtSecret};
 use agencysh_runtime::argument;
 use agencysh_runtime::log::{self, GENERAL_TOPIC, LogLevel};
 use agencysh_runtime::prelude::*;
 
 use super::{ArangoTarget, error, to_number_and_message, to_script_error};
 use crate::target::TargetAccess;
-use crate::transport::read_tls_options;
+use crate::transport::{read_credentials, read_tls_options};
 
 /// Timeout of `arango::is_connected`.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -46,23 +46,18 @@ fn details(run: &Run) -> Result<ServerDetails> {
 }
 
 /// The credentials for `arango::reconnect`, in the order of their priority.
-fn auth(run: &Run, options: &CallOptions) -> Result<ClientAuth> {
+fn auth(run: &Run, endpoint: &Endpoint, options: &CallOptions) -> Result<ClientAuth> {
     if options.is_set("keep_credentials")? && target(run).has_server() {
         return Ok(connection(run)?.auth().clone());
     }
     if let Some(token) = options.string("jwt_token")? {
-        return Ok(ClientAuth::Token(token));
-    }
-    if let Some(secret) = options.string("jwt_secret")? {
-        let secret = JwtSecret::new(secret.as_bytes())
-            .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
-        return Ok(ClientAuth::secret(secret));
+        return Ok(ClientAuth::token(token));
     }
 
-    Ok(ClientAuth::Basic {
-        username: options.string("username")?.unwrap_or_default(),
-        password: options.string("password")?.unwrap_or_default(),
-    })
+    match read_credentials(run, options)? {
+        Some(auth) => Ok(auth),
+        None => Ok(TargetAccess::of(run)?.access_to(&[endpoint.url()]).auth),
+    }
 }
 
 /// The trust settings and the client certificate for `arango::reconnect`.
@@ -378,15 +373,16 @@ pub mod natives {
     /// user name. With a user name one token is requested at `/_open/auth`; servers without tokens get Basic
     /// authentication. There is never a prompt on the terminal. The server must respond to `/_api/version`, within 30
     /// seconds. Each call logs in anew. The certificate is verified with the settings of the run, unless options
-    /// replace them.
+    /// replace them. Without credentials in the options, a server of the run's target gets those of the run, and any
+    /// other server gets none.
     /// Option `database: string`: "_system" by default.
     /// Option `jwt_token: string`.
     /// Option `jwt_secret: string`: signs tokens for the user `arangosh`.
-    /// Option `username: string = "root"`.
-    /// Option `password: string = ""`.
+    /// Option `username: string`.
+    /// Option `password: string`: empty by default.
     /// Option `keep_credentials: boolean = false`: the credentials of the current connection, if there is one, have
     ///   priority over all others.
-    /// Options of `agency::connect` only `ca_file`, `insecure`, `client_cert` and `client_key`.
+    /// Options of `agency::connect` only `jwt_secret_file`, `ca_file`, `insecure`, `client_cert` and `client_key`.
     /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file.
     /// Option `warn: boolean = true`: logs a failure.
     /// Errors: all 10: `endpoint.invalid`; `arango.unreachable`, `arango.timeout` and other transport errors;
@@ -409,7 +405,7 @@ pub mod natives {
                 .with_context("endpoint", endpoint.to_owned())
         })?;
 
-        server.auth = auth(run, &options)?;
+        server.auth = auth(run, &server.endpoint, &options)?;
         server.tls = tls_options(run, &server.endpoint, &options)?;
         server.hosts = hosts;
         if let Some(name) = options.string("database")? {
