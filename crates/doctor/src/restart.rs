@@ -135,6 +135,7 @@ impl Downtime<'_> {
         !self.restarting.contains(&id)
             && self.snapshot.tree.server(id).is_serving()
             && !self.snapshot.tree.server(id).is_down()
+            && self.snapshot.restart_loop(id).is_none()
     }
 
     /// At most one obstacle for each group of shards, as they fail over together.

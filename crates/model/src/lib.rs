@@ -32,6 +32,7 @@ pub mod paths;
 mod readiness;
 pub mod repair;
 mod replicated_log;
+mod restarts;
 mod server;
 mod shard;
 mod snapshot;

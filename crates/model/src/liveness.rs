@@ -17,6 +17,10 @@ pub struct LivenessReport {
     /// The ids of the servers that are `GOOD` without any evidence. A new leader of the agency keeps the records of its
     /// predecessor for about a minute, even if it gets no heartbeat.
     pub unverified: BTreeSet<String>,
+    /// The ids of the coordinators that cannot reach a running DB-server that leads a shard, by the id of that server.
+    pub unreachable: BTreeMap<String, BTreeSet<String>>,
+    /// The ids of the running coordinators that could not be asked which servers they reach.
+    pub unasked: BTreeSet<String>,
 }
 
 impl Snapshot {

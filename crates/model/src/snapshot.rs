@@ -1,5 +1,6 @@
 //! A cluster at one moment: its tree, its agents, and the time.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use agencysh_agency::Value;
@@ -31,6 +32,8 @@ pub struct Snapshot {
     pub index: Option<u64>,
     /// What could not be read.
     pub gaps: Vec<Gap>,
+    /// The times of the restarts in the log, oldest first, by server id. Empty unless the log has been read.
+    pub restarts: BTreeMap<String, Vec<SystemTime>>,
 }
 
 /// The members of the agency.

@@ -21,6 +21,9 @@ use crate::agency::{current_client, strings, within_timeout};
 use crate::dump::{open_dump_with, read_part};
 use crate::{cluster_error, source_error};
 
+/// The pause before a change is decided again.
+const CONFLICT_PAUSE: Duration = Duration::from_millis(20);
+
 /// A cluster at one moment.
 #[derive(Clone, Debug)]
 pub struct Model(pub(crate) Arc<Snapshot>);
@@ -130,7 +133,7 @@ impl ChangeRequest {
             };
             match agency.write(&[transaction])?.outcome(0) {
                 Outcome::Applied { .. } => return Ok(job),
-                Outcome::PreconditionFailed => {}
+                Outcome::PreconditionFailed => agency.control().sleep(CONFLICT_PAUSE)?,
                 _ => return Err(usage_error("agency.not_applied", "the agency has rejected the change")),
             }
         }
@@ -298,10 +301,19 @@ pub mod natives {
             })?
         } else if let Some(cluster) = source.read_lock::<Cluster>() {
             within_timeout(&cluster.agency().map_err(cluster_error)?, &options, |agency| {
-                snapshot_of_cluster(&cluster, agency, &paths)
+                let mut snapshot = snapshot_of_cluster(&cluster, agency, &paths)?;
+                if paths.is_empty() {
+                    Source::Live(agency.clone())
+                        .add_restarts(&mut snapshot)
+                        .map_err(source_error)?;
+                }
+                Ok(snapshot)
             })?
         } else if let Some(dump) = source.read_lock::<Dump>() {
-            snapshot_of_dump(run, &dump)?
+            let mut snapshot = snapshot_of_dump(run, &dump)?;
+            let source = Source::of_dump(dump.clone(), None, run.control.clone());
+            source.add_restarts(&mut snapshot).map_err(source_error)?;
+            snapshot
         } else if let Some(map) = source.read_lock::<Map>() {
             ensure!(
                 !map.contains_key("archive"),
@@ -328,11 +340,15 @@ pub mod natives {
     /// `argument.invalid` (number 10); those of `agency.write`.
     ///
     /// ```rhai
-    /// let change = #{ type: "remove_server", server: "DBServer0001" };
-    /// assert::throws(|| model::apply(agency::current(), change), "change.refused");
+    /// let agency = agency::current();
+    /// agency.set("Target/HotBackup/Create", "2999-01-01T00:00:00Z");
+    /// assert::throws(|| model::apply(agency, #{ type: "maintenance_on", seconds: 60 }), "change.refused");
     /// ```
-    fn apply(run: &Run, agency: AgencyClient, change: Map, options: CallOptions) -> Result<Dynamic> {
+    fn apply(run: &Run, agency: Dynamic, change: Map, options: CallOptions) -> Result<Dynamic> {
         run.require(agencysh_runtime::Permission::AgencyWrites)?;
+        let agency = agency
+            .try_cast::<AgencyClient>()
+            .ok_or_else(|| NativeError::wrong_type("expected an Agency"))?;
         let request = serde_json::from_value::<ChangeRequest>(to_json(&change.into())?);
         let request = request.map_err(|error| NativeError::bad_parameter(format!("invalid change: {error}")))?;
 

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use agencysh::{AgencyClient, Endpoint, Role};
-use agencysh_doctor::{can_restart, overview};
+use agencysh_doctor::{Verdict, can_restart, overview};
 use agencysh_dump::source::Source;
 use agencysh_dump::{Dump, DumpDestination, DumpOptions, discover_agents, dump_agency};
+use agencysh_logging::secrets;
 use agencysh_model::Snapshot;
 use serde_json::{Value, json};
 
@@ -110,7 +111,8 @@ impl Shop {
         let taken = dump_agency(client, &agents, &options, &|| Ok(()), &mut |_| {}).unwrap();
         let cancel = client.control().cancel_check();
         let dump = Dump::open(&taken.archive, &cancel).unwrap();
-        assert_eq!(self.status(&dump.snapshot(&cancel).unwrap()), live);
+        let source = Source::of_dump(dump, None, client.control().clone());
+        assert_eq!(self.status(&source.snapshot().unwrap()), live);
     }
 
     /// What `status`, `servers`, `shards` and `can-restart` show, without the causes, which contain ages.
@@ -126,6 +128,64 @@ impl Shop {
             "can_restart": format!("{:?}", can_restart(snapshot, &[&self.other])),
         })
     }
+}
+
+#[test]
+fn names_that_look_like_secrets_do_not_change_the_diagnosis_of_a_dump() {
+    let shop = Shop::open();
+    let password = "a-database-like-the-password";
+    secrets::register(password);
+
+    for name in secrets::SECRET_NAMES.into_iter().chain([password, "Users", "authData"]) {
+        let post = |path: &str, body: Value| shop.cluster.send_to_coordinator("POST", path, Some(body));
+        post("/_api/database", json!({"name": name}));
+        let collection = json!({"name": name, "shardKeys": [name], "replicationFactor": 2});
+        post(&format!("/_db/{name}/_api/collection"), collection);
+        let index = json!({"type": "persistent", "name": name, "fields": [name]});
+        post(&format!("/_db/{name}/_api/index?collection={name}"), index);
+    }
+    shop.assert_status("Nothing is unavailable");
+
+    shop.kill(&shop.holder);
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("password/password");
+}
+
+#[test]
+fn a_server_keeps_restarting() {
+    let shop = Shop::open();
+    let restart = || {
+        shop.kill(&shop.holder);
+        shop.cluster.control.restart(&shop.holder).unwrap();
+        shop.advance(10);
+    };
+    let can_others_restart = || {
+        let snapshot = Source::Live(shop.cluster.client.clone()).checked_snapshot().unwrap();
+        let others = shop.cluster.dbservers().into_iter().filter(|id| *id != shop.holder);
+        let others: Vec<String> = others.collect();
+        can_restart(&snapshot, &[&others[0], &others[1]]) == Verdict::Yes
+    };
+
+    restart();
+    restart();
+    shop.assert_status("Nothing is unavailable");
+    let was_allowed = can_others_restart();
+
+    restart();
+    shop.assert_status("keeps restarting");
+    assert!(was_allowed && !can_others_restart());
+
+    shop.advance(60);
+    shop.assert_status("Nothing is unavailable");
+}
+
+#[test]
+fn a_coordinator_cannot_reach_a_leader() {
+    let shop = Shop::open();
+    let (from, to) = ("coordinator1".to_owned(), shop.holder.clone());
+    shop.cluster.control.inject(agencysh::Fault::Cut { from, to }).unwrap();
+    shop.advance(FAILOVER_SECONDS);
+    shop.assert_status("leads cannot be used through Coordinator0001");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! A server that does not respond may only be out of reach from this machine, so its heartbeats decide. The check waits
 //! for a heartbeat to change instead of comparing it with the local time, as the clocks may differ.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use agencysh_model::{BOOTSTRAP_DONE_SUFFIX, LivenessReport, Role, STATUS_SHUTDOWN, Server, Snapshot, Tree, paths};
@@ -14,6 +15,9 @@ use crate::http::{Endpoint, HttpError, Request};
 
 /// Time that a server has to show that it is alive.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Time after which no further coordinator is asked whether it reaches a DB-server.
+const ROUTES_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Number of servers that are asked at a time, each from its own thread.
 const MAX_PARALLEL_PROBES: usize = 64;
@@ -81,6 +85,9 @@ impl AgencyClient {
             .iter()
             .any(|(server, liveness)| *liveness == Liveness::Alive && server.role() == Some(Role::DbServer));
 
+        let responding = servers.iter().filter(|(_, liveness)| *liveness == Liveness::Alive);
+        let responding: BTreeSet<&str> = responding.map(|(server, _)| server.id).collect();
+
         let mut report = LivenessReport::default();
         for (server, liveness) in &servers {
             if server.is_failed() && *liveness == Liveness::Alive {
@@ -98,6 +105,13 @@ impl AgencyClient {
             self.watch_heartbeats(&first, heartbeat_interval(tree) * missed, &budget, &mut servers)?;
         } else if agents.is_indirect && !has_asked_agents && !is_network_open {
             self.probe_through_coordinator(&mut servers)?;
+        }
+
+        // Without the agency, a coordinator may refuse to relay anything.
+        if gaps.is_empty() {
+            let alive = servers.iter().filter(|(_, liveness)| *liveness == Liveness::Alive);
+            let alive: Vec<Server<'_>> = alive.map(|(server, _)| *server).collect();
+            self.probe_routes(tree, &alive, &responding, &mut report)?;
         }
 
         let mut unchecked = Vec::new();
@@ -121,7 +135,55 @@ impl AgencyClient {
         Ok(unchecked)
     }
 
-    /// Lets the coordinator ask the doubtful DB-servers for their version.
+    /// Finds out whether each `alive` coordinator reaches each `alive` DB-server that leads a shard. Only the
+    /// coordinators that are `responding` to this machine are asked.
+    fn probe_routes(
+        &self,
+        tree: &Tree,
+        alive: &[Server<'_>],
+        responding: &BTreeSet<&str>,
+        report: &mut LivenessReport,
+    ) -> Result<()> {
+        let leaders: BTreeSet<&str> = tree.shards().filter_map(|shard| shard.intended_leader()).collect();
+        let leaders: Vec<_> = alive.iter().filter(|server| leaders.contains(server.id)).collect();
+        let coordinators = alive.iter().filter(|server| server.role() == Some(Role::Coordinator));
+        let routes: Vec<_> = coordinators
+            .flat_map(|coordinator| leaders.iter().map(move |leader| (coordinator, leader.id)))
+            .collect();
+
+        let client = self.clone().with_timeout(PROBE_TIMEOUT);
+        let environment = self.control().environment();
+        let began = environment.now();
+        for chunk in routes.chunks(MAX_PARALLEL_PROBES) {
+            let has_time = environment.since(began) < ROUTES_TIMEOUT;
+            let results = environment.map_concurrently(chunk, |(coordinator, leader)| {
+                if !has_time || !responding.contains(coordinator.id) {
+                    return Ok(Liveness::Unknown);
+                }
+                // One lost or slow request, such as the first after a restart, proves nothing.
+                match client.relayed_probe(Some(coordinator), leader)? {
+                    // The coordinator itself may have stopped meanwhile.
+                    Liveness::Unverified if self.probe_server(coordinator, true)? != Liveness::Alive => {
+                        Ok(Liveness::Unknown)
+                    }
+                    Liveness::Unverified => client.relayed_probe(Some(coordinator), leader),
+                    liveness => Ok(liveness),
+                }
+            });
+
+            for ((coordinator, leader), result) in chunk.iter().zip(results) {
+                let list = match result? {
+                    Liveness::Alive => continue,
+                    Liveness::Unverified => report.unreachable.entry((*leader).to_owned()).or_default(),
+                    _ => &mut report.unasked,
+                };
+                list.insert(coordinator.id.to_owned());
+            }
+        }
+        Ok(())
+    }
+
+    /// Probes the doubtful DB-servers through the coordinator to which this client is connected.
     fn probe_through_coordinator(&self, servers: &mut [(Server<'_>, Liveness)]) -> Result<()> {
         let mut doubtful: Vec<_> = servers
             .iter_mut()
@@ -133,7 +195,7 @@ impl AgencyClient {
             let results = self
                 .control()
                 .environment()
-                .map_concurrently(ids, |id| self.relayed_probe(id));
+                .map_concurrently(ids, |id| self.relayed_probe(None, id));
             for ((_, liveness), result) in chunk.iter_mut().zip(results) {
                 *liveness = result?;
             }
@@ -141,23 +203,26 @@ impl AgencyClient {
         Ok(())
     }
 
-    fn relayed_probe(&self, id: &str) -> Result<Liveness> {
+    /// Lets a coordinator, by default the one that this client uses, ask a server for its version.
+    fn relayed_probe(&self, coordinator: Option<&Server<'_>>, id: &str) -> Result<Liveness> {
         let target = format!("/_admin/cluster/nodeVersion?ServerID={id}");
         let call = ApiCall {
             attempt_timeout: Some(PROBE_TIMEOUT),
+            accepts_status: |_| true,
             ..ApiCall::get(&target)
         };
-        match finish(self.request_agent(&self.inner.endpoints.current(), &call)) {
-            Ok(_) => Ok(Liveness::Alive),
+        let response = match coordinator {
+            Some(coordinator) => self.send_to_member(coordinator, &target),
+            None => finish(self.request_agent(&self.inner.endpoints.current(), &call)),
+        };
+
+        match response.map(|response| response.status) {
+            Ok(200) => Ok(Liveness::Alive),
             Err(error @ ClientError::Stopped(_)) => Err(error),
             // The coordinator does not offer this route, or not to this user.
-            Err(
-                ClientError::NotAnAgent { .. }
-                | ClientError::Unauthorized { .. }
-                | ClientError::Rejected { status: 403, .. },
-            ) => Ok(Liveness::Unknown),
+            Ok(400..=405 | 501) | Err(ClientError::BadArgument { .. }) => Ok(Liveness::Unknown),
             // The cause may also be the coordinator or the agency, so this does not prove that the server is down.
-            Err(_) => Ok(Liveness::Unverified),
+            _ => Ok(Liveness::Unverified),
         }
     }
 

@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 
 use super::{AgencyClient, AgencyRequest, ClientError, Result};
 use crate::connection::with_database;
-use crate::http::Endpoint;
+use crate::http::{Endpoint, Response};
 
 /// Time for which a difference has to stay the same.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
@@ -149,7 +149,8 @@ impl AgencyClient {
         })
     }
 
-    fn get_from_dbserver(&self, server: &Server<'_>, target: &str) -> Result<Json> {
+    /// Sends one request with the client's credentials to a DB-server or a coordinator.
+    pub(super) fn send_to_member(&self, server: &Server<'_>, target: &str) -> Result<Response> {
         let Some(Ok(endpoint @ Endpoint::Tcp { .. })) = server.endpoint().map(Endpoint::parse) else {
             return Err(unusable("it has no registered TCP endpoint"));
         };
@@ -164,7 +165,11 @@ impl AgencyClient {
             body: None,
             headers: &[],
         };
-        let response = self.send_to_agent(&endpoint.url(), &request)?;
+        self.send_to_agent(&endpoint.url(), &request)
+    }
+
+    fn get_from_dbserver(&self, server: &Server<'_>, target: &str) -> Result<Json> {
+        let response = self.send_to_member(server, target)?;
         match response.status {
             200 => Ok(super::response::parse(&response.body).unwrap_or_default()),
             401 | 403 => Err(unusable("it needs the cluster's JWT secret or a superuser's token")),

@@ -6,20 +6,22 @@ use std::time::Duration;
 
 use agencysh_agency::Value;
 use agencysh_model::timestamp::parse_timestamp;
-use agencysh_model::words::{bring_back, collection_of_job, duration, listed, server_with_state, shown, word};
+use agencysh_model::words::{bring_back, collection_of_job, duration, listed, names, server_with_state, shown, word};
 use agencysh_model::{
     BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot, Step,
     Tree, repair,
 };
 
 use super::Entry;
-use crate::Impact::{Blocked, Degraded, Leftover, Note};
+use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};
 use crate::finding::Problem;
 
 checks! {
     "server-failed": Servers => failed;
     "failover-not-started": Servers => failover_not_started;
     "server-silent": Servers => silent, HealthUncertain;
+    "server-restarting": Servers => restarting, HealthUncertain;
+    "server-unreachable": Servers => unreachable;
     "server-without-health": Servers => without_health, HealthUncertain;
     "coordinator-zombie": Servers => coordinator_zombie;
     "server-not-planned": Entries["Current/ServersRegistered"] => not_planned;
@@ -126,6 +128,33 @@ fn silent(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
         format!("requests that need {} may hang", server.name())
     };
     Some(Degraded.at(&server.health(), consequence, cause))
+}
+
+fn restarting(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    let (restarts, time) = snapshot.restart_loop(server.id)?;
+    let name = server.name();
+
+    let cause = format!("it has restarted {restarts} times in the last {}", duration(time));
+    let next_step = format!("look for the cause in the log of {name}; `agencysh events` has their times");
+    let problem = Degraded.at(
+        &server.entry("Current/ServersKnown"),
+        format!("{name} keeps restarting"),
+        cause,
+    );
+    Some(problem.next(next_step))
+}
+
+fn unreachable(snapshot: &Snapshot, server: &Server<'_>) -> Option<Problem> {
+    let coordinators = snapshot.tree.liveness().unreachable.get(server.id)?;
+    let (name, coordinators) = (server.name(), names(snapshot, coordinators.iter().map(String::as_str)));
+
+    let consequence = format!("the shards that {name} leads cannot be used through {coordinators}");
+    let cause = format!("{name} is running, but does not respond to requests from {coordinators}");
+    let endpoint = server.endpoint().unwrap_or("its endpoint");
+    let problem = Unavailable.at(&server.entry("Current/ServersRegistered"), consequence, cause);
+    Some(problem.next(format!(
+        "check the network and the name resolution from {coordinators} to {endpoint}"
+    )))
 }
 
 fn without_health(_: &Snapshot, server: &Server<'_>) -> Option<Problem> {

@@ -108,14 +108,7 @@ impl Servers {
 }
 
 fn restart(before: Server<'_>, after: Server<'_>) -> Option<Occurrence> {
-    // The supervision raises the reboot id of a server that has failed, so only a new registration is a sign of life.
-    let has_restarted = if after.is_failed() {
-        let [old, new] = [before, after].map(|server| server.entry("Current/ServersRegistered").value());
-        new.is_some() && old != new
-    } else {
-        before.reboot_id()? < after.reboot_id()?
-    };
-    has_restarted.then(|| {
+    after.has_restarted_since(&before).then(|| {
         let text = format!("{} restarted", after.name());
         Occurrence::new(EventKind::ServerRestarted, Severity::Warning, text)
     })

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use agencysh_agency::{LenientParseError, Value};
 use agencysh_client::{AgencyClient, ClientError};
 use agencysh_control::{RunControl, Stop};
-use agencysh_model::{Gap, Revision, Snapshot};
+use agencysh_model::{Gap, Revision, Snapshot, Tree};
 
 pub use moment::{LogPosition, Moment, ParseMomentError};
 pub use recorded::DumpAt;
@@ -94,9 +94,36 @@ impl Source {
     /// # Errors
     /// As for [`Self::snapshot`].
     pub fn snapshot_of(&self, paths: &[&str]) -> Result<Snapshot, SourceError> {
-        match self {
-            Self::Live(client) => Ok(live::snapshot(client, paths)?),
-            Self::Dump(dump) => dump.snapshot(),
+        let mut snapshot = match self {
+            Self::Live(client) => live::snapshot(client, paths)?,
+            Self::Dump(dump) => dump.snapshot()?,
+        };
+        if paths.is_empty() {
+            self.add_restarts(&mut snapshot)?;
+        }
+        Ok(snapshot)
+    }
+
+    /// Adds the restarts in the log to a snapshot of this source, if a server may keep restarting.
+    ///
+    /// # Errors
+    /// The run was stopped. If the log cannot be read, the snapshot stays as it is.
+    pub fn add_restarts(&self, snapshot: &mut Snapshot) -> Result<(), SourceError> {
+        if !snapshot.may_have_restart_loop() {
+            return Ok(());
+        }
+
+        let mut before = Tree::default();
+        let read = self.history(&mut |revision| {
+            let after = Tree::new(revision.tree.clone());
+            if let Some(time) = revision.time.filter(|_| before.has(agencysh_model::paths::ROOT)) {
+                snapshot.add_restarts(&before, &after, time);
+            }
+            before = after;
+        });
+        match read {
+            Err(stopped @ SourceError::Client(ClientError::Stopped(_))) => Err(stopped),
+            _ => Ok(()),
         }
     }
 

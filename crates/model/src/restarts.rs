@@ -1,0 +1,88 @@
+//! Finds servers that keep restarting. They may never miss enough heartbeats to fail over, so only the log shows them.
+
+use std::time::{Duration, SystemTime};
+
+use crate::{Server, Snapshot, Tree, paths};
+
+/// The number of restarts that make a loop. One rolling restart after another makes two.
+const LOOP_RESTARTS: usize = 3;
+
+/// The longest pause between two restarts of a loop. Kubernetes waits for up to five minutes.
+const MAX_PAUSE: Duration = Duration::from_secs(360);
+
+/// A loop is over once the server has run for twice as long as between its restarts, and at least for this long.
+const MIN_RECOVERY: Duration = Duration::from_secs(60);
+
+impl Server<'_> {
+    /// Returns whether the server has started again since an earlier state.
+    pub fn has_restarted_since(&self, before: &Server<'_>) -> bool {
+        // The supervision raises the reboot id of a failed server, so only a new registration is a sign of life.
+        if self.is_failed() {
+            let [old, new] = [before, self].map(|server| server.entry(paths::REGISTERED_SERVERS).value());
+            return new.is_some() && old != new;
+        }
+        before.reboot_id().is_some() && before.reboot_id() < self.reboot_id()
+    }
+}
+
+impl Snapshot {
+    /// Returns whether the tree leaves it open that a server keeps restarting. Only then is the log worth reading.
+    pub fn may_have_restart_loop(&self) -> bool {
+        self.tree.known_servers().iter().any(|server| {
+            let age = self.since(server.entry(paths::REGISTERED_SERVERS).at("timestamp").time());
+            server.reboot_id() > Some(LOOP_RESTARTS as u64) && age.is_none_or(|age| age <= 2 * MAX_PAUSE)
+        })
+    }
+
+    /// Records the restarts that lie between two consecutive trees of the log.
+    pub fn add_restarts(&mut self, before: &Tree, after: &Tree, time: SystemTime) {
+        if before.is_same_at(after, &["Current/ServersKnown"]) && before.is_same_at(after, &[paths::REGISTERED_SERVERS])
+        {
+            return;
+        }
+
+        for server in after.known_servers() {
+            if server.has_restarted_since(&before.server(server.id)) {
+                self.restarts.entry(server.id.to_owned()).or_default().push(time);
+            }
+        }
+    }
+
+    /// If a server keeps restarting, returns the number of restarts in a row and the time since the first of them.
+    pub fn restart_loop(&self, id: &str) -> Option<(usize, Duration)> {
+        let times = self.restarts.get(id)?;
+        let pauses = times.windows(2).rev();
+        let pauses = pauses.map(|pair| pair[1].duration_since(pair[0]).unwrap_or_default());
+        let pauses: Vec<Duration> = pauses.take_while(|pause| *pause <= MAX_PAUSE).collect();
+
+        let longest = pauses.get(..LOOP_RESTARTS - 1)?.iter().max()?;
+        let uptime = self.since(times.last().copied()).unwrap_or_default();
+        let is_current = uptime <= MIN_RECOVERY.max(2 * *longest);
+        is_current.then(|| (pauses.len() + 1, uptime + pauses.iter().sum()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_loop_has_three_restarts_in_a_row_and_is_not_over() {
+        for (ages, expected) in [
+            (&[20, 10][..], None),
+            (&[30, 20, 10], Some(3)),
+            (&[90, 80, 70], None),
+            (&[2000, 1100, 800, 500], Some(3)),
+            (&[1000, 20, 10], None),
+        ] {
+            let now = SystemTime::UNIX_EPOCH + Duration::from_secs(5000);
+            let times = ages.iter().map(|age| now - Duration::from_secs(*age)).collect();
+            let snapshot = Snapshot {
+                now: Some(now),
+                restarts: [("A".to_owned(), times)].into(),
+                ..Snapshot::default()
+            };
+            assert_eq!(snapshot.restart_loop("A").map(|(count, _)| count), expected, "{ages:?}");
+        }
+    }
+}
