@@ -471,6 +471,8 @@ impl InProcess {
                 timing: self.settings.timing,
                 unsupported: self.unsupported_recorder((role, number)),
                 system_replication_factor: Some(system_replication_factor(self.options.dbservers)),
+                // Without a DB-server, a coordinator would never be ready.
+                early_connections: self.options.dbservers == 0,
                 ..MemberConfig::new(member_role, address.endpoint(), agents.clone())
             };
             running.start((role, number), address, ServerConfig::Member(config.into()), control)?;

@@ -7,8 +7,9 @@ use crate::{Server, Snapshot, Tree, paths};
 /// The number of restarts that make a loop. One rolling restart after another makes two.
 const LOOP_RESTARTS: usize = 3;
 
-/// The longest pause between two restarts of a loop. Kubernetes waits for up to five minutes.
-const MAX_PAUSE: Duration = Duration::from_secs(360);
+/// The longest pause between two restarts of a loop. With longer ones, Kubernetes keeps a server down for so
+/// long that it fails over.
+const MAX_PAUSE: Duration = Duration::from_secs(120);
 
 /// A loop is over once the server has run for twice as long as between its restarts, and at least for this long.
 const MIN_RECOVERY: Duration = Duration::from_secs(60);
@@ -58,7 +59,7 @@ impl Snapshot {
         let longest = pauses.get(..LOOP_RESTARTS - 1)?.iter().max()?;
         let uptime = self.since(times.last().copied()).unwrap_or_default();
         let is_current = uptime <= MIN_RECOVERY.max(2 * *longest);
-        is_current.then(|| (pauses.len() + 1, uptime + pauses.iter().sum()))
+        is_current.then(|| (pauses.len() + 1, uptime + pauses.iter().sum::<Duration>()))
     }
 }
 
@@ -72,7 +73,7 @@ mod tests {
             (&[20, 10][..], None),
             (&[30, 20, 10], Some(3)),
             (&[90, 80, 70], None),
-            (&[2000, 1100, 800, 500], Some(3)),
+            (&[2000, 380, 280, 180], Some(3)),
             (&[1000, 20, 10], None),
         ] {
             let now = SystemTime::UNIX_EPOCH + Duration::from_secs(5000);

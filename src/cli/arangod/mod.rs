@@ -488,6 +488,7 @@ fn member_process(
     config.unsupported = unsupported;
     config.system_replication_factor = options.cluster_system_replication_factor;
     config.creation = creation_policy(options);
+    config.early_connections = options.early_connections;
     config.failed_write_concern_status = options.failed_write_concern_status;
     MemberProcess {
         listener: setup.listener,

@@ -186,6 +186,9 @@ pub(super) struct ArangodOptions {
     #[arg(long = "server.endpoint", value_name = "ENDPOINT")]
     #[arg(default_value = "tcp://127.0.0.1:8529")]
     pub(super) server_endpoint: Vec<String>,
+    /// Let a DB-server or coordinator respond while it is still starting
+    #[arg(long = "server.early-connections", default_value = "false")]
+    pub(super) early_connections: bool,
     /// Require a JWT
     #[arg(long = "server.authentication", default_value = "true")]
     pub(super) server_authentication: bool,

@@ -130,6 +130,9 @@ impl ClusterOptions {
             // as in ArangoDB's test runner; emulated servers keep the value 1, as they do when they run in-process
             if is_real {
                 defaults.extend(["--cluster.default-replication-factor".into(), factor]);
+            } else if self.launch.dbservers == 0 || self.contents.is_some() {
+                // The system collections may never be created, and then the coordinator would never be ready.
+                defaults.extend(["--server.early-connections".into(), "true".into()]);
             }
         }
 

@@ -43,6 +43,8 @@ pub struct MemberConfig {
     pub creation: CreationPolicy,
     /// HTTP status with which a coordinator refuses a write while too few replicas are in sync: 403 or 503.
     pub failed_write_concern_status: u16,
+    /// Whether requests are answered while the member is still starting, as with `--server.early-connections`.
+    pub early_connections: bool,
     /// Delays and timeouts.
     pub timing: MemberTiming,
 }
@@ -102,6 +104,7 @@ impl MemberConfig {
             system_replication_factor: None,
             creation: CreationPolicy::default(),
             failed_write_concern_status: 403,
+            early_connections: false,
             timing: MemberTiming::default(),
         }
     }

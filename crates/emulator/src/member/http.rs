@@ -78,6 +78,8 @@ pub(super) struct RunningMember {
     pub(super) started: watch::Sender<StartResult>,
     /// Set after the registration.
     pub(super) registered: OnceLock<RegisteredMember>,
+    /// Set once the member serves its API. For a coordinator, the system collections have to exist.
+    pub(super) is_ready: watch::Sender<bool>,
     /// Set when a client requests a shutdown.
     pub(super) shutdown_requested: watch::Sender<Option<ShutdownMode>>,
     pub(super) jobs: Arc<AsyncJobs>,
@@ -92,6 +94,7 @@ impl RunningMember {
         Self {
             started: watch::Sender::new(None),
             registered: OnceLock::new(),
+            is_ready: watch::Sender::new(false),
             shutdown_requested: watch::Sender::new(None),
             jobs: AsyncJobs::new(&config.limits, config.authentication.as_ref(), &tasks),
             statistics: Arc::default(),

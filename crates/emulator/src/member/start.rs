@@ -31,7 +31,7 @@ pub(crate) struct MemberHandle {
     running: Arc<RunningMember>,
 }
 
-/// Starts a member on `listener`. It responds at once, and serves its API once it is registered in the agency.
+/// Starts a member on `listener`. It responds once it is ready, or at once with `early_connections`.
 pub(crate) async fn start(listener: Listener, config: MemberConfig) -> Result<MemberHandle> {
     let url = listener
         .url(&config.endpoint, config.certificate.is_some())
@@ -44,13 +44,22 @@ pub(crate) async fn start(listener: Listener, config: MemberConfig) -> Result<Me
     let running = Arc::new(RunningMember::new(identity.id.clone(), config));
 
     let tasks = &running.tasks;
-    tasks.spawn_graceful(listener::run(
-        listener,
-        listener_config(&running),
-        tasks.shutdown.clone(),
-    ));
+    tasks.spawn_graceful(listen(listener, running.clone()));
     tasks.spawn(join_and_report(running.clone(), identity.clone()));
     Ok(MemberHandle { url, identity, running })
+}
+
+/// A real arangod opens its port only when it is ready. Ours is open already, so connections wait in its backlog.
+async fn listen(listener: Listener, running: Arc<RunningMember>) {
+    let (config, shutdown) = (listener_config(&running), running.tasks.shutdown.clone());
+    let mut readiness = running.is_ready.subscribe();
+    let is_early = running.config.early_connections;
+    drop(running);
+
+    let ready = async move { readiness.wait_for(|is_ready| *is_ready || is_early).await.is_ok() };
+    if shutdown.run_until_cancelled(ready).await == Some(true) {
+        listener::run(listener, config, shutdown).await;
+    }
 }
 
 /// Runs [`join_and_serve`] and publishes its result.
@@ -112,11 +121,14 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
     // set only here
     let _ = running.registered.set(registered);
 
-    let started = running.started.clone();
+    // The only background task of a coordinator is the bootstrap of the cluster.
+    let (started, is_ready) = (running.started.clone(), running.is_ready.clone());
+    is_ready.send_replace(config.role == MemberRole::DbServer);
     let config = config.clone();
     tasks.spawn(async move {
-        if let Err(error) = service.run_background_tasks(&config).await {
-            started.send_replace(Some(Err(Arc::new(error))));
+        match service.run_background_tasks(&config).await {
+            Ok(()) => is_ready.send_modify(|is_ready| *is_ready = true),
+            Err(error) => drop(started.send_replace(Some(Err(Arc::new(error))))),
         }
     });
 
