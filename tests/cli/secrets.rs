@@ -9,7 +9,7 @@ use crate::support::{Folder, agencysh_in, assert_contains, embedded, output_of, 
 const PLANTED: &str = "hunter2xyz";
 
 /// Each of these fails, with the secret in its source line.
-const STATEMENTS: [&str; 11] = [
+const STATEMENTS: [&str; 13] = [
     r#"http::get("http://root:hunter2xyz@127.0.0.1:x")"#,
     r#"http::get("x?access_token=hunter2xyz")"#,
     r#"http::get("x", #{ jwt_token: "hunter2xyz" })"#,
@@ -20,6 +20,8 @@ const STATEMENTS: [&str; 11] = [
     r#"cluster::launch(#{ agents: 2, arguments: ["--server.jwt-secret", "hunter2xyz"] })"#,
     r#"throw jwt::server_token("hunter2xyz")"#,
     r#"let login = #{ password: "hunter2xyz" }; log::warn(login); throw login"#,
+    r#"assert::equal(["--server.password", "hunter2xyz", "--server.jwt-secret=hunter2xyz"], [])"#,
+    r#"let login = #{ passwd: "hunter2xyz" }; js::console_error(login); throw [login]"#,
     r#"assert::equal(#{ password: "hunter2xyz" }, #{ password: "hunter2xyz!" })"#,
 ];
 
@@ -85,7 +87,7 @@ fn no_secret_is_printed_or_written() {
 
         let reports = "--report junit=a.xml --report jsonl=a.jsonl --legacy-reports legacy";
         let (output, files) = run(&format!("{way} test --no-dump {reports} {tests}"));
-        assert_contains(&format!("{output:?}"), "11 failed");
+        assert_contains(&format!("{output:?}"), "13 failed");
         assert!(files > 3, "{way}");
     }
 

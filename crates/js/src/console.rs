@@ -18,9 +18,9 @@ fn words(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<Vec<String
 }
 
 /// Formats a value for a placeholder such as `%d`. Returns `None` if `letter` is not a known placeholder.
-fn placeholder(ctx: &Call, letter: char, value: &Dynamic) -> Result<Option<String>> {
+fn placeholder(ctx: &Call, letter: char, value: &Dynamic, style: PrintStyle) -> Result<Option<String>> {
     Ok(Some(match letter {
-        's' | 'o' | 'O' => printed(ctx, value, PrintStyle::Console)?,
+        's' | 'o' | 'O' => printed(ctx, value, style)?,
         'd' => number_to_string(to_number(ctx, value)?),
         'i' => number_to_string(parse_int(&to_string(ctx, value)?, 0.0)),
         'f' => number_to_string(parse_float(&to_string(ctx, value)?)),
@@ -30,10 +30,10 @@ fn placeholder(ctx: &Call, letter: char, value: &Dynamic) -> Result<Option<Strin
 }
 
 /// The line for the arguments of `console.log`. If there are several, the first one can have placeholders.
-fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
+fn format(ctx: &Call, values: &[Dynamic], style: PrintStyle) -> Result<String> {
     let (template, mut values) = match values {
         [template, values @ ..] if template.is_string() && !values.is_empty() => (to_string(ctx, template)?, values),
-        _ => return Ok(words(ctx, values, PrintStyle::Console)?.join(" ")),
+        _ => return Ok(words(ctx, values, style)?.join(" ")),
     };
 
     let mut line = String::new();
@@ -43,7 +43,7 @@ fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
         if letter != '%' || letters.next_if_eq(&'%').is_some() {
             line.push(letter);
         } else if let (Some(kind), [value, rest @ ..]) = (letters.peek(), values)
-            && let Some(text) = placeholder(ctx, *kind, value)?
+            && let Some(text) = placeholder(ctx, *kind, value, style)?
         {
             line.push_str(&text);
             letters.next();
@@ -53,9 +53,7 @@ fn format(ctx: &Call, values: &[Dynamic]) -> Result<String> {
         }
     }
 
-    Ok([vec![line], words(ctx, values, PrintStyle::Console)?]
-        .concat()
-        .join(" "))
+    Ok([vec![line], words(ctx, values, style)?].concat().join(" "))
 }
 
 fn write_line(ctx: &Call, line: &str) -> Result<()> {
@@ -64,7 +62,12 @@ fn write_line(ctx: &Call, line: &str) -> Result<()> {
 }
 
 fn write_log(ctx: &Call, level: LogLevel, topic: &str, values: &[Dynamic]) -> Result<()> {
-    let logged = log(&*run_of(ctx)?, level, topic, &format(ctx, values)?.into());
+    let logged = log(
+        &*run_of(ctx)?,
+        level,
+        topic,
+        &format(ctx, values, PrintStyle::Log)?.into(),
+    );
     logged.map_err(|problem| problem.into_engine_error(ctx.call_position()))
 }
 
@@ -113,7 +116,7 @@ pub mod natives {
     /// assert::equal(term::capture(|| js::console_log("%s leads %d", "A", 4, "shards")), "A leads 4 shards\n");
     /// ```
     fn console_log(ctx: &Call, values: Rest) -> Result<()> {
-        write_line(ctx, &format(ctx, &values.0)?)
+        write_line(ctx, &format(ctx, &values.0, PrintStyle::Console)?)
     }
 
     /// Collects the output from now on instead of writing it, and returns whether it was being collected already.
@@ -191,7 +194,7 @@ pub mod natives {
             return Ok(());
         }
 
-        let mut message = format(ctx, &values.0)?;
+        let mut message = format(ctx, &values.0, PrintStyle::Log)?;
         if message.is_empty() {
             message.push_str("the assertion has failed");
         }

@@ -19,6 +19,8 @@ pub(crate) enum PrintStyle {
     Print,
     /// `console` shows the members of a script's objects, whatever methods they have.
     Console,
+    /// As `Console`, for a line of the log, which must not show a secret.
+    Log,
 }
 
 /// Formats one argument of `print` or `console.log`.
@@ -34,7 +36,12 @@ pub(crate) fn printed(ctx: &Call, value: &Dynamic, style: PrintStyle) -> Result<
         })
     };
 
-    let text = format_printed_with(&*run_of(ctx)?, &[&mut printable(to_js(value.clone()))], &custom);
+    let text = format_printed_with(
+        &*run_of(ctx)?,
+        &[&mut printable(to_js(value.clone()))],
+        &custom,
+        style == PrintStyle::Log,
+    );
     match failure.into_inner() {
         Some(problem) => Err(problem),
         None => text.map_err(|problem| problem.into_engine_error(ctx.call_position())),

@@ -1,5 +1,6 @@
 //! Errors thrown by scripts and built-in functions.
 
+use agencysh_logging::secrets::{MASK, mask_json};
 use agencysh_natives::{ErrorName, js, to_json};
 use agencysh_runtime::DataHandle;
 use agencysh_runtime::script::{ScriptError, split_causes};
@@ -16,7 +17,7 @@ pub(crate) fn explain(value: &Dynamic) -> ScriptError {
 
     let text = |key: &str| map.get(key).and_then(|text| text.clone().into_string().ok());
     let number = |key: &str| map.get(key).and_then(|number| number.as_int().ok());
-    let json = to_json(value).unwrap_or_default();
+    let json = masked_json(value).unwrap_or_default();
     let kind = text("kind").unwrap_or_else(|| "script.thrown".to_owned());
     let message = text("message").unwrap_or_else(|| json.to_string());
 
@@ -42,6 +43,12 @@ pub(crate) fn explain(value: &Dynamic) -> ScriptError {
     error
 }
 
+fn masked_json(value: &Dynamic) -> Option<Value> {
+    let mut json = to_json(value).ok()?;
+    mask_json("", &mut json, MASK);
+    Some(json)
+}
+
 /// Message for a thrown value other than a map.
 fn thrown_text(value: &Dynamic) -> String {
     if value.is_unit() {
@@ -51,7 +58,7 @@ fn thrown_text(value: &Dynamic) -> String {
         return "a function was thrown".to_owned();
     }
     if value.is_array() || value.is::<DataHandle>() {
-        return to_json(value).map_or_else(|_| value.to_string(), |json| json.to_string());
+        return masked_json(value).map_or_else(|| value.to_string(), |json| json.to_string());
     }
 
     match value.to_string() {
