@@ -383,17 +383,29 @@ impl Drop for Member {
 }
 
 #[test]
-fn a_member_waits_for_the_agency() {
-    let args = [
-        "--cluster.my-role",
-        "DBSERVER",
-        "--cluster.agency-endpoint",
-        "tcp://127.0.0.1:9",
-    ];
-    let mut member = Member::start(&[&args[..], &["--server.authentication", "false"]].concat());
-    member.logs("waiting for the agency at tcp://127.0.0.1:9");
-    member.terminate();
-    assert_eq!(member.ended().0, Some(0));
+fn a_member_waits_for_the_agency_and_does_not_respond_meanwhile() {
+    for is_early in [false, true] {
+        let address = format!("127.0.0.1:{}", reserve_ports(1));
+        let line = format!(
+            "--cluster.my-role DBSERVER --cluster.agency-endpoint tcp://127.0.0.1:9 --server.authentication false \
+             --server.early-connections {is_early}"
+        );
+        let mut member = Member::start_at(&format!("tcp://{address}"), &line.split(' ').collect::<Vec<_>>());
+        member.logs("waiting for the agency at tcp://127.0.0.1:9");
+
+        let mut stream = TcpStream::connect(&address).unwrap();
+        stream.write_all(b"GET /_api/version HTTP/1.1\r\n\r\n").unwrap();
+        // Only a timeout can show that there is no response.
+        if !is_early {
+            stream
+                .set_read_timeout(Some(std::time::Duration::from_millis(500)))
+                .unwrap();
+        }
+        assert_eq!(stream.read(&mut [0]).is_ok(), is_early);
+
+        member.terminate();
+        assert_eq!(member.ended().0, Some(0));
+    }
 }
 
 #[test]

@@ -60,7 +60,11 @@ fn snapshot_of_agent(client: &AgencyClient, agent: &AgentRecord, endpoint: Endpo
         };
         Route::Copy(endpoint, gap)
     };
-    let wanted = [&paths::SERVER_STATE[..], &[paths::BOOTSTRAP, paths::HEARTBEAT_INTERVAL]].concat();
+    let wanted = [
+        &paths::SERVER_STATE[..],
+        &[paths::BOOTSTRAP, paths::HEARTBEAT_INTERVAL, paths::PLAN],
+    ]
+    .concat();
     let (root, _) = live::tree_by(client, &route, &wanted).ok()?;
 
     let config = client.config(None).ok()?;

@@ -39,7 +39,7 @@ pub(crate) fn api_requests(server: &MockServer) -> Vec<ReceivedRequest> {
 /// Returns an engine connected to `server`.
 pub(crate) fn connected_engine(server: &MockServer) -> TestEngine {
     let engine = TestEngine::new();
-    engine.exec(&format!("arango::reconnect(`{}`)", server.url));
+    engine.exec(&format!("arango::reconnect(`{}`, #{{ username: `root` }})", server.url));
     engine
 }
 
@@ -335,7 +335,7 @@ fn a7_a_handle_restores_server_database_and_user() {
     engine.assert_true(&format!(
         "arango::reconnect(`{}`, #{{ database: `d`, username: `u` }});
          let h = arango::handle();
-         arango::reconnect(`{}`);
+         arango::reconnect(`{}`, #{{ username: `root` }});
          let other = arango::get(`/x`) == 2 && arango::user() == `root` && arango::database() == `_system`;
          other && arango::use_handle(h) && arango::get(`/x`) == 1
              && arango::user() == `u` && arango::database() == `d` && arango::handle() == h",
@@ -359,7 +359,8 @@ fn a7_a_reconnect_to_a_known_server_logs_in_again_and_uses_the_new_database() {
     let other = self::server(|_| respond_json(200, "2"));
     let engine = connected_engine(&server);
     engine.exec(&format!(
-        "arango::get(`/a`); arango::reconnect(`{}`); arango::reconnect(`{}`, #{{ database: `d` }}); arango::get(`/b`)",
+        "arango::get(`/a`); arango::reconnect(`{}`);
+         arango::reconnect(`{}`, #{{ database: `d`, username: `root` }}); arango::get(`/b`)",
         other.url, server.url
     ));
 

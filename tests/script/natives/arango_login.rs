@@ -71,7 +71,7 @@ fn a_server_without_tokens_gets_user_and_password() {
 fn a_rejected_login_fails_a_reconnect_and_is_the_response_to_a_request() {
     let body = json!({"error": true, "code": 401, "errorNum": 401, "errorMessage": "wrong password"});
     let server = login_server(401, body.to_string());
-    let error = TestEngine::new().error(&format!("arango::reconnect(`{}`)", server.url));
+    let error = TestEngine::new().error(&format!("arango::reconnect(`{}`, #{{ username: `root` }})", server.url));
     assert_eq!((error["error_num"].as_int(), error["code"].as_int()), (Ok(10), Ok(401)));
     assert_eq!(
         (error["kind"].to_string(), error["message"].to_string()),
@@ -95,7 +95,7 @@ fn a_rejected_login_fails_a_reconnect_and_is_the_response_to_a_request() {
 #[test]
 fn a_login_response_without_a_token_is_an_error() {
     let server = login_server(200, "{}".to_owned());
-    let error = TestEngine::new().error(&format!("arango::reconnect(`{}`)", server.url));
+    let error = TestEngine::new().error(&format!("arango::reconnect(`{}`, #{{ username: `root` }})", server.url));
     assert_eq!(error["kind"].to_string(), "arango.transport");
     assert!(error["message"].to_string().contains("returned no token"), "{error:?}");
 }

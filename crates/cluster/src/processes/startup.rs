@@ -143,7 +143,7 @@ impl ProcessCluster {
         let may_miss_members = has_contents || self.agent_has_data(1);
 
         self.start_agents(interrupted)?;
-        if let Some(contents) = self.options.contents.take() {
+        if let Some(contents) = self.options.contents.as_mut().map(std::mem::take) {
             let client = self.client(IMPORT_TIMEOUT)?;
             if !import::is_agency_empty(&client)? {
                 return Err(self.not_empty_error());

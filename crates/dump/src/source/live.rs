@@ -54,6 +54,7 @@ pub(crate) fn snapshot(client: &AgencyClient, paths: &[&str]) -> Result<Snapshot
         agents,
         index,
         gaps,
+        ..Snapshot::default()
     })
 }
 
