@@ -31,7 +31,7 @@ pub(super) mod natives {
     /// packed decimals, tagged values, custom types, external values, min key and max key. Integers and repeated keys
     /// are as for `json::parse`; dates are milliseconds since 1970; null and non-finite floats become `()`.
     /// Errors: number 10: `vpack.truncated`, `vpack.trailing`, `vpack.no_json_form`, `vpack.wrong_length`,
-    /// `vpack.wrong_count`, `vpack.wrong_name`, `vpack.not_utf8`; `vpack.too_deep` beyond 500 levels.
+    /// `vpack.wrong_count`, `vpack.wrong_name`; `vpack.too_deep` beyond 500 levels.
     /// arangosh equivalent: `VPACK_TO_V8(buffer)`.
     ///
     /// ```rhai

@@ -23,9 +23,6 @@ pub enum VpackError {
     /// Duplicate attribute.
     #[error("the object at offset {offset} has a duplicate attribute \"{name}\"")]
     DuplicateName { offset: usize, name: Arc<str> },
-    /// A string is not UTF-8.
-    #[error("the string at offset {offset} is not UTF-8")]
-    NotUtf8 { offset: usize },
     /// More values than fit into memory: a value can be a single byte.
     #[error("more than {MAX_VALUES} values")]
     TooManyValues,
@@ -68,7 +65,6 @@ impl VpackError {
             },
             Self::Trailing { .. } => "vpack.trailing",
             Self::DuplicateName { .. } => "vpack.duplicate_name",
-            Self::NotUtf8 { .. } => "vpack.not_utf8",
             Self::TooManyValues => "vpack.too_many_values",
         }
     }

@@ -1,5 +1,6 @@
 //! Decodes VelocyPack.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::error::{VpackError, VpackProblem};
@@ -173,7 +174,7 @@ impl<'a> VpackReader<'a> {
             head::UINT..=0x2f => self.uint(header, code - head::UINT + 1).map(Value::from),
             head::SMALL_INT..=0x39 => Ok(Value::Int(i64::from(code - head::SMALL_INT))),
             head::SMALL_NEGATIVE_INT..=0x3f => Ok(Value::Int(i64::from(code) - 0x40)),
-            head::STRING..=head::LONG_STRING => self.string(header).map(Value::from),
+            head::STRING..=head::LONG_STRING => self.string(header).map(|text| Value::from(&*text)),
             _ => Err(header.error(VpackProblem::NoJsonForm)),
         }
     }
@@ -210,20 +211,21 @@ impl<'a> VpackReader<'a> {
         Ok(Value::Int((self.uint(header, size)? << unused) as i64 >> unused))
     }
 
-    fn string(&mut self, header: ValueHead) -> Result<&'a str> {
+    /// Bytes that are not UTF-8 are replaced. Servers send such strings, for example as the tokens of an analyzer.
+    fn string(&mut self, header: ValueHead) -> Result<Cow<'a, str>> {
         let length = match header.head {
             head::LONG_STRING => to_size(self.uint(header, 8)?),
             short => usize::from(short - head::STRING),
         };
         let bytes = self.take(header, length)?;
-        std::str::from_utf8(bytes).map_err(|_| VpackError::NotUtf8 { offset: header.offset })
+        Ok(String::from_utf8_lossy(bytes))
     }
 
     /// An attribute name.
     fn name(&mut self) -> Result<Arc<str>> {
         let header = self.read_head()?;
         let number = match header.head {
-            head::STRING..=head::LONG_STRING => return Ok(intern(self.string(header)?)),
+            head::STRING..=head::LONG_STRING => return Ok(intern(&self.string(header)?)),
             head::SMALL_INT..=0x39 => u64::from(header.head - head::SMALL_INT),
             head::UINT..=0x2f => self.uint(header, header.head - head::UINT + 1)?,
             // no name has the number 0

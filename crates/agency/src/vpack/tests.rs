@@ -298,9 +298,6 @@ fn inconsistent_input_is_rejected() {
         (b"\x14\x0b\x44_key\x31\x31\x32\x02", "vpack.duplicate_name"),
         (b"\x0b\x0b\x02\x41a\x31\x41a\x32\x03\x06", "vpack.duplicate_name"),
         // Strings.
-        (b"\x41\xff", "vpack.not_utf8"),
-        (b"\xbf\x01\0\0\0\0\0\0\0\xc3", "vpack.not_utf8"),
-        (b"\x14\x06\x41\x80\x31\x01", "vpack.not_utf8"),
     ] {
         assert_rejected(bytes, kind);
     }
@@ -500,4 +497,9 @@ fn a_response_keeps_the_order_of_its_attributes_and_loses_those_without_a_value(
     let bytes = b"\x14\x0f\x41z\x31\x41n\x00\x41a\x32\x41z\x33\x04";
     assert_eq!(decode_lenient(bytes).unwrap().to_string(), r#"{"z":3,"a":2}"#);
     assert_rejected(bytes, "vpack.no_json_form");
+}
+
+#[test]
+fn bytes_that_are_not_utf8_are_replaced() {
+    assert_eq!(decode(b"\x42a\xff").unwrap(), Value::from("a\u{fffd}"));
 }
