@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use agencysh_macros::natives;
 use agencysh_runtime::link::{self, Export, File, LinkedFunction};
 use agencysh_runtime::lock;
-use agencysh_runtime::script::lookup::ShellModule;
+use agencysh_runtime::script::lookup::{ShellModule, installed_name};
 use agencysh_runtime::script::resolver::{self, Required};
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, Engine, ImmutableString, Token};
@@ -124,9 +124,29 @@ pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> 
     let Some(module) = ArangoshModule::of(object) else {
         return Ok(Dynamic::UNIT);
     };
-    match &module.member {
-        Some(member) => call(ctx, member, Some(&object.clone().into()), vec![name.into()]),
-        None if module.name == GLOBAL => globals::predefined_value(ctx, name),
+    let own = match &module.member {
+        Some(member) => call(ctx, member, Some(&object.clone().into()), vec![name.into()])?,
+        None if module.name == GLOBAL => globals::predefined_value(ctx, name)?,
+        None => Dynamic::UNIT,
+    };
+    if own.is_unit() {
+        installed_member(ctx, &module, name)
+    } else {
+        Ok(own)
+    }
+}
+
+/// Reads a member that our module lacks from ArangoDB's file of the same name, which is loaded only now.
+fn installed_member(ctx: &Call, module: &ArangoshModule, name: &str) -> Result {
+    let is_asked_by_us = name == "_PRINT" || name == "toJSON" || INHERITED_METHODS.contains(&name);
+    let file = installed_name(&module.path).filter(|file| !is_asked_by_us && resolver::is_installed(ctx, file));
+    let Some(file) = file else {
+        return Ok(Dynamic::UNIT);
+    };
+
+    let exports = JsObject::of(&require(ctx, &format!("{}{file}", resolver::INSTALLED_PREFIX))?);
+    match exports.filter(|exports| ArangoshModule::of(exports).is_none()) {
+        Some(exports) => get_property(ctx, &exports, name),
         None => Ok(Dynamic::UNIT),
     }
 }

@@ -18,6 +18,34 @@ const TEST_SUPPORT: [&str; 3] = [
 /// The directories of ArangoDB's tree that have the source of the shell's native modules, such as `internal`.
 const BOOTSTRAP_FOLDERS: [&str; 2] = ["client/bootstrap/modules", "common/bootstrap/modules"];
 
+/// Our modules that have only the core of ArangoDB's module, with the name of that one.
+const PARTIAL_MODULES: [(&str, &str); 12] = [
+    ("analyzers", "@arangodb/analyzers"),
+    ("aql/queries", "@arangodb/aql/queries"),
+    ("arangodb", "@arangodb"),
+    ("arangosh", "@arangodb/arangosh"),
+    ("crypto", "@arangodb/crypto"),
+    ("general_graph", "@arangodb/general-graph"),
+    ("path", "path"),
+    ("request", "@arangodb/request"),
+    ("semver", "semver"),
+    ("smart_graph", "@arangodb/smart-graph"),
+    ("tasks", "@arangodb/tasks"),
+    ("users", "@arangodb/users"),
+];
+
+/// The remedy for a module or a member of the shell that we lack.
+pub const INSTALLATION_ADVICE: &str =
+    "if it comes with ArangoDB, name the directory js of an installation with --javascript.startup-directory";
+
+/// Returns the name of ArangoDB's module that supplies what our module with this path lacks.
+pub fn installed_name(path: &str) -> Option<&'static str> {
+    let own = path.strip_prefix("arangosh/")?;
+    PARTIAL_MODULES
+        .iter()
+        .find_map(|(known, name)| (*known == own).then_some(*name))
+}
+
 /// Access to source files.
 pub trait Files: Sync {
     /// Returns the text of a file.
@@ -154,6 +182,17 @@ impl Lookup<'_> {
             }
         }
         ShellModule::with_fallbacks(&name).map(Found::Shell)
+    }
+
+    /// Finds ArangoDB's own file for a module that is ours.
+    pub fn installed(&self, name: &str) -> Option<PathBuf> {
+        let mut paths = self.search.module_path.iter().map(|folder| folder.join(name));
+        paths.find_map(|path| self.file_at(&path).or_else(|| self.package_at(&path)))
+    }
+
+    /// Returns whether ArangoDB's modules are on the module path.
+    pub fn has_installation(&self) -> bool {
+        self.installed("@arangodb").is_some()
     }
 
     /// Finds the file for `internal.load(name)`.

@@ -24,7 +24,7 @@ use crate::{ErrorName, NativeContext, NativeError, lock, with_causes};
 pub use javascript::{execute, load};
 pub use lazy::add_library_functions;
 pub(super) use lazy::register_prelude;
-pub use require::{Required, require};
+pub use require::{INSTALLED_PREFIX, Required, is_installed, require};
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;

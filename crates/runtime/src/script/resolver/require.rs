@@ -9,9 +9,14 @@ use super::javascript::{caller_of, read_permitted};
 use super::{ModuleSource, Resolver};
 use crate::link::File;
 use crate::script::abort;
-use crate::script::lookup::{Found, ShellModule, comes_with_arangosh, has_extension, is_file_path};
+use crate::script::lookup::{
+    Found, INSTALLATION_ADVICE, ShellModule, comes_with_arangosh, has_extension, is_file_path,
+};
 use crate::script::translation::Form;
 use crate::{EngineResult, NativeError, lock};
+
+/// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.
+pub const INSTALLED_PREFIX: &str = "installed:";
 
 /// What [`require`] has found.
 pub enum Required {
@@ -47,7 +52,7 @@ pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Required> {
         return Err(abort(
             call,
             "port.unsupported",
-            &format!("the module {path} has no translation"),
+            &format!("the module {path} has no translation; {INSTALLATION_ADVICE}"),
         ));
     }
 
@@ -98,6 +103,12 @@ impl Resolver {
     }
 
     fn locate_required(&self, importer: &str, path: &str) -> Result<Location, NativeError> {
+        if let Some(name) = path.strip_prefix(INSTALLED_PREFIX) {
+            let file = self.with_lookup(importer, |lookup| lookup.installed(name));
+            let file = file.ok_or_else(|| not_found(name))?;
+            return self.permitted_source(importer, &file).map(Location::Source);
+        }
+
         // JavaScript must not get a module such as `options` from the standard library in place of its own.
         let is_ours = path.starts_with("arangosh/") || self.search.host_modules.contains_key(path);
         if is_ours || !self.sources.is_translated(importer) && ShellModule::named(path).is_none() {
@@ -122,11 +133,22 @@ impl Resolver {
 fn not_found(path: &str) -> NativeError {
     let reason = if is_file_path(path) {
         "there is no such file"
+    } else if path.starts_with("@arangodb") {
+        INSTALLATION_ADVICE
     } else {
         "add its directory to the module path"
     };
     let message = format!("module '{path}' not found: {reason}");
     NativeError::arango("import.not_found", ErrorCode::ModuleNotFound, message).with_context("module", path.to_owned())
+}
+
+/// Returns whether [`require`] can find ArangoDB's file for a module that is ours.
+pub fn is_installed(call: &NativeCallContext, name: &str) -> bool {
+    caller_of(call).is_ok_and(|(resolver, caller)| {
+        resolver
+            .with_lookup(caller.name(), |lookup| lookup.installed(name))
+            .is_some()
+    })
 }
 
 fn is_missing(error: &NativeError) -> bool {
