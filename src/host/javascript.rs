@@ -6,7 +6,7 @@ use std::sync::Arc;
 use agencysh_control::RunControl;
 use agencysh_natives::NativeError;
 use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
-use agencysh_runtime::script::lookup::{CheckedFiles, Files, Lookup, Search, absolute_file, shortest_path};
+use agencysh_runtime::script::lookup::{Lookup, Search};
 use agencysh_runtime::script::translation::{Form, TranslatedScript};
 
 use super::{ErrorName, Host, HostError, RunResult, ScriptError, ScriptKind};
@@ -79,34 +79,6 @@ impl Host {
     /// The translation of a file that has been read; `None` for a file in Rhai.
     pub(crate) fn translation(&self, file: &Path) -> Option<Arc<TranslatedScript>> {
         self.interpreter.sources.translation(&file.to_string_lossy())
-    }
-
-    /// The places that `port` would report in a JavaScript file and in its modules. `script` is the file being checked.
-    pub(super) fn untranslated_places(&self, file: &Path, script: &Path) -> Vec<ScriptError> {
-        let files = CheckedFiles(|file: &Path| self.interpreter.resolver.check_readable(file, Some(script)));
-
-        let search = self.javascript_search();
-        let translated = match agencysh_port::translate(&[absolute_file(file)], &search, &files, &self.context.control)
-        {
-            Ok(translated) => translated,
-            Err(stop) => return vec![NativeError::from(stop).into()],
-        };
-
-        let mut places = Vec::new();
-        for file in translated {
-            let name = shortest_path(&file.source);
-            let text = Text {
-                name: &name.to_string_lossy(),
-                source: &files.read(&file.source).unwrap_or_default(),
-                form: &Form::Module,
-                session: None,
-            };
-            match script_of(text, file.result) {
-                Ok(script) => places.extend(script.findings),
-                Err(error) => places.push(error.into()),
-            }
-        }
-        places
     }
 }
 

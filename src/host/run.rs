@@ -262,12 +262,12 @@ impl Host {
             return Ok(Vec::new());
         }
 
-        let mut findings = self.check_with_translation(path, &text, path)?;
+        let mut findings = self.check_with_translation(path, &text)?;
         for (name, text) in self.linter().imported_files(&path.to_string_lossy(), &text) {
             if !is_new(Path::new(&name)) {
                 continue;
             }
-            for finding in self.check_with_translation(Path::new(&name), &text, path)? {
+            for finding in self.check_with_translation(Path::new(&name), &text)? {
                 // the first syntax error of a module is also reported as an error of the importing script
                 let is_known = findings
                     .iter()
@@ -281,20 +281,11 @@ impl Host {
         Ok(findings)
     }
 
-    /// As [`Self::check_script`], for `script` or one of its modules. Also reports JavaScript without a translation.
-    #[cfg_attr(
-        not(feature = "javascript"),
-        expect(unused_variables, reason = "there is no translator")
-    )]
-    fn check_with_translation(&self, path: &Path, text: &str, script: &Path) -> Result<Vec<ScriptError>, HostError> {
-        let findings = self.check_script(path, text)?;
-
-        // The places in the modules of a JavaScript file are reported with that file, which may declare their globals.
-        #[cfg(feature = "javascript")]
-        if self.translation(path).is_some() && (path == script || self.translation(script).is_none()) {
-            return Ok([self.untranslated_places(path, script), findings].concat());
-        }
-        Ok(findings)
+    /// As [`Self::check_script`], with the places of a JavaScript file that have no translation.
+    fn check_with_translation(&self, path: &Path, text: &str) -> Result<Vec<ScriptError>, HostError> {
+        let translation = self.interpreter.sources.translation(&path.to_string_lossy());
+        let places = translation.map(|script| script.findings.clone()).unwrap_or_default();
+        Ok([places, self.check_script(path, text)?].concat())
     }
 
     /// As [`Self::check_file`], for a text that need not be saved at `path`, and without the files that it imports.

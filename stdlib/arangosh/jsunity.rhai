@@ -72,7 +72,7 @@ fn run(suite) {
     }
 
     // a closure has only a generated name, which contains `$`, and a bound function has none
-    let name = suite.name ?? "";
+    let name = js::property(suite, "name") ?? "";
     run_all(if "$" in name { "" } else { name }, tests, hooks)
 }
 

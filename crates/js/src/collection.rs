@@ -338,5 +338,31 @@ pub(crate) fn member(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
     if value.is_fnptr() {
         return function_object::property(ctx, value, &to_string(ctx, key)?);
     }
-    to_object(value).map_or(Ok(Dynamic::UNIT), |object| properties::get(ctx, &object, key))
+    match to_object(value) {
+        Some(object) => properties::get(ctx, &object, key),
+        None if value.is_variant() && !is_null(value) => member_of_rhai_type(ctx, value, key),
+        None => Ok(Dynamic::UNIT),
+    }
+}
+
+/// Reads a member of a value such as a `Server` as Rhai does: with its getter, or else with its indexer.
+fn member_of_rhai_type(ctx: &Call, value: &Dynamic, key: &Dynamic) -> Result {
+    use rhai::EvalAltResult::{ErrorDotExpr, ErrorFunctionNotFound, ErrorIndexingType};
+
+    let call = |name: &str, args: &mut [&mut Dynamic]| match ctx.call_native_fn_raw(name, true, args) {
+        Err(error)
+            if matches!(
+                *error,
+                ErrorFunctionNotFound(..) | ErrorDotExpr(..) | ErrorIndexingType(..)
+            ) =>
+        {
+            None
+        }
+        result => Some(result),
+    };
+
+    let getter = format!("get${}", to_string(ctx, key)?);
+    call(&getter, &mut [&mut value.clone()])
+        .or_else(|| call(properties::INDEX_GETTER, &mut [&mut value.clone(), &mut key.clone()]))
+        .map_or(Ok(Dynamic::UNIT), |member| member.map(to_js))
 }

@@ -129,6 +129,9 @@ pub(crate) fn range_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
     thrown(ctx, "RangeError", message)
 }
 
+/// The types of Rhai whose missing members are `undefined` in JavaScript.
+const PRIMITIVE_TYPES: [&str; 6] = ["bool", "char", "f64", "Fn", "i64", "string"];
+
 /// The message of the `TypeError` that JavaScript throws where Rhai has this error; `None` if it throws none.
 fn type_error_message(message: &str) -> Option<String> {
     if let Some(signature) = message.strip_prefix("Function not found: ") {
@@ -140,6 +143,13 @@ fn type_error_message(message: &str) -> Option<String> {
     if message.contains("for type '()'") {
         let action = if is_assignment { "set" } else { "read" };
         Some(format!("cannot {action} property '{property}' of undefined"))
+    } else if !is_assignment
+        && PRIMITIVE_TYPES
+            .iter()
+            .any(|name| message.contains(&format!("for type '{name}'")))
+    {
+        // The translator reads a member of such a value directly only if it goes on to use a member of the result.
+        Some(format!("cannot read a property of '{property}', which is undefined"))
     } else if message.starts_with("Indexer unavailable: ()") {
         Some("undefined has no properties".to_owned())
     } else if message.starts_with("For loop expects") {

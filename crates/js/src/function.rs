@@ -365,31 +365,39 @@ pub mod natives {
         .into_value()
     }
 
-    /// Connects a closure or class with its source, in JavaScript that is run.
+    /// Gives a function or class the identity, the name, the length and the source that it has in JavaScript.
     ///
-    /// `js::function(index: integer, function: function) -> function`
+    /// `js::function(function: function, origin: map | integer) -> function`
     ///
-    /// Only the translator uses it, and never in the files that `port` writes. `index` counts the functions of the
-    /// calling file. The first parameter of a closure is bound to its identity.
-    /// Errors: `TypeError` if the calling file is not JavaScript, or has no such function.
+    /// The first parameter of a closure is bound to its identity. `origin` may have `name`, `length` and `source`;
+    /// `constructor`, if `new` accepts the function; and `global_this`, if `this` is the global object in a plain call.
+    /// JavaScript that is run passes an index into its own table instead.
+    /// Errors: `TypeError` for any other `origin`.
     ///
     /// ```rhai
-    /// js::assert_exception(|| js::function(0, |identity| 1));
+    /// let double = js::function(|identity, n| 2 * n, #{ name: "double", length: 1 });
+    /// assert::equal([js::property(double, "name"), double.call(4)], ["double", 8]);
     /// ```
-    fn function(ctx: &Call, index: Dynamic, function: Dynamic) -> Result {
-        let place = calling_file(ctx).zip(properties::to_index(&index));
-        let Some(origin) = place.and_then(|(file, index)| file.translation()?.functions.get(index).cloned()) else {
+    fn function(ctx: &Call, function: Dynamic, origin: Dynamic) -> Result {
+        let written = origin
+            .read_lock::<Map>()
+            .map(|map| function_object::written_origin(&map));
+        let listed = || {
+            let (file, index) = calling_file(ctx).zip(properties::to_index(&origin))?;
+            file.translation()?.functions.get(index).cloned()
+        };
+        let Some(origin) = written.or_else(listed) else {
             return Err(error::type_error(
                 ctx,
-                "js::function needs a JavaScript file: use the closure itself",
+                "js::function needs a map that describes the function",
             ));
         };
 
         let mut function = function;
         if let Some(class) = class_of(&function) {
             class.origin.get_or_init(|| origin);
-        } else if let Some(mut closure) = function.write_lock::<FnPtr>() {
-            ClosureIdentity::attach(&mut closure, origin);
+        } else if let Some(mut pointer) = function.write_lock::<FnPtr>() {
+            function_object::set_origin(ctx, &mut pointer, origin);
         }
         Ok(function)
     }

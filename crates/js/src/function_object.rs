@@ -1,16 +1,17 @@
 //! Functions as objects: their source, `name`, `length`, identity and properties.
 //!
-//! A function remains a function pointer of Rhai, so that all Rhai code can call it. A closure of JavaScript that is
-//! run carries a [`ClosureIdentity`] as a curried argument. For all other pointers, their file has [`FunctionObjects`].
+//! A function remains a function pointer of Rhai, so that all Rhai code can call it. A translated closure
+//! carries a [`ClosureIdentity`] as a curried argument. For all other pointers, their file has [`FunctionObjects`].
 //! The object with a function's properties is created only when it is needed.
 
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_os::lock;
-use agencysh_runtime::link::LinkedFunction;
+use agencysh_runtime::link::{LinkedFunction, written_name};
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use agencysh_runtime::script::translation::FunctionOrigin;
-use rhai::{Dynamic, FnPtr, ImmutableString};
+use rhai::{Dynamic, FnPtr, ImmutableString, Map};
 
 use crate::class::Class;
 use crate::coercion::function_name;
@@ -38,7 +39,7 @@ impl Drop for ClosureIdentity {
 
 impl ClosureIdentity {
     /// Gives a closure a new identity, which takes the place of its first parameter.
-    pub(crate) fn attach(closure: &mut FnPtr, origin: Arc<FunctionOrigin>) {
+    fn attach(closure: &mut FnPtr, origin: Arc<FunctionOrigin>) {
         let (object, captured) = (OnceLock::new(), closure.curry().to_vec());
         closure.add_curry(Dynamic::from(Arc::new(Self {
             origin,
@@ -61,7 +62,45 @@ impl ClosureIdentity {
 
 /// The objects of a file's functions that have no [`ClosureIdentity`].
 #[derive(Default)]
-pub(crate) struct FunctionObjects(Mutex<Vec<(FnPtr, JsObject)>>);
+pub(crate) struct FunctionObjects {
+    objects: Mutex<Vec<(FnPtr, JsObject)>>,
+    /// The origins that a standalone script has given to its `fn`s, by their names.
+    origins: Mutex<HashMap<String, Arc<FunctionOrigin>>>,
+}
+
+/// Reads the map of `js::function`.
+pub(crate) fn written_origin(map: &Map) -> Arc<FunctionOrigin> {
+    let text = |key| map.get(key).map(Dynamic::to_string).unwrap_or_default();
+    let source = text("source");
+    Arc::new(FunctionOrigin {
+        name: text("name"),
+        length: map.get("length").and_then(properties::to_index).unwrap_or_default(),
+        range: 0..source.len(),
+        file_text: source.into(),
+        is_constructor: map.contains_key("constructor"),
+        has_global_this: map.contains_key("global_this"),
+        declaration: None,
+    })
+}
+
+/// Connects a closure or a `fn` with its JavaScript.
+pub(crate) fn set_origin(ctx: &Call, pointer: &mut FnPtr, origin: Arc<FunctionOrigin>) {
+    if pointer.is_anonymous() {
+        ClosureIdentity::attach(pointer, origin);
+    } else if let Some(linked) = LinkedFunction::find(ctx, pointer, 0)
+        && let Some(objects) = linked.file().extension::<FileObjects>()
+    {
+        lock(&objects.function_objects.origins).insert(written_name(pointer.fn_name()).to_owned(), origin);
+    }
+}
+
+fn declared_origin(ctx: &Call, pointer: &FnPtr) -> Option<Arc<FunctionOrigin>> {
+    let linked = LinkedFunction::find(ctx, pointer, 0)?;
+    linked.origin().cloned().or_else(|| {
+        let origins = &linked.file().extension::<FileObjects>()?.function_objects.origins;
+        lock(origins).get(written_name(pointer.fn_name())).cloned()
+    })
+}
 
 /// Returns the object with the properties of a function pointer, if it has been created.
 pub(crate) fn existing(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
@@ -71,7 +110,7 @@ pub(crate) fn existing(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
     }
 
     let linked = LinkedFunction::find(ctx, &pointer, 0)?;
-    let objects = lock(&linked.file().extension::<FileObjects>()?.function_objects.0);
+    let objects = lock(&linked.file().extension::<FileObjects>()?.function_objects.objects);
     let entry = objects.iter().find(|(known, _)| is_same_function(known, &pointer));
     entry.map(|(_, object)| object.clone())
 }
@@ -84,7 +123,7 @@ fn create(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
     }
 
     let linked = LinkedFunction::find(ctx, &pointer, 0)?;
-    lock(&linked.file().extension::<FileObjects>()?.function_objects.0).push((pointer.clone(), object.clone()));
+    lock(&linked.file().extension::<FileObjects>()?.function_objects.objects).push((pointer.clone(), object.clone()));
     Some(object)
 }
 
@@ -116,12 +155,12 @@ pub(crate) fn built_in_property(ctx: &Call, function: &Dynamic, key: &str) -> Re
     }
 }
 
-/// The JavaScript that a function or class was translated from, in this run.
+/// The JavaScript that a function or class was translated from.
 pub(crate) fn origin(ctx: &Call, function: &Dynamic) -> Option<Arc<FunctionOrigin>> {
     if let Some(pointer) = function.read_lock::<FnPtr>() {
         return match ClosureIdentity::of(&pointer) {
             Some(identity) => Some(Arc::clone(&identity.origin)),
-            None => LinkedFunction::find(ctx, &pointer, 0)?.origin().cloned(),
+            None => declared_origin(ctx, &pointer),
         };
     }
 
@@ -153,9 +192,9 @@ fn name(ctx: &Call, function: &Dynamic) -> ImmutableString {
     }
 }
 
-/// `String(function)`. It ends the run for a function that the user has written in Rhai, or has ported to it.
+/// `String(function)`. It ends the run for a function in Rhai, unless `js::function` has given it a source.
 pub(crate) fn source_text(ctx: &Call, function: &Dynamic) -> Result<ImmutableString> {
-    if let Some(origin) = origin(ctx, function) {
+    if let Some(origin) = origin(ctx, function).filter(|origin| !origin.text().is_empty()) {
         return Ok(origin.text().into());
     }
 

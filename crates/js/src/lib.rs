@@ -10,7 +10,7 @@
 //! * `convert`, `coercion`, `equality`, `deep`, `number`, `characters`: conversions, comparisons, copies
 //! * `properties`, `methods`: what Rhai calls for `object.name` and `value.name(…)`
 //! * `private_members`: `object.#name`
-//! * `function_object`, `primitive_members`: the source and properties of functions, and members of other non-objects
+//! * `function_object`, `function_members`: the source and properties of functions
 //! * `array_methods`, `string_methods`, `regex_methods`, `entries`, `date`, `locale`: methods of JavaScript's types
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
@@ -51,6 +51,7 @@ mod entries;
 mod equality;
 pub mod error;
 pub mod function;
+mod function_members;
 mod function_object;
 pub mod globals;
 mod inheritance;
@@ -72,7 +73,6 @@ pub mod operators;
 mod ordered_map;
 mod path;
 pub mod predicates;
-mod primitive_members;
 mod printing;
 pub mod private_members;
 mod properties;
@@ -153,7 +153,6 @@ fn add_function(
 /// It sets the engine's callback for missing functions, which finds the methods that scripts give to their objects.
 pub fn register(engine: &mut Engine) {
     properties::register(engine);
-    primitive_members::register_name_getter(engine);
     methods::register(engine);
 }
 

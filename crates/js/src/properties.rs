@@ -20,7 +20,7 @@ use crate::operators::OPERATORS;
 use crate::prototypes::{Method, lacks_method};
 use crate::{
     Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error,
-    function_object, inheritance, primitive_members, private_members,
+    function_members, function_object, inheritance, private_members,
 };
 
 /// The engine's name for `object[key] = value`.
@@ -135,7 +135,7 @@ fn module() -> Shared<Module> {
     }
 
     crate::append::add_operator(&mut module);
-    primitive_members::add_indexers(&mut module);
+    function_members::add_indexers(&mut module);
     module.set_iter_result(TypeId::of::<DataHandle>(), |value| collection::elements(&value));
     module.into()
 }

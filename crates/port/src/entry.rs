@@ -13,6 +13,9 @@ use crate::source::{Edit, Source};
 use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind};
 use crate::{Finding, SessionNames, TranslateError, parser, wrapper};
 
+/// Keeps the value of a round of a loop.
+const ASSIGN_VALUE: &str = "last_value__ = ";
+
 impl SessionNames {
     pub(crate) fn has_variable(&self, name: &str) -> bool {
         self.variables.iter().any(|variable| variable == name)
@@ -76,6 +79,11 @@ pub(crate) fn with_value(source: Source, outer: &[String]) -> Result<Source, Tra
 }
 
 fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
+    take_last_value(body, "return ", edits);
+}
+
+/// Puts `prefix` before each expression whose value may be that of `body`.
+fn take_last_value(body: &[Stmt], prefix: &str, edits: &mut Vec<Edit>) {
     let Some(last) = body
         .iter()
         .rfind(|stmt| !stmt.is_empty() && !matches!(stmt.kind, StmtKind::Function(_)))
@@ -83,18 +91,30 @@ fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
         return;
     };
     match &last.kind {
-        StmtKind::Debugger => return_after_pause(body, last, edits),
-        StmtKind::Block(body) => return_last_value(body, edits),
+        StmtKind::Debugger if prefix != ASSIGN_VALUE => return_after_pause(body, last, edits),
+        StmtKind::Block(body) => take_last_value(body, prefix, edits),
         StmtKind::If { then, otherwise, .. } => {
             for branch in std::iter::once(then).chain(otherwise) {
-                return_last_value(std::slice::from_ref(branch), edits);
+                take_last_value(std::slice::from_ref(branch), prefix, edits);
             }
         }
         StmtKind::Try { body, handler, .. } => {
-            return_last_value(body, edits);
-            return_last_value(handler.as_ref().map_or(&[], |handler| &handler.body), edits);
+            take_last_value(body, prefix, edits);
+            take_last_value(handler.as_ref().map_or(&[], |handler| &handler.body), prefix, edits);
         }
-        _ if has_value(last) => edits.push(insertion(last.span.start, "return ".to_owned())),
+        StmtKind::For { body, .. }
+        | StmtKind::ForEach { body, .. }
+        | StmtKind::While { body, .. }
+        | StmtKind::DoWhile { body, .. } => {
+            let mut inner = Vec::new();
+            take_last_value(std::slice::from_ref(body), ASSIGN_VALUE, &mut inner);
+            if !inner.is_empty() && prefix != ASSIGN_VALUE {
+                edits.push(insertion(last.span.start, "{ let last_value__; ".to_owned()));
+                inner.push(insertion(last.span.end, "; return last_value__; }".to_owned()));
+            }
+            edits.append(&mut inner);
+        }
+        _ if has_value(last) => edits.push(insertion(last.span.start, prefix.to_owned())),
         _ => {}
     }
 }
@@ -114,6 +134,11 @@ fn return_after_pause(body: &[Stmt], debugger: &Stmt, edits: &mut Vec<Edit>) {
         edits.push(insertion(last.span.end, " } finally {".to_owned()));
         edits.push(insertion(debugger.span.end, " }".to_owned()));
     }
+}
+
+/// Returns whether a text is JavaScript without a syntax error.
+pub fn is_valid(text: &str) -> bool {
+    crate::parser::parse(text).is_ok()
 }
 
 /// Splits text after each line that ends a statement, as a shell reads it. Functions stay with the statement that

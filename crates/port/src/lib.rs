@@ -3,22 +3,21 @@
 //! `unit` takes a text through these steps:
 //!
 //! 1. `parser` reads it into the tree of `syntax`.
-//!    `origins` records the source of each function; `function_text` does so for scripts that are written to files.
+//!    `origins` records the source of each function.
 //!    `entry` gives a text its value and the variables of its session, and `eval` the variables around a call.
 //! 2. `wrapper`, `specs`, `exports` and `suites` give the file the shape that Rhai needs: top-level declarations.
 //! 3. `scopes`, `paths`, `types` and `plan` find out what each name is, and what is certain about it. `interface`
 //!    tells what other modules offer, those of arangosh included.
 //! 4. `emit` builds the tree of `rhai`, which prints it.
 //!
-//! For running, no other code is read. `port` has to write the other files as well, so `project` follows the `requires`
-//! to them, and links them with imports, which read better.
+//! A text has the same meaning whoever asks for it. For running, no other code is read. `port` has to write the other
+//! files as well, so `project` follows the `requires` to them, and links them with imports, which read better.
 
 mod cancel;
 mod emit;
 mod entry;
 mod eval;
 mod exports;
-mod function_text;
 mod interface;
 mod names;
 mod numbers;
@@ -50,7 +49,7 @@ use std::sync::Arc;
 use agencysh_control::{RunControl, Stop};
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
 use agencysh_runtime::script::translation::{Form, FunctionOrigin};
-pub use entry::split_entries;
+pub use entry::{is_valid, split_entries};
 
 /// A line of a file, counted from 1.
 pub type Line = usize;
@@ -107,7 +106,7 @@ pub struct Translation {
     pub findings: Vec<Finding>,
     /// For each line of the script, the line of the JavaScript that it comes from.
     pub source_lines: Vec<Line>,
-    /// The functions and classes that the script refers to by index. A script for a file has none.
+    /// The functions and classes that the script refers to by index. A standalone script has none.
     pub functions: Vec<Arc<FunctionOrigin>>,
     /// The names that neither the file, JavaScript nor arangosh declares. Each use of one is among the findings.
     pub undeclared_names: Vec<String>,

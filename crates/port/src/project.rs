@@ -1,6 +1,6 @@
 //! Translates files for `port`, together with all that they need.
 //!
-//! These files are linked with imports, and keep their variables to themselves, unless one of them needs more.
+//! Each file is translated as it is for running. A `require` becomes an `import` where that has the same effect.
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path as FilePath, PathBuf};
@@ -71,14 +71,17 @@ struct Finder<'a> {
 }
 
 impl Finder<'_> {
-    fn requests<'a>(&self, file: &FilePath, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
-        let lookup = Lookup {
+    fn lookup<'f>(&'f self, file: &'f FilePath) -> Lookup<'f> {
+        Lookup {
             search: self.search,
             files: self.files,
             folder: file.parent().unwrap_or(file),
             is_rhai: false,
-        };
-        let mut requests = requires::requests(&lookup, scopes);
+        }
+    }
+
+    fn requests<'a>(&self, file: &FilePath, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
+        let mut requests = requires::requests(&self.lookup(file), scopes);
 
         // The tree's test support requires most of ArangoDB's test framework, which nobody wants to have ported.
         for request in &mut requests {
@@ -167,10 +170,6 @@ impl Graph {
 
     /// Returns whether `from` depends on `to`, directly or indirectly.
     fn reaches(&self, from: FileId, to: FileId) -> bool {
-        self.dependencies(from).contains(&to)
-    }
-
-    fn dependencies(&self, from: FileId) -> HashSet<FileId> {
         let mut seen = HashSet::new();
         let mut pending = self.needs[from].clone();
         while let Some(id) = pending.pop() {
@@ -178,7 +177,7 @@ impl Graph {
                 pending.extend(&self.needs[id]);
             }
         }
-        seen
+        seen.contains(&to)
     }
 }
 
@@ -187,31 +186,16 @@ struct LinkedUnit {
     unit: Unit,
     /// `None` if others cannot import it.
     interface: Option<Arc<Interface>>,
-    /// Names of the methods of its objects and classes.
-    methods: HashSet<String>,
-    /// The global variables that it uses. A loaded file also uses those that it declares.
-    used_globals: HashSet<String>,
 }
 
 impl LinkedUnit {
     fn new(source: Source, id: FileId, graph: &Graph) -> Result<Self, TranslateError> {
         let unit = Unit::new(source, graph.form(id), &graph.paths[id], graph.cycle(id))?;
-        let mut scopes = unit.scopes();
+        let scopes = unit.scopes();
         let interface = Plan::of(&scopes, &unit.exports, unit.suite.as_ref())
             .interface(&scopes, &unit.exports)
             .map(Arc::new);
-
-        let (mut used_globals, _) = unit::members_of_global(&scopes);
-        unit.share_variables(&mut scopes, |_| true);
-        used_globals.extend(scopes.globals.keys().cloned().chain(scopes.shared_names()));
-        let methods = scopes.methods;
-
-        Ok(Self {
-            unit,
-            interface,
-            methods,
-            used_globals,
-        })
+        Ok(Self { unit, interface })
     }
 }
 
@@ -221,7 +205,7 @@ struct Project<'a> {
     units: Vec<Result<LinkedUnit, TranslateError>>,
     /// Members of modules that one of the files assigns to, which an import would not see.
     assigned_members: Vec<Path>,
-    /// The global variables that one of the files creates. Other undeclared names are reported.
+    /// The global variables that one of the files creates.
     known_globals: HashSet<String>,
 }
 
@@ -251,25 +235,16 @@ impl Project<'_> {
         scopes.assigned_members.clone_from(&self.assigned_members);
         scopes.known_globals.clone_from(&self.known_globals);
 
-        // objects from other files can have methods with the same names as built-in methods
-        let needed = self.units_of(self.graph.needs[id].iter().copied());
-        scopes
-            .methods
-            .extend(needed.iter().flat_map(|unit| unit.methods.iter().cloned()));
+        scopes.has_installation = self.finder.lookup(&self.graph.paths[id]).has_installation();
+        scopes.meets_unknown_code = unit.meets_unknown_code(&scopes, requests.iter().any(Request::runs_file));
 
+        // Code that is not among these files may replace any member of a module.
         let loads_unknown_file = requests
             .iter()
             .any(|request| request.is_load && matches!(request.target, Target::AtRunTime(_)));
-        let shares_all = self.graph.loaded.contains(&id) || loads_unknown_file || unit::runs_texts(&scopes);
-        let others = self.units_of(self.graph.dependencies(id));
-        unit.share_variables(&mut scopes, |name| {
-            shares_all || others.iter().any(|other| other.used_globals.contains(name))
-        });
+        scopes.binds_late = loads_unknown_file || unit::runs_texts(&scopes);
+        unit.share_variables(&mut scopes);
         Some((unit, scopes))
-    }
-
-    fn units_of(&self, ids: impl IntoIterator<Item = FileId>) -> Vec<&LinkedUnit> {
-        ids.into_iter().filter_map(|id| self.units[id].as_ref().ok()).collect()
     }
 
     fn required(&self, id: FileId, request: &Request<'_>, scopes: &Scopes<'_>) -> Option<Required> {

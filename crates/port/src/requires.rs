@@ -164,6 +164,11 @@ fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> Target {
 }
 
 impl<'a> Request<'a> {
+    /// Returns whether the request runs code other than that of our modules.
+    pub(crate) fn runs_file(&self) -> bool {
+        !matches!(self.target, Target::Library(_))
+    }
+
     /// The call itself, or the uses of the variable that it initializes.
     fn uses(&self, scopes: &Scopes<'a>) -> Vec<&'a Expr> {
         let Parent::Declarator(Declarator {

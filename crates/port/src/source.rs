@@ -3,13 +3,14 @@
 use crate::origins::Origins;
 use crate::scopes::{BindingId, BindingKind, FILE, Scopes};
 use crate::syntax::{Program, Span};
-use crate::{Line, TranslateError, function_text, parser, wrapper};
+use crate::{Line, TranslateError, parser, wrapper};
 
 pub(crate) struct Source {
     pub(crate) text: String,
     pub(crate) program: Program,
-    /// `None` if the script has to work without its JavaScript, see [`Self::standalone`].
-    pub(crate) origins: Option<Origins>,
+    pub(crate) origins: Origins,
+    /// Whether the script has to work without its JavaScript, as one that `port` writes or `:save` stores does.
+    pub(crate) is_standalone: bool,
     /// The call of the function whose statements have moved to the top level.
     pub(crate) wrapper: Option<Span>,
     line_starts: Vec<usize>,
@@ -26,12 +27,13 @@ impl Source {
 
         match parser::parse(&text) {
             Ok(mut program) => {
-                let origins = Some(Origins::of(&mut program, &text));
+                let origins = Origins::of(&mut program, &text);
                 let wrapper = wrapper::unwrap(&mut program);
                 Ok(Self {
                     text,
                     program,
                     origins,
+                    is_standalone: false,
                     wrapper,
                     line_starts,
                 })
@@ -42,17 +44,16 @@ impl Source {
         }
     }
 
-    /// Prepares the file for a script that runs as plain Rhai: one that `port` writes, or an entry of a session.
+    /// Sets [`Self::is_standalone`].
     pub(crate) fn standalone(mut self) -> Self {
-        function_text::keep(&mut self.program, &self.text);
-        self.origins = None;
+        self.is_standalone = true;
         self
     }
 
     /// Returns the file with `edits` applied. The edits must not overlap. All other code stays on its line.
     pub(crate) fn edited(&self, mut edits: Vec<Edit>) -> Result<Self, TranslateError> {
         edits.sort_by_key(|(span, _)| (span.start, span.end));
-        let origins = self.origins.as_ref().map(|origins| origins.edited(&self.text, &edits));
+        let origins = self.origins.edited(&self.text, &edits);
 
         let mut text = String::with_capacity(self.text.len());
         let mut copied = 0;
@@ -65,11 +66,10 @@ impl Source {
         }
 
         text.push_str(self.between(copied, self.text.len()));
-        let source = Self::parse(&text)?;
-        Ok(if origins.is_some() {
-            Self { origins, ..source }
-        } else {
-            source.standalone()
+        Ok(Self {
+            origins,
+            is_standalone: self.is_standalone,
+            ..Self::parse(&text)?
         })
     }
 

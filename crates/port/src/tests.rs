@@ -193,7 +193,7 @@ fn a_slice_of_a_log_is_no_log() {
 fn a_generator_ends_the_run_only_when_it_is_called() {
     let translation = translation("const ids = function* () {};");
     assert_eq!(translation.findings.len(), 1);
-    assert!(translation.text.contains("ids = ||"), "{}", translation.text);
+    assert!(translation.text.contains("ids = js::function("), "{}", translation.text);
 }
 
 #[test]
@@ -263,9 +263,10 @@ fn imports_keep_their_names_and_calls_their_arguments() {
             "exports.wait = function (id, seconds = 2) { print(id, seconds); };",
         ),
     ]);
-    assert_eq!(
-        files[0].result.as_ref().unwrap().text,
-        "import \"log-helper\" as LH;\n\nLH::wait(1);\n"
+    let text = &files[0].result.as_ref().unwrap().text;
+    assert!(
+        text.starts_with("import \"log-helper\" as LH;\n") && text.ends_with("\nLH::wait(1);\n"),
+        "{text}"
     );
 }
 
@@ -301,7 +302,7 @@ fn only_codes_of_responses_and_errors_are_compared_by_rhai() {
             false,
         ),
     ] {
-        assert_eq!(translation(source).text.contains(".code == 200"), is_plain, "{source}");
+        assert_eq!(translation(source).text.contains(") == 200"), is_plain, "{source}");
     }
 }
 
@@ -325,12 +326,15 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
         ),
         ("var count = 1", "count = 1;"),
         ("const list = [1]", "let list = js::list([1]);"),
-        ("orders = db.orders", "let orders = db.orders;\norders"),
-        ("function total() { return count }", "let total = || { count };"),
+        ("orders = 7", "let orders = 7;\norders"),
+        (
+            "var total = () => count",
+            "let total = js::function(|function__| count, #{ name: \"total\", source: \"() => count\" });",
+        ),
         ("var size = area(2, 3)", "let size = area(2, 3);"),
         (
-            "var {a, b} = db.x",
-            "let parts2 = db.x;\nlet a = parts2.a;\nlet b = parts2.b;",
+            "var {a, b} = count",
+            "let parts2 = count;\nlet a = js::property(parts2, \"a\");\nlet b = js::property(parts2, \"b\");",
         ),
         ("fs.exists('a')", "js::require(\"arangosh/fs\").exists(\"a\")"),
     ] {

@@ -11,7 +11,7 @@ use crate::emit::{self, Analysis};
 use crate::exports::{self, Cycle, Exports};
 use crate::paths::Path;
 use crate::plan::Plan;
-use crate::requires::{self, Required, Target};
+use crate::requires::{self, Request, Required, Target};
 use crate::scopes::{BindingKind, FILE, Scopes, Source as ValueSource};
 use crate::source::Source;
 use crate::suites::{self, Suite};
@@ -36,9 +36,7 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
     }
 
     let requests = requires::requests(lookup, &scopes);
-    let runs_files = requests
-        .iter()
-        .any(|request| !matches!(request.target, Target::Library(_)));
+    let runs_files = requests.iter().any(Request::runs_file);
     for request in requests {
         let required = match request.target {
             Target::Library(module) => Required::Module(module),
@@ -49,16 +47,13 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
         scopes.requires.insert(request.call.span, required);
     }
 
-    // Such a function may be called through any variable or object.
-    let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));
     scopes.assigned_members = scopes.own_assigned_members();
     scopes.known_globals.extend(scopes.own_assigned_globals());
-    scopes.meets_unknown_code =
-        runs_files || runs_texts(&scopes) || names_runner || !matches!(text.form, Form::Main | Form::Entry);
+    scopes.has_installation = lookup.has_installation();
+    scopes.meets_unknown_code = unit.meets_unknown_code(&scopes, runs_files);
     scopes.binds_late = scopes.meets_unknown_code || text.session.is_some();
     if text.session.is_none() {
-        let shares_all = scopes.meets_unknown_code;
-        unit.share_variables(&mut scopes, |_| shares_all);
+        unit.share_variables(&mut scopes);
     }
 
     let findings = entry::renamed_variables(&unit.source, &scopes);
@@ -130,9 +125,16 @@ impl Unit {
         }
     }
 
+    /// Returns whether other code may run while this text does.
+    pub(crate) fn meets_unknown_code(&self, scopes: &Scopes<'_>, runs_files: bool) -> bool {
+        // Such a function may be called through any variable or object.
+        let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));
+        runs_files || runs_texts(scopes) || names_runner || !matches!(self.form, Form::Main | Form::Entry)
+    }
+
     /// Moves variables to the object in which other code finds them. A global variable stays an ordinary one, which is
-    /// faster and reads better, unless it `is_used_elsewhere` or the file uses the global object.
-    pub(crate) fn share_variables(&self, scopes: &mut Scopes<'_>, is_used_elsewhere: impl Fn(&str) -> bool) {
+    /// faster and reads better, unless other code may run or the file uses the global object.
+    pub(crate) fn share_variables(&self, scopes: &mut Scopes<'_>) {
         let (members, uses_any_member) = members_of_global(scopes);
         let outermost = (0..scopes.bindings.len()).filter(|id| self.source.is_outermost(scopes, *id));
 
@@ -147,16 +149,16 @@ impl Unit {
                 Form::LocalEval(variables) => is_property && variables.contains(&binding.name),
                 _ if is_constant || !self.is_global() => false,
                 Form::GlobalEval => is_property,
-                _ => {
-                    is_used_elsewhere(&binding.name)
-                        || is_property && (uses_any_member || members.contains(&binding.name))
-                }
+                _ => scopes.meets_unknown_code || is_property && (uses_any_member || members.contains(&binding.name)),
             }
         });
 
-        // A name for one of arangosh's modules stays an alias, so that its members are still checked.
+        // A name for one of arangosh's modules stays an alias, so that its members are still checked. So does a
+        // constant for an import, since no other code can change it.
         (scopes.shared_aliases, scopes.shared) = shared.partition(|id| match scopes.alias(*id) {
-            Some(Path::Module(module)) => module.interface.is_library,
+            Some(Path::Module(module)) => {
+                module.interface.is_library || scopes.bindings[*id].kind == BindingKind::Const
+            }
             alias => matches!(alias, Some(Path::Builtin(_))),
         });
         for id in &scopes.shared {
@@ -169,7 +171,7 @@ impl Unit {
             findings,
             source: &self.source,
             scopes,
-            types: &Types::of(scopes, self.source.origins.is_none()),
+            types: &Types::of(scopes),
             plan: &Plan::of(scopes, &self.exports, self.suite.as_ref()),
             exports: &self.exports,
             suite: self.suite.as_ref(),
@@ -179,7 +181,7 @@ impl Unit {
 }
 
 /// Returns the names in `global.NAME`, and whether the file also uses the global object in another way.
-pub(crate) fn members_of_global(scopes: &Scopes<'_>) -> (HashSet<String>, bool) {
+fn members_of_global(scopes: &Scopes<'_>) -> (HashSet<String>, bool) {
     let mut members = HashSet::new();
     let mut uses_any_member = scopes.functions[FILE].uses_this;
 

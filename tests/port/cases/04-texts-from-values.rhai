@@ -6,7 +6,7 @@ let log = js::object(#{ id: 7, leader: js::NULL, config: #{ writeConcern: 2 } })
 
 print(`database ${name} has ${servers.length} servers`);
 print(
-    `first: ${js::text(servers[0])}, log ${js::text(js::add(log.id, 1))}, concern ${js::text(log.config.writeConcern)}`
+    `first: ${js::text(servers[0])}, log ${js::text(js::add(log.id, 1))}, concern ${js::text(js::property(log.config, "writeConcern"))}`
 );
 print(`list: ${js::text(servers)}`);
 print(`list: ${js::text(servers)}`);
@@ -14,7 +14,7 @@ print(`leader ${js::text(log.leader)}, active ${true}`);
 print(`${1 + 2} and ${1}${2}`);
 print(`${5}${js::text(0.5)}`);
 print(`path: ${["arango", "Plan", name].join("/")}/`);
-print(`nested: ${servers.map(|s| `<${js::text(s)}>`).join("")}`);
+print(`nested: ${servers.map(js::function(|function__, s| `<${js::text(s)}>`, #{ length: 1 })).join("")}`);
 print("a dollar: $5, a brace: {}, both: ${name}, a tick: `");
 print("tab:\tend, quote: ' and \", backslash: \\, unicode: ä");
 print(`several

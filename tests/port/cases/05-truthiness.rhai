@@ -4,7 +4,23 @@
 // The variables that functions share.
 const state = js::object(#{ looked: 0 });
 
-let values = js::list([(), js::NULL, false, 0, "", js::builtin("NaN"), true, 1, -1, 0.5, "0", "false", [], #{}, || 0]);
+let values = js::list([
+    (),
+    js::NULL,
+    false,
+    0,
+    "",
+    js::builtin("NaN"),
+    true,
+    1,
+    -1,
+    0.5,
+    "0",
+    "false",
+    [],
+    #{},
+    js::function(|function__| 0, #{}),
+]);
 let text = "";
 for value in values {
     text += if js::truthy(value) { "+" } else { "-" };
@@ -27,7 +43,7 @@ if !js::truthy(js::property(plan.collections, "invoices")) {
 if !js::truthy(plan.leader) {
     print("no leader");
 }
-if plan.participants.length != 0 {
+if js::truthy(js::property(plan.participants, "length")) {
     print("never printed");
 } else if js::truthy(plan.participants) {
     print("an empty list is there");
@@ -79,7 +95,7 @@ if state.looked == 2 {
 }
 
 print("text" != "", 0 != 0, !js::truthy(plan.leader) && !js::truthy(plan.other), js::truthy([]));
-js::print_line(js::list([0, 1, "", "a", js::NULL, 2]).filter(|x| x));
+js::print_line(js::list([0, 1, "", "a", js::NULL, 2]).filter(js::function(|function__, x| x, #{ length: 1 })));
 print(js::list([0, 1, "", "a", js::NULL, 2]).filter(js::builtin("Boolean")).length);
 js::print_line(
     js::defined(plan.term) ?? 5,

@@ -21,7 +21,7 @@ for server in js::values(health) {
 }
 for entry in js::entries(health) {
     let id = entry[0];
-    let Status = entry[1].Status;
+    let Status = js::property(entry[1], "Status");
     if Status != "GOOD" {
         print(`${id} is ${js::text(Status)}`);
         break;
@@ -39,12 +39,12 @@ for id in js::keys(health) {
 print(count);
 
 // lodash goes over lists and objects, and stops at false
-js::each(health, |server, id| {
+js::each(health, js::function(|function__, server, id| {
     print(id);
-    if server.Role == "Coordinator" {
+    if js::property(server, "Role") == "Coordinator" {
         return false;
     }
-});
+}, #{ length: 2, constructor: true }));
 for (value, index) in ["x", "y"] {
     print(`${index}` + value);
 }
@@ -69,9 +69,9 @@ for letter in js::iterate("abc") {
 }
 print(letters.join(""));
 
-js::list([3, 4]).forEach(|value, index, all| {
+js::list([3, 4]).forEach(js::function(|function__, value, index, all| {
     all[index] = value * 10;
     if index == 1 {
         js::print_line(all);
     }
-});
+}, #{ length: 3 }));

@@ -7,7 +7,7 @@ try {
     print("never printed");
 } catch (err) {
     let err = js::caught(err);
-    print(js::instance_of(err, "ArangoError"), js::identical(err.errorNum, errors::FILE_NOT_FOUND));
+    print(js::instance_of(err, "ArangoError"), js::identical(js::property(err, "errorNum"), errors::FILE_NOT_FOUND));
 }
 
 fn conflict(key) {
@@ -36,7 +36,7 @@ loop {
         break;
     } catch (err) {
         let err = js::caught(err);
-        if !js::identical(err.errorNum, 1200) {
+        if !js::identical(js::property(err, "errorNum"), 1200) {
             throw err;
         }
         conflicts += 1;
@@ -52,24 +52,24 @@ fn describe(action) {
     } catch (ex) {
         let ex = js::caught(ex);
         {
-            let value = ex.errorNum;
+            let value = js::property(ex, "errorNum");
             if js::identical(value, errors::ARANGO_CONFLICT) {
-                return `conflict (${js::text(ex.errorMessage)})`;
+                return `conflict (${js::text(js::property(ex, "errorMessage"))})`;
             } else if value == () {
-                return `another error (${js::text(ex.message)})`;
+                return `another error (${js::text(js::property(ex, "message"))})`;
             } else {
-                return `number ${js::text(ex.errorNum)}`;
+                return `number ${js::text(js::property(ex, "errorNum"))}`;
             }
         }
     }
 }
 
-js::print_line(describe(|| replace(0, 0)));
-js::print_line(describe(|| replace(10, 0)));
-js::print_line(describe(|| {
+js::print_line(describe(js::function(|function__| replace(0, 0), #{})));
+js::print_line(describe(js::function(|function__| replace(10, 0), #{})));
+js::print_line(describe(js::function(|function__| {
     throw js::error("no number");
-}));
-js::print_line(describe(|| {
+}, #{})));
+js::print_line(describe(js::function(|function__| {
     throw js::arango_error(js::object(#{ errorNum: errors::FORBIDDEN, errorMessage: "no" }));
-}));
+}, #{})));
 print(js::text(conflict("x")));

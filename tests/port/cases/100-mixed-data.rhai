@@ -3,17 +3,24 @@
 const plan = js::parse(
     "{\"Version\": 7, \"Lock\": \"\", \"Up\": true, \"shop\": {\"isBuilding\": true, \"name\": \"s\"}}"
 );
-print(js::keys(plan).filter(|key| js::property(plan[key], "isBuilding")).join());
+print(
+    js::keys(plan)
+        .filter(js::function(|function__, key| js::property(js::property(plan, key), "isBuilding"), #{ length: 1 }))
+        .join()
+);
 print(
     js::values(plan)
         .map(
-            |value| `${js::text(js::property(value, "name"))} ${js::text(js::property(value, 0))} ${js::text(js::property(value, "length"))}`
+            js::function(
+                |function__, value| `${js::text(js::property(value, "name"))} ${js::text(js::property(value, 0))} ${js::text(js::property(value, "length"))}`,
+                #{ length: 1 }
+            )
         ).join()
 );
 for entry in js::entries(plan) {
     let key = entry[0];
     let value = entry[1];
-    let name = js::to_object(value).name;
+    let name = js::property(value, "name");
     js::print_line(key, name, js::property(value, "isBuilding"));
 }
 
@@ -22,7 +29,7 @@ fn isShop(node) {
 }
 
 for key in js::keys_in(plan) {
-    print(isShop(plan[key]));
+    print(isShop(js::property(plan, key)));
 }
 print(js::property(plan.Version, "major") == (), js::property(plan.Lock, 0) != "_");
 

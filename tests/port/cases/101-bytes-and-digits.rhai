@@ -13,7 +13,8 @@ js::print_line(
     js::trim(`${js::text(copy)}`)
 );
 print(
-    js::list(["hex", "base64"]).map(|encoding| bytes.toString(encoding)).join(),
+    js::list(["hex", "base64"]).map(js::function(|function__, encoding| bytes.toString(encoding), #{ length: 1 }))
+        .join(),
     js::stringify(js::construct(js::builtin("Buffer"), 2))
 );
 print(js::chain(js::buffer("-_8", "base64")).join(), js::buffer("e4", "hex").toString("binary"));
@@ -23,5 +24,8 @@ fs::writeFileSync(file, js::buffer([255, 0]));
 print(fs::readFileSync(file).toString("hex"));
 fs::remove(file);
 
-print(js::list(["NFC", "NFD", "NFKC", ()]).map(|form| "ñﬁ".normalize(form).length).join());
+print(
+    js::list(["NFC", "NFD", "NFKC", ()])
+        .map(js::function(|function__, form| js::property("ñﬁ".normalize(form), "length"), #{ length: 1 })).join()
+);
 js::print_line((1125899906842624.3).toFixed(1), (1125899906842624.3).toExponential(16), (2.5).toExponential(0));

@@ -1,13 +1,13 @@
 const numbers = js::set([1]);
-global::numbers.forEach(|n| {
+global::numbers.forEach(js::function(|function__, n| {
     if js::less(n, 4) {
         numbers.add(js::add(n, 1));
     }
-});
+}, #{ length: 1 }));
 js::print_line(numbers.size);
 
 const terms = js::map_of([["a", 1], ["b", 2], ["c", 3]]);
-global::terms.forEach(|term, id| {
+global::terms.forEach(js::function(|function__, term, id| {
     js::print_line(id, term);
     if js::identical(term, 1) {
         terms.delete("a");
@@ -16,4 +16,4 @@ global::terms.forEach(|term, id| {
         terms.clear();
         terms.set("d", 6);
     }
-});
+}, #{ length: 2 }));

@@ -1,8 +1,8 @@
 const globals = js::globals(["prefix", "names", "count", "label"]);
 
-globals.label = |n| {
+globals.label = js::function(|function__, n| {
     js::add(global::globals.prefix, n)
-};
+}, #{ name: "label", length: 1, constructor: true });
 globals.prefix = "shop";
 globals.names = js::list();
 globals.count = 0;

@@ -20,7 +20,14 @@ fn checksum(text) {
 
 fn grow(text) {
     let versions = js::list();
-    for suffix in js::list(["c", "ö€".repeat(50), 1.5, js::NULL, [1, 2], #{ valueOf: || 7 }]) {
+    for suffix in js::list([
+        "c",
+        "ö€".repeat(50),
+        1.5,
+        js::NULL,
+        [1, 2],
+        #{ valueOf: js::function(|function__| 7, #{ name: "valueOf" }) },
+    ]) {
         text += js::appended(text, suffix);
         js::print_line(
             js::property(text, "length"),
@@ -33,7 +40,10 @@ fn grow(text) {
         text = js::add(js::add(text, 1), 2);
         text += js::appended(js::appended(js::text(text), "ü"), 3);
     }
-    js::print_line(versions.map(|version| version.length).join(), text.slice(-30));
+    js::print_line(
+        versions.map(js::function(|function__, version| js::property(version, "length"), #{ length: 1 })).join(),
+        text.slice(-30)
+    );
 }
 
 grow(long);
@@ -42,7 +52,7 @@ grow(5);
 // The old value is read first, and stays if the other operand throws.
 fn order(text) {
     let report = js::object(#{ text: text, lines: [text], count: 1 });
-    let reset = || { text = js::set_member(report, "text", ""); "!" };
+    let reset = js::function(|function__| { text = js::set_member(report, "text", ""); "!" }, #{ name: "reset" });
     for step in [2, 3] {
         text += js::appended(js::handle(text), reset.call());
         report.text = text;
@@ -50,12 +60,17 @@ fn order(text) {
         js::append_member(report.lines, 0, report.lines[0], step);
         js::append_member(report, "count", report.count, step);
         try {
-            js::append_member(report, "text", report.text, #{ toString: || {
-                throw js::error(report.text.length);
-            } });
+            js::append_member(report, "text", report.text, #{ toString: js::function(|function__| {
+                throw js::error(js::property(report.text, "length"));
+            }, #{ name: "toString" }) });
         } catch (error) {
             let error = js::caught(error);
-            js::print_line(error.message, report.text.length, report.lines[0].slice(-3), report.count);
+            js::print_line(
+                js::property(error, "message"),
+                js::property(report.text, "length"),
+                js::property(report.lines, 0).slice(-3),
+                report.count
+            );
         }
     }
 }
@@ -63,22 +78,35 @@ fn order(text) {
 order(long);
 
 let base = js::object(#{ text: long });
-let watched = js::define_property(#{}, ["te", "xt"].join(""), #{ get: || long, set: |text| print(text.length) });
+let watched = js::define_property(
+    #{},
+    ["te", "xt"].join(""),
+    #{
+        get: js::function(|function__| long, #{ name: "get" }),
+        set: js::function(|function__, text| js::print_line(js::property(text, "length")), #{ name: "set", length: 1 }),
+    }
+);
 for object in [js::create(base), watched] {
     js::append_member(object, "text", object.text, "x");
-    print(object.text.length, base.text.length);
+    js::print_line(js::property(js::property(object, "text"), "length"), js::property(base.text, "length"));
 }
 
 let log = ("ö".repeat(6000) + " s12\n").repeat(3);
 let shard = js::regex(#"s(\d+)"#, "g");
 let found = shard.exec(log);
 while found != js::NULL {
-    js::print_line(found.index, shard.lastIndex, found.input.length);
+    js::print_line(found.index, shard.lastIndex, js::property(found.input, "length"));
     found = shard.exec(log);
 }
-print(js::chain(log.matchAll(shard)).map(|found| found.index).join());
 print(
-    js::split(js::replace(log, js::regex("ö+", "g"), |letters, index| index), js::regex(#"\s+"#)).join(),
+    js::chain(log.matchAll(shard)).map(js::function(|function__, found| js::property(found, "index"), #{ length: 1 }))
+        .join()
+);
+print(
+    js::split(
+        js::replace(log, js::regex("ö+", "g"), js::function(|function__, letters, index| index, #{ length: 2 })),
+        js::regex(#"\s+"#)
+    ).join(),
     js::replace("aöö", js::regex("ö*?|a", "g"), "-")
 );
 print(js::replace("baaöc", js::regex("a*", "g"), "-"));

@@ -38,10 +38,10 @@ js::print_line(first, fourth, others, cursor.hasNext());
 const towns = db::_create("towns");
 towns.insert(#{ _key: "bonn" });
 for entry in global::towns.all().limit(3) {
-    let _key = entry._key;
+    let _key = js::property(entry, "_key");
     js::print_line(_key);
 }
-print(js::instance_of(thrownBy(|| js::chain(towns)), "TypeError"));
+print(js::instance_of(thrownBy(js::function(|function__| js::chain(towns), #{})), "TypeError"));
 
 // Objects describe themselves.
 js::print_line(
@@ -52,20 +52,27 @@ js::print_line(
 );
 print(
     js::text(js::require("arangosh/arango")).endsWith(",connected]"),
-    `${js::text(towns)}` == `[ArangoCollection: ${js::text(towns._id)}]`
+    `${js::text(towns)}` == `[ArangoCollection: ${js::text(js::property(towns, "_id"))}]`
 );
 let long = db::_query("FOR n IN 1..11 RETURN n");
 js::print_line(long);
-js::print_line(js::globals().more);
-print(long.toArray().length);
+js::print_line(js::property(js::globals(), "more"));
+js::print_line(js::property(long.toArray(), "length"));
 
-let conflict = thrownBy(|| towns.insert(#{ _key: "bonn" }));
-js::print_line(conflict.isArangoError, conflict.code, conflict.original.errorNum);
+let conflict = thrownBy(js::function(|function__| towns.insert(#{ _key: "bonn" }), #{}));
 js::print_line(
-    thrownBy(|| js::require("arangosh/db")._update(["towns/bonn"], [#{}])),
-    thrownBy(|| db::_document("bonn")).code
+    js::property(conflict, "isArangoError"),
+    js::property(conflict, "code"),
+    js::property(conflict.original, "errorNum")
 );
-js::print_line(thrownBy(|| towns.remove("bonn", #{}, true)), js::typeof(thrownBy(|| db::_query(""))));
+js::print_line(
+    thrownBy(js::function(|function__| js::require("arangosh/db")._update(["towns/bonn"], [#{}]), #{})),
+    js::property(thrownBy(js::function(|function__| db::_document("bonn"), #{})), "code")
+);
+js::print_line(
+    thrownBy(js::function(|function__| towns.remove("bonn", #{}, true), #{})),
+    js::typeof(thrownBy(js::function(|function__| db::_query(""), #{})))
+);
 
 // A name stands for the same object until its collection is dropped.
 print(js::identical(towns, db::member("towns")), js::identical(towns, db::_collection("towns")));

@@ -6,7 +6,15 @@ print(js::stringify([[js::object(#{ op: "set", "new": #{ b: 1, a: 2 } })]]));
 print(
     js::stringify(
         js::list([1, 2])
-            .map(|n| js::object(#{ n: n, half: if n > 1 { js::object(#{ y: 1, x: 2 }) } else { js::NULL } }))
+            .map(
+                js::function(
+                    |function__, n| js::object(#{
+                        n: n,
+                        half: if n > 1 { js::object(#{ y: 1, x: 2 }) } else { js::NULL },
+                    }),
+                    #{ length: 1 }
+                )
+            )
     )
 );
 print(`ä ${js::text(js::keys(js::object(#{ "ü": 1, b: 2, a: 3 })))}`);
@@ -16,8 +24,11 @@ print(
 
 let counter = js::object(#{
     value: 2,
-    "get double": || { js::mul(this.value, 2) },
-    add: |b, a| { js::object(#{ b: b, a: a }) },
+    "get double": js::function(
+        |function__| { js::mul(js::property(this, "value"), 2) },
+        #{ name: "double", global_this: true }
+    ),
+    add: js::function(|function__, b, a| { js::object(#{ b: b, a: a }) }, #{ name: "add", length: 2 }),
 });
 js::print_line(js::keys(counter).join(), counter.double, js::stringify(counter.add(1, 2)));
 

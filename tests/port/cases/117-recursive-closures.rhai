@@ -5,16 +5,30 @@ fn parity(label) {
     js::set_member(
         even_group,
         "even",
-        |even_group, n| {
-            if js::identical(n, 0) { `${label} even` } else { js::recursive(even_group, "odd").call(js::sub(n, 1)) }
-        }
+        js::function(
+            |function__, even_group, n| {
+                if js::identical(n, 0) {
+                    `${label} even`
+                } else {
+                    js::recursive(even_group, "odd").call(js::sub(n, 1))
+                }
+            },
+            #{ name: "even", length: 1, constructor: true }
+        )
     );
     js::set_member(
         even_group,
         "odd",
-        |even_group, n| {
-            if js::identical(n, 0) { `${label} odd` } else { js::recursive(even_group, "even").call(js::sub(n, 1)) }
-        }
+        js::function(
+            |function__, even_group, n| {
+                if js::identical(n, 0) {
+                    `${label} odd`
+                } else {
+                    js::recursive(even_group, "even").call(js::sub(n, 1))
+                }
+            },
+            #{ name: "odd", length: 1, constructor: true }
+        )
     );
     js::recursive(even_group, "even")
 }
@@ -25,11 +39,14 @@ fn leaves(tree) {
     js::set_member(
         walk_group,
         "walk",
-        |walk_group, node| if js::is_list(node) {
-            node.forEach(js::recursive(walk_group, "walk"))
-        } else {
-            js::handle(found).push(node)
-        }
+        js::function(
+            |function__, walk_group, node| if js::is_list(node) {
+                node.forEach(js::recursive(walk_group, "walk"))
+            } else {
+                js::handle(found).push(node)
+            },
+            #{ name: "walk", length: 1 }
+        )
     );
     js::recursive(walk_group, "walk").call(tree);
     found.join()
@@ -41,13 +58,16 @@ fn itself(step) {
         js::set_member(
             again_group,
             "again",
-            |again_group, n| {
-                if js::greater(n, 0) {
-                    js::recursive(again_group, "again").call(js::sub(n, step))
-                } else {
-                    js::recursive(again_group, "again")
-                }
-            }
+            js::function(
+                |function__, again_group, n| {
+                    if js::greater(n, 0) {
+                        js::recursive(again_group, "again").call(js::sub(n, step))
+                    } else {
+                        js::recursive(again_group, "again")
+                    }
+                },
+                #{ name: "again", length: 1, constructor: true }
+            )
         );
         js::recursive(again_group, "again")
     }
@@ -60,13 +80,16 @@ fn total(start) {
         "add",
         js::variadic(
             1,
-            |add_group, first, rest| {
-                if first == () {
-                    start
-                } else {
-                    js::add(first, js::apply(js::recursive(add_group, "add"), (), js::chain(rest)))
-                }
-            }
+            js::function(
+                |function__, add_group, first, rest| {
+                    if first == () {
+                        start
+                    } else {
+                        js::add(first, js::apply(js::recursive(add_group, "add"), (), js::chain(rest)))
+                    }
+                },
+                #{ name: "add", length: 1, constructor: true }
+            )
         )
     );
     js::invoke(js::recursive(add_group, "add"), 1, 2, 3)

@@ -19,7 +19,7 @@ js::print_line(js::stringify(js::pick(merged, ["replicationFactor", "shards", "w
 js::print_line(defaults.shards, defaults.writeConcern);
 
 let assigned = js::assign(#{}, defaults, #{ shards: 9 }, (), #{ extra: true });
-js::print_line(assigned.shards, assigned.extra, defaults.extra == ());
+js::print_line(js::property(assigned, "shards"), js::property(assigned, "extra"), defaults.extra == ());
 let same = js::assign(defaults, #{ shards: 2 });
 js::print_line(same == defaults, defaults.shards);
 
@@ -37,7 +37,7 @@ js::print_line(byName.a, byName.b, byName.c == ());
 let prec = js::object();
 prec["/arango/Plan/Version"] = #{ old: 5 };
 prec[`/arango/${database}`] = #{ oldEmpty: true };
-js::print_line(js::keys(prec).length, prec["/arango/Plan/Version"].old);
+js::print_line(js::keys(prec).length, js::property(prec["/arango/Plan/Version"], "old"));
 
 let strange = js::object(#{
     "a-b": 1,
@@ -54,10 +54,15 @@ js::print_line(
 );
 
 let tools = js::object(#{
-    join: |a, b| { `${js::text(a)}/${js::text(b)}` },
-    twice: |x| js::mul(x, 2),
+    join: js::function(|function__, a, b| { `${js::text(a)}/${js::text(b)}` }, #{ name: "join", length: 2 }),
+    twice: js::function(|function__, x| js::mul(x, 2), #{ name: "twice", length: 1 }),
     nested: #{ list: [#{ deep: "found" }] },
 });
-js::print_line(tools.join("a", "b"), tools.twice(4), tools.nested.list[0].deep, js::apply_method(tools, "twice", [5]));
+js::print_line(
+    tools.join("a", "b"),
+    tools.twice(4),
+    js::property(js::property(tools.nested.list, 0), "deep"),
+    js::apply_method(tools, "twice", [5])
+);
 const name = "join";
 js::print_line(js::apply_method(tools, name, ["c", "d"]));

@@ -21,13 +21,19 @@ fn withDefault(value) {
 }
 
 js::print_line(withDefault(()), withDefault(js::NULL));
-let empty = tree.empty ?? "e";
-let missing = tree.missing ?? "m";
+let empty = js::property(tree, "empty") ?? "e";
+let missing = js::property(tree, "missing") ?? "m";
 js::print_line(empty, missing);
 
 fn read(path) {
     js::split(path, "/")
-        .reduce(|node, part| if node == () || node == js::NULL { () } else { node[part] }, global::tree)
+        .reduce(
+            js::function(
+                |function__, node, part| if node == () || node == js::NULL { () } else { js::property(node, part) },
+                #{ length: 2 }
+            ),
+            global::tree
+        )
 }
 
 js::print_line(read("empty") == js::NULL, read("empty/below") == (), read("version"));
@@ -43,7 +49,7 @@ fn early(x) {
 
 print(nothing() == (), early(0) == (), early(1) == js::NULL);
 try {
-    js::print_line(tree.missing.below);
+    js::print_line(js::property(tree.missing, "below"));
 } catch (e) {
     let e = js::caught(e);
     print(`error: ${js::instance_of(e, "TypeError")}`);

@@ -1,12 +1,12 @@
 // typeof, instanceof, in, delete, hasOwnProperty
 
-let kinds = js::list([1, 1.5, "text", true, #{}, [], || 1, js::builtin("print")]);
-print(kinds.map(|v| js::typeof(v)).join(" "));
-print(kinds.filter(|v| js::is_list(v)).length);
+let kinds = js::list([1, 1.5, "text", true, #{}, [], js::function(|function__| 1, #{}), js::builtin("print")]);
+print(kinds.map(js::function(|function__, v| js::typeof(v), #{ length: 1 })).join(" "));
+print(kinds.filter(js::function(|function__, v| js::is_list(v), #{ length: 1 })).length);
 
 fn describe(value) {
     if js::typeof(value) == "string" {
-        return `text of ${value.length}`;
+        return `text of ${js::text(js::property(value, "length"))}`;
     }
     if js::typeof(value) == "number" {
         return if js::is_integer(value) { "integer" } else { "fraction" };
@@ -15,10 +15,10 @@ fn describe(value) {
         return "function";
     }
     if js::instance_of(value, "Array") {
-        return `list of ${value.length}`;
+        return `list of ${js::text(js::property(value, "length"))}`;
     }
     if js::instance_of(value, "Error") {
-        return `error: ${js::text(value.message)}`;
+        return `error: ${js::text(js::property(value, "message"))}`;
     }
     if js::truthy(value) { `object with ${js::keys(value).join()}` } else { "nothing" }
 }

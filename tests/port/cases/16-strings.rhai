@@ -30,7 +30,8 @@ fn pad(value, width) {
 
 print(`${pad("orders", 10)}|${pad("a very long name", 6)}|`);
 
-let titles = js::list(["plan", "current"]).map(|s| s.charAt(0).toUpperCase() + s.slice(1));
+let titles = js::list(["plan", "current"])
+    .map(js::function(|function__, s| s.charAt(0).toUpperCase() + s.slice(1), #{ length: 1 }));
 print(titles.join("/"));
 
 let parts = js::split(url, "/");

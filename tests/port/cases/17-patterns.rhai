@@ -23,13 +23,19 @@ print(js::replace("shard s100 of c7", js::regex(#"(\w)(\d+)"#, "g"), "$2$1"));
 print(js::replace(js::replace("tcp://127.0.0.1:8529", js::regex("^tcp:"), "http:"), js::regex("^ssl:"), "https:"));
 js::print_line(js::split("a-b_c d", js::regex("[-_ ]")));
 print(js::split("one  two   three", js::regex(#"\s+"#)).length);
-print(js::replace("3 apples", js::regex(#"\d"#), |n| js::mul(n, 2)));
-print(js::replace("leaderId", js::regex("([A-Z])", "g"), |all, letter| `_${letter.toLowerCase()}`));
+print(js::replace("3 apples", js::regex(#"\d"#), js::function(|function__, n| js::mul(n, 2), #{ length: 1 })));
+print(
+    js::replace(
+        "leaderId",
+        js::regex("([A-Z])", "g"),
+        js::function(|function__, all, letter| `_${letter.toLowerCase()}`, #{ length: 2 })
+    )
+);
 
 let files = js::list(["agency.js", "agency-test.js", "notes.md", "old-disabled.js"]);
 js::print_line(
-    files.filter(|f| js::matches(f, js::regex(#"\.js$"#)))
-        .filter(|f| js::matches(f, js::regex("-disabled")) == js::NULL)
+    files.filter(js::function(|function__, f| js::matches(f, js::regex(#"\.js$"#)), #{ length: 1 }))
+        .filter(js::function(|function__, f| js::matches(f, js::regex("-disabled")) == js::NULL, #{ length: 1 }))
 );
 print("x = 1;".search(js::regex("=")), "abc".search(js::regex(#"\d"#)));
 
@@ -51,6 +57,9 @@ let month = list[2];
 js::print_line(year, month);
 let escaped = js::replace("a.b(c)", js::regex("[.()]", "g"), "\\$&");
 print(escaped);
-let groups = js::matches(line, js::regex(#"(?<level>[A-Z]+) \{(?<topic>\w+)\}"#)).groups;
-js::print_line(groups.level, groups.topic);
-print(js::split("a/b//c/", "/").filter(|s| s).join("."), js::replace("path\\to", js::regex(#"\\"#, "g"), "/"));
+let groups = js::property(js::matches(line, js::regex(#"(?<level>[A-Z]+) \{(?<topic>\w+)\}"#)), "groups");
+js::print_line(js::property(groups, "level"), js::property(groups, "topic"));
+print(
+    js::split("a/b//c/", "/").filter(js::function(|function__, s| s, #{ length: 1 })).join("."),
+    js::replace("path\\to", js::regex(#"\\"#, "g"), "/")
+);

@@ -16,39 +16,47 @@ js::print_line(queue, queue.length);
 // sort without a comparator compares texts
 js::print_line(
     js::list([10, 9, 1, 100]).sort(),
-    js::list([10, 9, 1, 100]).sort(|a, b| a - b),
-    js::list([1, 2, 3]).sort(|a, b| b - a)
+    js::list([10, 9, 1, 100]).sort(js::function(|function__, a, b| a - b, #{ length: 2 })),
+    js::list([1, 2, 3]).sort(js::function(|function__, a, b| b - a, #{ length: 2 }))
 );
 let servers = js::list([
     #{ name: "c", shards: 2 }, #{ name: "a", shards: 5 }, #{ name: "b", shards: 2 },
 ]);
-servers.sort(|l, r| {
-    if !js::identical(l.shards, r.shards) {
-        return js::sub(r.shards, l.shards);
+servers.sort(js::function(|function__, l, r| {
+    if !js::identical(js::property(l, "shards"), js::property(r, "shards")) {
+        return js::sub(js::property(r, "shards"), js::property(l, "shards"));
     }
-    if js::less(l.name, r.name) { -1 } else { 1 }
-});
-print(servers.map(|s| s.name).join(""));
-let sorted = servers.slice().sort(|l, r| l.name.localeCompare(r.name));
-js::print_line(sorted[0].name, servers[1].name);
+    if js::less(js::property(l, "name"), js::property(r, "name")) { -1 } else { 1 }
+}, #{ length: 2, constructor: true }));
+print(servers.map(js::function(|function__, s| js::property(s, "name"), #{ length: 1 })).join(""));
+let sorted = servers.slice()
+    .sort(
+        js::function(|function__, l, r| js::property(l, "name").localeCompare(js::property(r, "name")), #{ length: 2 })
+    );
+js::print_line(js::property(sorted[0], "name"), js::property(servers[1], "name"));
 
 // methods that give a new one
 let list = js::list([1, 2, 3, 4, 5]);
 js::print_line(list.slice(1, 3), list.slice(-2), list.concat([6], 7), list.join("-"), list.length);
 print(list.indexOf(3), list.indexOf(9), list.includes(2), list.lastIndexOf(5));
 js::print_line(
-    list.find(|n| js::greater(n, 3)), list.find(|n| js::greater(n, 9)) == (),
-    list.findIndex(|n| js::greater(n, 3)), list.findIndex(|n| js::greater(n, 9))
+    list.find(js::function(|function__, n| js::greater(n, 3), #{ length: 1 })),
+    list.find(js::function(|function__, n| js::greater(n, 9), #{ length: 1 })) == (),
+    list.findIndex(js::function(|function__, n| js::greater(n, 3), #{ length: 1 })),
+    list.findIndex(js::function(|function__, n| js::greater(n, 9), #{ length: 1 }))
 );
 print(
-    list.some(|n| js::greater(n, 4)),
-    list.every(|n| js::greater(n, 4)),
-    js::list().some(|n| n),
-    js::list().every(|n| n)
+    list.some(js::function(|function__, n| js::greater(n, 4), #{ length: 1 })),
+    list.every(js::function(|function__, n| js::greater(n, 4), #{ length: 1 })),
+    js::list().some(js::function(|function__, n| n, #{ length: 1 })),
+    js::list().every(js::function(|function__, n| n, #{ length: 1 }))
 );
-js::print_line(js::list([[1, 2], [3, [4]]]).flat(), js::list([1, 2]).flatMap(|n| js::list([n, n * 10])));
 js::print_line(
-    js::list_from(#{ length: 3 }, |v, i| js::mul(i, 2)),
+    js::list([[1, 2], [3, [4]]]).flat(),
+    js::list([1, 2]).flatMap(js::function(|function__, n| js::list([n, n * 10]), #{ length: 1 }))
+);
+js::print_line(
+    js::list_from(#{ length: 3 }, js::function(|function__, v, i| js::mul(i, 2), #{ length: 2 })),
     js::apply(js::builtin("Array"), (), [3]).fill("x"),
     js::list_from("abc")
 );
@@ -66,9 +74,19 @@ slots[slots.length] = "second";
 js::print_line(slots, slots[7] == (), slots[-1] == ());
 slots.length = 0;
 js::print_line(slots);
-js::list([5, 6]).forEach(|n, i, all| { print(n, i, all.length); });
+js::list([5, 6])
+    .forEach(
+        js::function(
+            |function__, n, i, all| { js::print_line(n, i, js::property(all, "length")); },
+            #{ length: 3, constructor: true }
+        )
+    );
 let last = list[list.length - 1];
-js::print_line(last, list.map(|n| js::identical(js::rem(n, 2), 0)), list.map(js::builtin("String")));
+js::print_line(
+    last,
+    list.map(js::function(|function__, n| js::identical(js::rem(n, 2), 0), #{ length: 1 })),
+    list.map(js::builtin("String"))
+);
 if list.indexOf(1) != -1 && list.indexOf(0) == -1 {
     print("as expected");
 }

@@ -9,11 +9,14 @@ js::print_line(seen.delete("a"), seen.delete("a"), seen.size);
 for s in seen {
     js::print_line(s);
 }
-seen.forEach(|s| { print(`each ${js::text(s)}`); });
+seen.forEach(js::function(|function__, s| { print(`each ${js::text(s)}`); }, #{ length: 1 }));
 
 const planned = js::set(["s1", "s2", "s3"]);
 const current = js::set(["s2", "s3", "s4"]);
-js::print_line(js::chain(planned).filter(|s| !current.has(s)), js::chain(current).filter(|s| !planned.has(s)));
+js::print_line(
+    js::chain(planned).filter(js::function(|function__, s| !current.has(s), #{ length: 1 })),
+    js::chain(current).filter(js::function(|function__, s| !planned.has(s), #{ length: 1 }))
+);
 
 fn unique(list) {
     js::chain(js::set(list))
@@ -32,16 +35,16 @@ for endpoint2 in endpoints {
     print(`${js::text(id)} at ${js::text(endpoint)}`);
 }
 js::print_line(js::chain(endpoints.keys()), js::list_from(endpoints.values()));
-endpoints.forEach(|endpoint, id| { js::print_line(id, endpoint); });
+endpoints.forEach(js::function(|function__, endpoint, id| { js::print_line(id, endpoint); }, #{ length: 2 }));
 
 // numbers stay numbers as keys, and objects are themselves
 let byPort = js::map_of([[8530, #{ name: "one" }], [8529, #{ name: "two" }]]);
-js::print_line(byPort.get(8530).name, byPort.has("8530"));
+js::print_line(js::property(byPort.get(8530), "name"), byPort.has("8530"));
 let owner = js::object(#{ id: 1 });
 let marks = js::map_of([[owner, "mine"]]);
 js::print_line(marks.get(owner), marks.has(#{ id: 1 }));
 js::set_member(byPort.get(8529), "name", "changed");
-js::print_line(byPort.get(8529).name);
+js::print_line(js::property(byPort.get(8529), "name"));
 
 // lists by role
 const byRole = js::map_of();

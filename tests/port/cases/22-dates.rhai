@@ -16,10 +16,23 @@ let jobs = js::list([
     #{ id: "2", timeCreated: "2024-05-01T11:30:00Z" },
     #{ id: "3", timeCreated: "2024-04-30T12:00:00Z" },
 ]);
-let old = jobs.filter(|j| js::greater(js::sub(now, js::date(j.timeCreated).getTime()), 60 * 60 * 1000));
-js::print_line(old.map(|j| j.id));
-jobs.sort(|a, b| js::sub(js::parse_date(a.timeCreated), js::parse_date(b.timeCreated)));
-js::print_line(jobs[0].id, jobs[2].id);
+let old = jobs.filter(
+    js::function(
+        |function__, j| js::greater(js::sub(now, js::date(js::property(j, "timeCreated")).getTime()), 60 * 60 * 1000),
+        #{ length: 1 }
+    )
+);
+js::print_line(old.map(js::function(|function__, j| js::property(j, "id"), #{ length: 1 })));
+jobs.sort(
+    js::function(
+        |function__, a, b| js::sub(
+            js::parse_date(js::property(a, "timeCreated")),
+            js::parse_date(js::property(b, "timeCreated"))
+        ),
+        #{ length: 2 }
+    )
+);
+js::print_line(js::property(jobs[0], "id"), js::property(jobs[2], "id"));
 
 let day = js::split(later.toISOString(), "T")[0];
 js::print_line(

@@ -3,9 +3,9 @@ let plan = js::object(#{
     users: #{ replicationFactor: 3, shards: ["s3"] },
 });
 
-js::each(plan, |collection, name| {
-    print(name, collection.shards.length);
-});
+js::each(plan, js::function(|function__, collection, name| {
+    js::print_line(name, js::property(js::property(collection, "shards"), "length"));
+}, #{ length: 2, constructor: true }));
 for (value, i) in ["a", "b"] {
     print(i, value);
 }
@@ -15,7 +15,11 @@ let shallow = js::clone(plan);
 let deep = js::clone_deep(plan);
 shallow.users = js::NULL;
 shallow.orders.replicationFactor = 9;
-js::print_line(plan.users != js::NULL, plan.orders.replicationFactor, deep.orders.replicationFactor);
+js::print_line(
+    plan.users != js::NULL,
+    js::property(plan.orders, "replicationFactor"),
+    js::property(deep.orders, "replicationFactor")
+);
 
 print(
     js::is_equal(#{ a: [1, #{ b: 2 }] }, #{ a: [1, #{ b: 2 }] }),
@@ -30,7 +34,7 @@ js::print_line(
 );
 
 let options = js::defaults(#{ tries: 5 }, #{ delay: 0.5, tries: 1 });
-js::print_line(options.tries, options.delay);
+js::print_line(js::property(options, "tries"), js::property(options, "delay"));
 let merged = js::merge(#{ a: #{ x: 1 }, list: [1, 2, 3] }, #{ a: #{ y: 2 }, list: [9] });
 js::print_line(merged);
 let extended = js::extend(#{ a: #{ x: 1 } }, #{ a: #{ y: 2 } });
@@ -57,7 +61,7 @@ js::print_line(
 js::print_line(
     js::zip(["a", "b"], [1, 2]),
     js::from_pairs([["a", 1], ["b", 2]]),
-    js::zip_with([1, 2], [10, 20], |a, b| js::add(a, b))
+    js::zip_with([1, 2], [10, 20], js::function(|function__, a, b| js::add(a, b), #{ length: 2 }))
 );
 js::print_line(
     js::head([7, 8]),

@@ -5,16 +5,16 @@ let info = js::object(#{ jobs: #{}, names: [] });
 let names = info.names;
 names.push("a");
 names.push("b");
-print(info.names.length);
+js::print_line(js::property(info.names, "length"));
 
-let database = info.jobs.shop;
+let database = js::property(info.jobs, "shop");
 if database == () {
     database = js::set_member(info.jobs, "shop", #{ finished: 0, pending: 0 });
 }
 database.pending = js::add(database.pending, 1);
 database.pending = js::add(database.pending, 1);
 database.finished = js::increment(database.finished);
-js::print_line(info.jobs.shop);
+js::print_line(js::property(info.jobs, "shop"));
 
 let servers = js::list([#{ id: "A", shards: 0 }, #{ id: "B", shards: 0 }]);
 const byId = js::object();
@@ -27,11 +27,11 @@ js::print_line(servers[1].shards);
 for server in servers {
     server.shards = js::add(server.shards, 1);
 }
-js::print_line(servers.map(|s| s.shards));
+js::print_line(servers.map(js::function(|function__, s| s.shards, #{ length: 1 })));
 
-let first = servers.find(|s| s.id == "A");
+let first = servers.find(js::function(|function__, s| s.id == "A", #{ length: 1 }));
 first.leader = true;
-print(servers.filter(|s| s.leader).length);
+print(servers.filter(js::function(|function__, s| s.leader, #{ length: 1 })).length);
 
 // a copy of the list still has the same objects
 let copy = servers.slice();
@@ -58,7 +58,7 @@ let shards = js::object(#{ s1: followers, s2: followers });
 shards.s1.push("D");
 js::print_line(shards.s2, followers.length);
 shards.s1 = ["E"];
-js::print_line(shards.s2.length, shards.s1);
+js::print_line(js::property(shards.s2, "length"), shards.s1);
 
 // a chain of names down a tree
 const tree = js::object();
@@ -67,12 +67,12 @@ fn put(path, value) {
     let node = global::tree;
     let parts = js::split(path, "/");
     let last = parts.pop();
-    parts.forEach(|part| {
-        if !js::truthy(node[part]) {
+    parts.forEach(js::function(|function__, part| {
+        if !js::truthy(js::property(node, part)) {
             node[part] = #{};
         }
-        node = node[part];
-    });
+        node = js::property(node, part);
+    }, #{ length: 1 }));
     node[last] = value;
 }
 
@@ -88,4 +88,8 @@ for id in ["a", "b"] {
 }
 let member = js::iterate(cluster.members, 2)[1];
 member.cluster.name = "two";
-js::print_line(cluster.name, member.cluster.members[0].id, js::identical(member.cluster.members[1], member));
+js::print_line(
+    cluster.name,
+    js::property(js::property(member.cluster.members, 0), "id"),
+    js::identical(js::property(member.cluster.members, 1), member)
+);

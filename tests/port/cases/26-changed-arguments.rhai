@@ -4,7 +4,7 @@ fn addServer(info, server) {
     if !js::truthy(js::property(info.servers, server.role)) {
         info.servers[server.role] = [];
     }
-    info.servers[server.role].push(server.id);
+    js::property(info.servers, server.role).push(server.id);
     info.count = js::increment(info.count);
     server.known = true;
 }
@@ -14,7 +14,7 @@ let one = js::object(#{ id: "PRMR-1", role: "dbserver" });
 addServer(info, one);
 addServer(info, js::object(#{ id: "PRMR-2", role: "dbserver" }));
 addServer(info, js::object(#{ id: "AGNT-1", role: "agent" }));
-js::print_line(info.count, info.servers.dbserver, one.known);
+js::print_line(info.count, js::property(info.servers, "dbserver"), one.known);
 
 fn fillDefaults(options) {
     for name in ["agents", "dbservers"] {

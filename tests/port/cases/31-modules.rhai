@@ -1,6 +1,6 @@
 import "arangosh/fs" as fs;
 
-const exports = js::current_module().exports;
+const exports = js::property(js::current_module(), "exports");
 import "./lib/counters" as counters;
 import "./lib/paths" as paths;
 
@@ -13,7 +13,7 @@ js::print_line(js::identical(js::require("./lib/counters"), js::require("./lib/c
 
 let plan = root.below("Plan");
 js::print_line(plan.toString(), js::text(plan.below("Version")), root.toString());
-js::print_line(paths::parse("/a//b/").parts, js::instance_of(plan, Path));
+js::print_line(js::property(paths::parse("/a//b/"), "parts"), js::instance_of(plan, Path));
 
 // a file is loaded once, and only when it is asked for
 private fn later() {
@@ -24,13 +24,13 @@ private fn later() {
 js::print_line(js::add(later(), later()), js::invoke(counters::changes));
 
 let data = js::parse(fs::read(fs::join(js::list([js::script_dir(), "data", "dump.json"]))));
-print(js::keys(data.arango).sort().join(" "));
+print(js::keys(js::property(data, "arango")).sort().join(" "));
 
 // exports of this file
 exports.name = "modules";
-js::set_member(exports, "run", || {
-    `${js::text(exports.name)}!`
-});
+js::set_member(exports, "run", js::function(|function__| {
+    `${js::text(js::property(exports, "name"))}!`
+}, #{ constructor: true }));
 js::print_line(global::exports.run(), js::typeof(js::property(js::current_module().exports, "run")));
 const name = "only in here";
 print(name.length);

@@ -7,7 +7,7 @@ print(fs::exists(root), fs::isDirectory(root), fs::isFile(root));
 let file = fs::join(js::list([root, "notes.txt"]));
 fs::write(file, "first\nsecond\n");
 fs::append(file, "third\n");
-print(js::split(fs::read(file), "\n").filter(|line| line.length > 0).length);
+print(js::split(fs::read(file), "\n").filter(js::function(|function__, line| line.length > 0, #{ length: 1 })).length);
 js::print_line(fs::isFile(file), fs::size(file));
 fs::write(file, "new");
 print(fs::read(file));
@@ -16,14 +16,15 @@ fs::makeDirectoryRecursive(fs::join(js::list([root, "a", "b"])));
 fs::write(fs::join(js::list([root, "a", "b", "deep.json"])), js::stringify(#{ deep: true }));
 fs::write(fs::join(js::list([root, "a", "x.log"])), "");
 js::print_line(fs::list(root), fs::list(fs::join(js::list([root, "a"]))));
-let found = fs::listTree(root).filter(|name| js::matches(name, js::regex(#"\.(json|log)$"#))).sort();
+let found = fs::listTree(root)
+    .filter(js::function(|function__, name| js::matches(name, js::regex(#"\.(json|log)$"#)), #{ length: 1 })).sort();
 js::print_line(found);
-js::print_line(js::parse(fs::readFileSync(fs::join(js::list([root, "a/b/deep.json"])), "utf8")).deep);
+js::print_line(js::property(js::parse(fs::readFileSync(fs::join(js::list([root, "a/b/deep.json"])), "utf8")), "deep"));
 
 const sizes = js::object();
-found.forEach(|name| {
+found.forEach(js::function(|function__, name| {
     js::set_member(sizes, js::split(name, fs::pathSeparator).pop(), fs::size(fs::join(js::list([root, name]))));
-});
+}, #{ length: 1, constructor: true }));
 js::print_line(sizes);
 
 fs::remove(file);

@@ -6,15 +6,19 @@ let env = internal::get_env();
 // the environment holds texts only
 js::set_member(process::get_env(), "CASE_ROOT", "/tmp/case");
 js::set_member(process::get_env(), "CASE_COUNT", 3);
-js::print_line(process::get_env().CASE_ROOT, js::add(env.CASE_COUNT, 1), js::typeof(env.CASE_COUNT));
-print(process::get_env().hasOwnProperty("CASE_ROOT"), process::get_env().CASE_MISSING == ());
-let timeout = js::mul(js::parse_int(js::or(process::get_env().CASE_TIMEOUT, "60")), 2);
+js::print_line(
+    js::property(process::get_env(), "CASE_ROOT"),
+    js::add(js::property(env, "CASE_COUNT"), 1),
+    js::typeof(js::property(env, "CASE_COUNT"))
+);
+print(process::get_env().hasOwnProperty("CASE_ROOT"), js::property(process::get_env(), "CASE_MISSING") == ());
+let timeout = js::mul(js::parse_int(js::or(js::property(process::get_env(), "CASE_TIMEOUT"), "60")), 2);
 js::print_line(timeout);
-if !js::truthy(env.CASE_MISSING) {
+if !js::truthy(js::property(env, "CASE_MISSING")) {
     print("not set");
 }
 
-print(internal::get_ARGUMENTS().length, js::is_list(internal::get_ARGUMENTS()));
+js::print_line(js::property(internal::get_ARGUMENTS(), "length"), js::is_list(internal::get_ARGUMENTS()));
 
 // waiting and measuring: seconds, with fractions
 let start = internal::time();
@@ -43,6 +47,18 @@ fn timed(name, action) {
     `${name}: ${js::text(result)}, ${(if js::less(duration, 1) { "quick" } else { "slow" })}`
 }
 
-print(timed("sum", || js::list([1, 2, 3]).reduce(|a, b| a + b)));
+print(
+    timed(
+        "sum",
+        js::function(
+            |function__| js::list([1, 2, 3]).reduce(js::function(|function__, a, b| a + b, #{ length: 2 })),
+            #{}
+        )
+    )
+);
 let now = js::date();
-print(js::at_least(now.getTime(), started), js::typeof(internal::version), internal::platform.length > 0);
+print(
+    js::at_least(now.getTime(), started),
+    js::typeof(internal::version),
+    js::greater(js::property(internal::platform, "length"), 0)
+);

@@ -48,41 +48,47 @@ fn step() {
 }
 
 fn hasLeader() {
-    || {
+    js::function(|function__| {
         step();
         if !js::truthy(global::state.leader) {
             return js::error(`no leader in version ${js::text(global::state.version)}`);
         }
         true
-    }
+    }, #{})
 }
 
 fn participantsAre(wanted) {
-    || {
+    js::function(|function__| {
         step();
         let missing = js::difference(wanted, global::state.participants);
         if missing.length == 0 { true } else { js::error(`missing: ${missing.join(" ")}`) }
-    }
+    }, #{ constructor: true })
 }
 
 js::print_line(waitFor(hasLeader()));
 js::print_line(waitFor(participantsAre(js::list(["a", "p4", "p8"]))), state.version);
-js::print_line(waitFor(|| {}));
+js::print_line(waitFor(js::function(|function__| {}, #{})));
 try {
     waitFor(participantsAre(js::list(["z", "a", "y"])), 3);
 } catch (e) {
     let e = js::caught(e);
-    js::print_line(e.message);
+    js::print_line(js::property(e, "message"));
 }
-js::print_line(waitFor(participantsAre(js::list(["z"])), 2, |last| `gave up: ${js::text(last.message)}`));
+js::print_line(
+    waitFor(
+        participantsAre(js::list(["z"])),
+        2,
+        js::function(|function__, last| `gave up: ${js::text(js::property(last, "message"))}`, #{ length: 1 })
+    )
+);
 try {
-    waitFor(|| "text");
+    waitFor(js::function(|function__| "text", #{}));
 } catch (e) {
     let e = js::caught(e);
-    js::print_line(e.message);
+    js::print_line(js::property(e, "message"));
 }
 
-let all = js::variadic(0, |conditions| |count| {
+let all = js::variadic(0, js::function(|function__, conditions| js::function(|function__, count| {
     for condition in conditions {
         let result = js::invoke(condition, count);
         if result != true {
@@ -90,7 +96,16 @@ let all = js::variadic(0, |conditions| |count| {
         }
     }
     true
-});
+}, #{ length: 1 }), #{ name: "all" }));
 js::print_line(
-    waitFor(js::invoke(all, hasLeader(), |count| if js::greater(count, 2) { true } else { js::error("too early") }))
+    waitFor(
+        js::invoke(
+            all,
+            hasLeader(),
+            js::function(
+                |function__, count| if js::greater(count, 2) { true } else { js::error("too early") },
+                #{ length: 1 }
+            )
+        )
+    )
 );

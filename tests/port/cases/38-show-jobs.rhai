@@ -1,9 +1,12 @@
 import "./lib/helper" as helper;
 
-let Table = js::require("./lib/table");
+const globals = js::globals(["helper", "Table", "extractJobs", "info", "total", "oldest"]);
 
-fn extractJobs(info, dump) {
-    let target = dump.arango.Target;
+globals.helper = js::require("./lib/helper");
+globals.Table = js::require("./lib/table");
+
+globals.extractJobs = js::function(|function__, info, dump| {
+    let target = js::property(dump.arango, "Target");
     let jobs = js::object();
     let reasons = js::object();
     let perDatabase = js::object();
@@ -12,37 +15,37 @@ fn extractJobs(info, dump) {
     for state in ["ToDo", "Pending", "Finished", "Failed"] {
         let list = js::list();
 
-        js::each(target[state], |job, id| {
-            if job.type != "moveShard" {
+        js::each(js::property(target, state), js::function(|function__, job, id| {
+            if js::property(job, "type") != "moveShard" {
                 return;
             }
             list.push(job);
 
             if state == "Failed" {
-                if !reasons.hasOwnProperty(job.reason) {
-                    reasons[job.reason] = 0;
+                if !js::truthy(reasons.hasOwnProperty(js::property(job, "reason"))) {
+                    reasons[js::property(job, "reason")] = 0;
                 }
-                reasons[job.reason] = js::increment(reasons[job.reason]);
+                reasons[js::property(job, "reason")] = js::increment(reasons[js::property(job, "reason")]);
                 return;
             }
 
-            if !perDatabase.hasOwnProperty(job.database) {
-                perDatabase[job.database] = #{};
+            if !js::truthy(perDatabase.hasOwnProperty(js::property(job, "database"))) {
+                perDatabase[js::property(job, "database")] = #{};
             }
-            if !js::truthy(js::property(perDatabase[job.database], state)) {
-                perDatabase[job.database][state] = [];
+            if !js::truthy(js::property(perDatabase[js::property(job, "database")], state)) {
+                perDatabase[js::property(job, "database")][state] = [];
             }
-            perDatabase[job.database][state].push(job);
+            js::property(perDatabase[js::property(job, "database")], state).push(job);
 
-            let from = job.fromServer;
-            let to = job.toServer;
+            let from = js::property(job, "fromServer");
+            let to = js::property(job, "toServer");
             js::set_member(
                 js::set_member(between, from, js::or(between[from], #{})),
                 to,
-                js::add(js::or(js::or(between[from], #{})[to], 0), 1)
+                js::add(js::or(js::property(js::or(between[from], #{}), to), 0), 1)
             );
             ()
-        });
+        }, #{ length: 2, constructor: true }));
 
         jobs[state] = list;
     }
@@ -51,36 +54,51 @@ fn extractJobs(info, dump) {
     info.reasons = reasons;
     info.perDatabase = perDatabase;
     info.between = between;
-}
+}, #{ name: "extractJobs", length: 2, constructor: true });
 
-const info = js::object();
-extractJobs(info, helper::readDump());
+globals.info = js::object();
+js::invoke(globals.extractJobs, globals.info, helper::readDump());
 
-if js::keys(info.perDatabase).length > 0 {
-    let table = js::construct(Table, "Jobs per database");
+if js::keys(js::property(globals.info, "perDatabase")).length > 0 {
+    let table = js::construct(globals.Table, "Jobs per database");
     table.setHeading("Database", "State", "Jobs");
-    for name in js::sort_by(js::keys_of(info.perDatabase)) {
-        let states = info.perDatabase[name];
+    for name in js::sort_by(js::keys_of(js::property(globals.info, "perDatabase"))) {
+        let states = js::property(globals.info.perDatabase, name);
         table.addRow(name);
         for state in js::sort_by(js::keys_of(states)) {
-            table.addRow("", state, js::property(states[state], "length"));
+            table.addRow("", state, js::property(js::property(states, state), "length"));
         }
     }
     js::print_line(table.toString());
 }
 
-js::each(info.between, |targets, from| {
-    js::each(targets, |count, to| {
+js::each(js::property(globals.info, "between"), js::function(|function__, targets, from| {
+    js::each(targets, js::function(|function__, count, to| {
         print(`${from} -> ${to}: ${js::text(count)} ${(if js::identical(count, 1) { "shard" } else { "shards" })}`);
-    });
+    }, #{ length: 2 }));
     ()
-});
-js::each(info.reasons, |count, reason| print(`${js::text(count)} failed: ${reason}`));
+}, #{ length: 2 }));
+js::each(
+    js::property(globals.info, "reasons"),
+    js::function(|function__, count, reason| print(`${js::text(count)} failed: ${reason}`), #{ length: 2 })
+);
 
-let total = 0;
-for state in js::keys_in(info.jobs) {
-    total += js::appended(total, js::property(info.jobs[state], "length"));
+globals.total = 0;
+for state in js::keys_in(js::property(globals.info, "jobs")) {
+    js::append_member(globals, "total", globals.total, js::property(js::property(globals.info.jobs, state), "length"));
 }
-let oldest = js::flatten(js::values_of(info.jobs))
-    .sort(|a, b| if js::less(a.timeCreated, b.timeCreated) { -1 } else { 1 })[0];
-print(js::text(total) + " jobs, the oldest is " + js::text(oldest.jobId) + " for " + js::text(oldest.shard));
+globals.oldest = js::flatten(js::values_of(js::property(globals.info, "jobs")))
+    .sort(
+        js::function(
+            |function__, a, b| if js::less(js::property(a, "timeCreated"), js::property(b, "timeCreated")) {
+                -1
+            } else {
+                1
+            },
+            #{ length: 2 }
+        )
+    )[0];
+print(
+    js::text(globals.total) + " jobs, the oldest is " + js::text(js::property(globals.oldest, "jobId")) + " for "
+        + js::text(js::property(globals.oldest, "shard"))
+);

@@ -3,17 +3,31 @@
 
 import "./lib/helper" as helper;
 
-const dump = helper::readDump();
-let info = js::object();
-helper::extractCollections(info, dump);
+const globals = js::globals(["helper", "dump", "info", "lookUp", "httpWrapper", "remove", "dead", "trx"]);
 
-fn lookUp(path) {
-    js::split(path, "/").filter(|p| p)
-        .reduce(|node, part| if node == () { () } else { node[part] }, global::dump)
-}
+globals.helper = js::require("./lib/helper");
 
-fn httpWrapper(method, url, body) {
-    let results = body.map(|entry| {
+globals.dump = helper::readDump();
+globals.info = js::object();
+helper::extractCollections(globals.info, globals.dump);
+
+globals.lookUp = js::function(
+    |function__, path| js::apply_method(
+        js::apply_method(path, "split", ["/"]).filter(js::function(|function__, p| p, #{ length: 1 })),
+        "reduce",
+        [
+            js::function(
+                |function__, node, part| if node == () { () } else { js::property(node, part) },
+                #{ length: 2 }
+            ),
+            global::globals.dump,
+        ]
+    ),
+    #{ name: "lookUp", length: 1 }
+);
+
+globals.httpWrapper = js::function(|function__, method, url, body| {
+    let results = body.map(js::function(|function__, entry| {
         let list = js::iterate(entry, 2);
         let operations = list[0];
         let preconditions = list[1];
@@ -22,77 +36,90 @@ fn httpWrapper(method, url, body) {
             if !js::in_object(path, js::to_object(object)) {
                 continue;
             }
-            if !js::is_equal(lookUp(path), js::property(preconditions[path], "old")) {
+            if !js::is_equal(
+                js::invoke(global::globals.lookUp, path),
+                js::property(js::property(preconditions, path), "old")
+            ) {
                 return 0;
             }
         }
-        js::each(operations, |operation, path| {
-            let parts = js::split(path, "/").filter(|p| p);
+        js::each(operations, js::function(|function__, operation, path| {
+            let parts = js::split(path, "/").filter(js::function(|function__, p| p, #{ length: 1 }));
             let last = parts.pop();
-            let parent = lookUp(parts.join("/"));
-            if operation.op == "delete" {
+            let parent = js::invoke(global::globals.lookUp, parts.join("/"));
+            if js::property(operation, "op") == "delete" {
                 js::delete(parent, last);
                 ()
-            } else if operation.op == "increment" {
-                parent[last] = js::add(js::or(parent[last], 0), 1);
+            } else if js::property(operation, "op") == "increment" {
+                parent[last] = js::add(js::or(js::property(parent, last), 0), 1);
             } else {
                 parent[last] = operation;
             }
-        });
+        }, #{ length: 2, constructor: true }));
         1
-    });
+    }, #{ length: 1 }));
     js::object(#{
-        code: if results.indexOf(0) == -1 { 200 } else { 412 },
+        code: if js::identical(results.indexOf(0), -1) { 200 } else { 412 },
         method: method,
         results: results,
         url: url,
     })
-}
+}, #{ name: "httpWrapper", length: 3, constructor: true });
 
-fn remove(zombie) {
-    if zombie.database.length > 0 && zombie.cid.length > 0 {
-        print(`removing ${js::text(zombie.database)}/${js::text(zombie.cid)}`);
+globals.remove = js::function(|function__, zombie| {
+    if js::greater(js::property(js::property(zombie, "database"), "length"), 0)
+        && js::greater(js::property(js::property(zombie, "cid"), "length"), 0) {
+        print(`removing ${js::text(js::property(zombie, "database"))}/${js::text(js::property(zombie, "cid"))}`);
 
         let data = js::object();
-        data[`/arango/Plan/Collections/${js::text(zombie.database)}/${js::text(zombie.cid)}`] = #{
+        data[`/arango/Plan/Collections/${js::text(js::property(zombie, "database"))}/${js::text(js::property(zombie, "cid"))}`] = #{
             op: "delete",
         };
         data["/arango/Plan/Version"] = #{ op: "increment" };
 
         let pre = js::object();
-        pre[`/arango/Plan/Collections/${js::text(zombie.database)}/${js::text(zombie.cid)}`] = #{
-            old: zombie.data,
+        pre[`/arango/Plan/Collections/${js::text(js::property(zombie, "database"))}/${js::text(js::property(zombie, "cid"))}`] = #{
+            old: js::property(zombie, "data"),
         };
 
-        let res = httpWrapper("POST", "/_api/agency/write", js::list([[data, pre]]));
-        if js::identical(res.results[0], 0) {
+        let res = js::invoke(global::globals.httpWrapper, "POST", "/_api/agency/write", [[data, pre]]);
+        if js::identical(js::property(res.results, 0), 0) {
             print("  not as expected, perhaps it is gone already");
         } else {
-            print(`  ${js::text(js::stringify(res.results))} ${js::text(res.code)}`);
+            print(`  ${js::text(js::stringify(js::property(res, "results")))} ${js::text(js::property(res, "code"))}`);
         }
     } else {
         print(`broken: ${js::text(js::stringify(zombie))}`);
     }
-}
+}, #{ name: "remove", length: 1, constructor: true });
 
-js::print_line(info.zombies.length, dump.arango.Plan.Version);
-js::each(info.zombies, remove);
-js::each(info.zombies.slice(0, 1), remove);
-remove(js::object(#{ cid: "", data: #{}, database: "shop" }));
-js::print_line(dump.arango.Plan.Version, js::keys_of(dump.arango.Plan.Collections.shop));
+js::print_line(
+    js::property(js::property(globals.info, "zombies"), "length"),
+    js::property(globals.dump.arango.Plan, "Version")
+);
+js::each(js::property(globals.info, "zombies"), globals.remove);
+js::each(globals.info.zombies.slice(0, 1), globals.remove);
+js::invoke(globals.remove, #{ cid: "", data: #{}, database: "shop" });
+js::print_line(
+    js::property(globals.dump.arango.Plan, "Version"),
+    js::keys_of(js::property(globals.dump.arango.Plan.Collections, "shop"))
+);
 
 // a server goes to the bin: copies of what was, without it
-const dead = "PRMR-4";
-let trx = js::list(["Current/ServersRegistered", "Supervision/Health"]).map(|name| {
+globals.dead = "PRMR-4";
+globals.trx = js::list(["Current/ServersRegistered", "Supervision/Health"]).map(js::function(|function__, name| {
     let path = `arango/${name}`;
-    let before = lookUp(path);
+    let before = js::invoke(global::globals.lookUp, path);
     let after = js::extend(#{}, before);
-    js::delete(after, dead);
+    js::delete(after, global::globals.dead);
     js::list([js::from_entries([[path, after]]), js::from_entries([[path, #{ old: before }]])])
-});
-trx.push([#{ "arango/Plan/Version": #{ op: "increment" } }, #{}]);
+}, #{ length: 1 }));
+globals.trx.push([#{ "arango/Plan/Version": #{ op: "increment" } }, #{}]);
 js::print_line(
-    httpWrapper("POST", "/_api/agency/write", trx).results,
-    js::keys(dump.arango.Supervision.Health).length
+    js::property(js::invoke(globals.httpWrapper, "POST", "/_api/agency/write", globals.trx), "results"),
+    js::keys(js::property(globals.dump.arango.Supervision, "Health")).length
 );
-js::print_line(httpWrapper("POST", "/_api/agency/write", trx).results, dump.arango.Plan.Version);
+js::print_line(
+    js::property(js::invoke(globals.httpWrapper, "POST", "/_api/agency/write", globals.trx), "results"),
+    js::property(globals.dump.arango.Plan, "Version")
+);

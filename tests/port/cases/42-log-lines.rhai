@@ -34,12 +34,12 @@ fn parse(line) {
 }
 
 let buffer = fs::read(file);
-let entries = js::split(buffer, "\n").map(parse).filter(|e| e != js::NULL);
+let entries = js::split(buffer, "\n").map(parse).filter(js::function(|function__, e| e != js::NULL, #{ length: 1 }));
 js::print_line(entries.length, entries[0].time, js::add(entries[0].pid, 1));
 
 const counts = js::object();
 for entry in entries {
-    let level = entry.level;
+    let level = js::property(entry, "level");
     if !js::truthy(counts[level]) {
         counts[level] = 0;
     }
@@ -65,10 +65,11 @@ for i in 0..entries.length {
 }
 js::print_line(crash.name, crash.number, crash.frames.join(" < "));
 
-let requests = entries.filter(|e| e.topic == "requests").map(|e| {
-    let parts = js::split(e.text, " ");
-    js::object(#{ method: parts[0], path: parts[1], seconds: js::parse_float(parts[2]) })
-});
+let requests = entries.filter(js::function(|function__, e| e.topic == "requests", #{ length: 1 }))
+    .map(js::function(|function__, e| {
+        let parts = js::split(e.text, " ");
+        js::object(#{ method: parts[0], path: parts[1], seconds: js::parse_float(parts[2]) })
+    }, #{ length: 1 }));
 const perPath = js::object();
 for r in requests {
     let key = `${js::text(r.method)} ${js::text(r.path)}`;
@@ -79,15 +80,24 @@ for r in requests {
     };
     p.count = js::increment(p.count);
     js::append_member(p, "sum", p.sum, r.seconds);
-    p.longest = js::max(p.longest, r.seconds);
+    p.longest = js::max(js::property(p, "longest"), r.seconds);
 }
-for key in js::keys(perPath).sort(|a, b| js::sub(perPath[b].sum, perPath[a].sum)) {
-    let parts = js::to_object(perPath[key]);
-    let count = parts.count;
-    let longest = parts.longest;
-    let sum = parts.sum;
+for key in js::keys(perPath)
+    .sort(
+        js::function(
+            |function__, a, b| js::sub(js::property(perPath[b], "sum"), js::property(perPath[a], "sum")),
+            #{ length: 2 }
+        )
+    ) {
+    let parts = perPath[key];
+    let count = js::property(parts, "count");
+    let longest = js::property(parts, "longest");
+    let sum = js::property(parts, "sum");
     print(`${key.padEnd(20)} ${js::text(count)} ${js::mul(js::div(sum, count), 1000).toFixed(0).padStart(5)} ms, `
         + `at most ${js::mul(longest, 1000).toFixed(1)}`);
 }
 const quiet = js::regex(#"(^|\W)(INFO|DEBUG)\W"#);
-print(js::split(buffer, "\n").filter(|line| if line != "" { !quiet.test(line) } else { line }).length);
+print(
+    js::split(buffer, "\n")
+        .filter(js::function(|function__, line| if line != "" { !quiet.test(line) } else { line }, #{ length: 1 })).length
+);

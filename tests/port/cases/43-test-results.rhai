@@ -66,34 +66,38 @@ fn iterate(results, state, handlers) {
 
 let state = js::object(#{ failed: #{}, slowest: #{ duration: 0, name: "" }, tests: 0 });
 iterate(results, state, js::object(#{
-    run: |run, name| {
+    run: js::function(|function__, run, name| {
         print(
             js::text(name) + " " + (if js::truthy(js::property(run, "status")) { "passed" } else { "FAILED" }) + " in "
-                + timeText(js::div(run.duration, 1000))
+                + timeText(js::div(js::property(run, "duration"), 1000))
         );
-    },
-    test: |test, name, suite, state| {
+    }, #{ name: "run", length: 2, constructor: true }),
+    test: js::function(|function__, test, name, suite, state| {
         state.tests = js::increment(state.tests);
         if !js::truthy(js::property(test, "status")) {
-            state.failed[`${js::text(suite)}/${js::text(name)}`] = test.message;
+            state.failed[`${js::text(suite)}/${js::text(name)}`] = js::property(test, "message");
         }
-        if js::greater(test.duration, state.slowest.duration) {
-            state.slowest = #{ duration: test.duration, name: name };
+        if js::greater(js::property(test, "duration"), js::property(state.slowest, "duration")) {
+            state.slowest = #{ duration: js::property(test, "duration"), name: name };
         }
-    },
+    }, #{ name: "test", length: 4, constructor: true }),
 }));
 
-print(`${js::text(state.tests)} tests, the slowest: ${js::text(state.slowest.name)}`);
+print(`${js::text(state.tests)} tests, the slowest: ${js::text(js::property(state.slowest, "name"))}`);
 for name in js::keys(state.failed) {
-    let list = js::split(state.failed[name], "\n");
+    let list = js::split(js::property(state.failed, name), "\n");
     let first = list[0];
     let more = list.slice(1);
     print(` * ${name}: ${js::text(first)}`);
-    more.forEach(|line| { print(`   ${js::trim(line)}`); });
+    more.forEach(js::function(|function__, line| { print(`   ${js::trim(line)}`); }, #{ length: 1 }));
 }
 
-let allGood = js::values(results).reduce(|all, run| {
+let allGood = js::values(results).reduce(js::function(|function__, all, run| {
     if js::truthy(all) { js::property(run, "status") } else { all }
-}, true);
-let failedRuns = js::values(results).reduce(|sum, run| js::add(sum, !js::truthy(js::property(run, "status"))), 0);
+}, #{ length: 2, constructor: true }), true);
+let failedRuns = js::values(results)
+    .reduce(
+        js::function(|function__, sum, run| js::add(sum, !js::truthy(js::property(run, "status"))), #{ length: 2 }),
+        0
+    );
 js::print_line(allGood, failedRuns);

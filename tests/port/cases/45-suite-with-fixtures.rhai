@@ -7,37 +7,37 @@ fn baseSuite(open) {
     let removed = 0;
 
     js::object(#{
-        setUpAll: || {
+        setUpAll: js::function(|function__| {
             print(`setUpAll ${js::text(js::property(open, "name"))}`);
-        },
+        }, #{ name: "setUpAll", constructor: true }),
 
-        setUp: || {
+        setUp: js::function(|function__| {
             store = js::invoke(open);
             js::handle(store).set("name", "orders");
             ()
-        },
+        }, #{ name: "setUp", constructor: true }),
 
-        tearDown: || {
+        tearDown: js::function(|function__| {
             js::handle(store).clear();
             removed += 1;
-        },
+        }, #{ name: "tearDown", constructor: true }),
 
-        tearDownAll: || {
+        tearDownAll: js::function(|function__| {
             print(`tearDownAll after ${removed} tests`);
-        },
+        }, #{ name: "tearDownAll", constructor: true }),
 
-        testMissingKey: || {
+        testMissingKey: js::function(|function__| {
             try {
                 js::handle(store).get("missing");
                 js::fail();
             } catch (err) {
                 let err = js::caught(err);
                 js::assert_instance_of(js::builtin("ArangoError"), err);
-                js::assert_equal(errors::ARANGO_DOCUMENT_NOT_FOUND, err.errorNum);
+                js::assert_equal(errors::ARANGO_DOCUMENT_NOT_FOUND, js::property(err, "errorNum"));
             }
-        },
+        }, #{ name: "testMissingKey", constructor: true }),
 
-        testOverwrite: || {
+        testOverwrite: js::function(|function__| {
             js::handle(store).set("name", "users");
             js::handle(store).set("count", 5);
             js::assert_equal("users", js::handle(store).get("name"));
@@ -46,14 +46,14 @@ fn baseSuite(open) {
                 ["count", "name"],
                 { let value = js::handle(store); js::apply(js::property(value, "keys"), value, []) }
             );
-        },
+        }, #{ name: "testOverwrite", constructor: true }),
 
-        testStartsAnew: || {
+        testStartsAnew: js::function(|function__| {
             js::assert_equal(
                 ["name"],
                 { let value = js::handle(store); js::apply(js::property(value, "keys"), value, []) }
             );
-        },
+        }, #{ name: "testStartsAnew", constructor: true }),
     })
 }
 
@@ -64,32 +64,45 @@ fn notFound(key) {
 fn inMemory() {
     let values = js::object();
     js::object(#{
-        clear: || { values = js::object(); },
-        get: |key| {
+        clear: js::function(|function__| { values = js::object(); }, #{ name: "clear" }),
+        get: js::function(|function__, key| {
             if !js::in_object(key, values) {
                 throw notFound(key);
             }
             values[key]
-        },
-        keys: || js::keys_of(values).sort(),
-        set: |key, value| { js::set_member(values, key, value); () },
+        }, #{ name: "get", length: 1 }),
+        keys: js::function(|function__| js::keys_of(values).sort(), #{ name: "keys" }),
+        set: js::function(
+            |function__, key, value| { js::set_member(values, key, value); () },
+            #{ name: "set", length: 2 }
+        ),
     })
 }
 
 fn inFiles() {
     let root = fs::join(js::list([fs::getTempPath(), "store"]));
     fs::makeDirectoryRecursive(root);
-    let file = |key| fs::join(js::list([root, `${js::text(key)}.json`]));
+    let file = js::function(
+        |function__, key| fs::join(js::list([root, `${js::text(key)}.json`])),
+        #{ name: "file", length: 1 }
+    );
     js::object(#{
-        clear: || fs::removeDirectoryRecursive(root, true),
-        get: |key| {
+        clear: js::function(|function__| fs::removeDirectoryRecursive(root, true), #{ name: "clear" }),
+        get: js::function(|function__, key| {
             if !fs::exists(js::invoke(file, key)) {
                 throw notFound(key);
             }
             js::parse(fs::read(js::invoke(file, key)))
-        },
-        keys: || fs::list(root).map(|name| js::replace(name, ".json", "")),
-        set: |key, value| fs::write(js::invoke(file, key), js::stringify(value)),
+        }, #{ name: "get", length: 1 }),
+        keys: js::function(
+            |function__| fs::list(root)
+                .map(js::function(|function__, name| js::replace(name, ".json", ""), #{ length: 1 })),
+            #{ name: "keys" }
+        ),
+        set: js::function(
+            |function__, key, value| fs::write(js::invoke(file, key), js::stringify(value)),
+            #{ name: "set", length: 2 }
+        ),
     })
 }
 
@@ -99,9 +112,9 @@ fn MemorySuite() {
 
 fn FileSuite() {
     let suite = baseSuite(Fn("inFiles"));
-    suite.testWritesFiles = || {
+    suite.testWritesFiles = js::function(|function__| {
         js::assert_true(fs::isFile(fs::join(js::list([fs::getTempPath(), "store", "name.json"]))));
-    };
+    }, #{ constructor: true });
     js::delete(suite, "testStartsAnew");
     suite
 }

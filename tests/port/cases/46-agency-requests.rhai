@@ -7,9 +7,10 @@ import "arangosh/request" as request;
 // The variables that functions share.
 const state = js::object(#{ leader: () });
 
-let instanceInfo = js::parse(internal::get_env().INSTANCEINFO);
-let agents = instanceInfo.arangods.filter(|s| js::property(s, "instanceRole") == "agent")
-    .map(|s| js::property(s, "url"));
+let instanceInfo = js::parse(js::property(internal::get_env(), "INSTANCEINFO"));
+let agents = instanceInfo.arangods.filter(
+    js::function(|function__, s| js::property(s, "instanceRole") == "agent", #{ length: 1 })
+).map(js::function(|function__, s| js::property(s, "url"), #{ length: 1 }));
 state.leader = agents[agents.length - 1];
 
 // asks the leader, and finds it by the redirects of the others
@@ -25,19 +26,19 @@ fn accessAgency(api, list, timeout) {
             headers: #{ "Content-Type": "application/json" },
             timeout: timeout, // seconds
         }));
-        if res.statusCode == 307 {
-            global::state.leader = res.headers.location;
+        if js::property(res, "statusCode") == 307 {
+            global::state.leader = js::property(res.headers, "location");
             let l = 0;
             for i in 0..3 {
                 l = global::state.leader.indexOf("/", l + 1);
             }
             global::state.leader = global::state.leader.substring(0, l);
             continue;
-        } else if res.statusCode == 503 {
+        } else if js::property(res, "statusCode") == 503 {
             internal::wait(0.1);
             continue;
         }
-        res.bodyParsed = js::parse(res.body);
+        res.bodyParsed = js::parse(js::property(res, "body"));
         return res;
     }
     throw js::error(`no leader after ${tries} tries`);
@@ -49,14 +50,14 @@ fn accessAgency(api, list) {
 
 fn readAndCheck(list) {
     let res = accessAgency("read", list);
-    js::assert_equal(200, res.statusCode);
-    res.bodyParsed
+    js::assert_equal(200, js::property(res, "statusCode"));
+    js::property(res, "bodyParsed")
 }
 
 fn writeAndCheck(list) {
     let res = accessAgency("write", list);
-    js::assert_equal(200, res.statusCode);
-    res.bodyParsed
+    js::assert_equal(200, js::property(res, "statusCode"));
+    js::property(res, "bodyParsed")
 }
 
 fn set_up() {
@@ -78,7 +79,7 @@ fn test_counting() {
         writeAndCheck(js::list([[#{ "/case/n": #{ op: "increment" } }]]));
     }
     writeAndCheck(js::list([[#{ "/case/n": #{ op: "decrement", step: 2 } }]]));
-    let n = readAndCheck(js::list([["/case/n"]]))[0]["case"].n;
+    let n = js::property(js::property(js::property(readAndCheck(js::list([["/case/n"]])), 0), "case"), "n");
     js::assert_equal(1, n);
     print(`n is ${js::text(n)}`);
 }
@@ -91,18 +92,29 @@ fn test_many_at_once() {
         trx[0][key] = `value${i}`;
         trxs.push(trx);
     }
-    let results = writeAndCheck(trxs).results;
-    js::assert_equal(20, results.length);
-    js::assert_true(js::handle(results).every(|index, i| i == 0 || js::greater(index, js::property(results, i - 1))));
-    js::assert_equal("value7", readAndCheck(js::list([["/case"]]))[0]["case"].key7);
+    let results = js::property(writeAndCheck(trxs), "results");
+    js::assert_equal(20, js::property(results, "length"));
+    js::assert_true(
+        js::handle(results)
+            .every(
+                js::function(
+                    |function__, index, i| i == 0 || js::greater(index, js::property(results, i - 1)),
+                    #{ length: 2 }
+                )
+            )
+    );
+    js::assert_equal(
+        "value7",
+        js::property(js::property(js::property(readAndCheck(js::list([["/case"]])), 0), "case"), "key7")
+    );
 }
 
 fn test_preconditions() {
     writeAndCheck(js::list([[#{ "/case/a": 5 }, #{ "/case/a": #{ oldEmpty: true } }]]));
     let res = accessAgency("write", js::list([[#{ "/case/a": 6 }, #{ "/case/a": #{ old: 4 } }], [#{ "/case/b": 1 }]]));
-    js::assert_equal(412, res.statusCode);
-    js::assert_equal(0, res.bodyParsed.results[0]);
-    js::assert_true(js::greater(res.bodyParsed.results[1], 0));
+    js::assert_equal(412, js::property(res, "statusCode"));
+    js::assert_equal(0, js::property(res.bodyParsed.results, 0));
+    js::assert_true(js::greater(js::property(res.bodyParsed.results, 1), 0));
     js::print_line(js::stringify(readAndCheck(js::list([["/case"]]))));
 }
 

@@ -8,7 +8,8 @@ const dbName = "CaseDatabase";
 const cn = "CaseOrders";
 
 fn names() {
-    db::_collections().map(|c| c.name()).filter(|name| js::property(name, 0) != "_").sort()
+    db::_collections().map(js::function(|function__, c| c.name(), #{ length: 1 }))
+        .filter(js::function(|function__, name| js::property(name, 0) != "_", #{ length: 1 })).sort()
 }
 
 fn set_up_all() {
@@ -36,8 +37,8 @@ fn test_create() {
     let c = db::_create(global::cn, js::object(#{ numberOfShards: 3, replicationFactor: 2 }));
     js::assert_equal(global::cn, c.name());
     let result = c.properties();
-    let numberOfShards = result.numberOfShards;
-    let replicationFactor = result.replicationFactor;
+    let numberOfShards = js::property(result, "numberOfShards");
+    let replicationFactor = js::property(result, "replicationFactor");
     js::assert_equal([3, 2], [numberOfShards, replicationFactor]);
     js::assert_equal([global::cn], names());
     js::assert_not_equal(js::NULL, db::_collection(global::cn));
@@ -45,15 +46,15 @@ fn test_create() {
 
 fn test_distribution() {
     db::_create(global::cn, js::object(#{ numberOfShards: 4, replicationFactor: 2 }));
-    let shards = arango::GET(`/_api/collection/${global::cn}/shards?details=true`).shards;
+    let shards = js::property(arango::GET(`/_api/collection/${global::cn}/shards?details=true`), "shards");
     js::assert_equal(4, js::keys(shards).length);
     for shard in js::keys(shards) {
-        let list = js::list(js::iterate(shards[shard]));
+        let list = js::list(js::iterate(js::property(shards, shard)));
         let leader = list[0];
         let followers = list.slice(1);
-        js::assert_equal(1, followers.length);
+        js::assert_equal(1, js::property(followers, "length"));
         js::assert_equal(-1, followers.indexOf(leader));
-        js::assert_true(shard.startsWith("s") && leader.length > 0);
+        js::assert_true(shard.startsWith("s") && js::greater(js::property(leader, "length"), 0));
     }
 }
 
@@ -71,14 +72,14 @@ fn test_errors() {
         js::fail();
     } catch (err) {
         let err = js::caught(err);
-        js::assert_equal(errors::ARANGO_DUPLICATE_NAME, err.errorNum);
+        js::assert_equal(errors::ARANGO_DUPLICATE_NAME, js::property(err, "errorNum"));
     }
     try {
         db::_useDatabase("CaseMissing");
         js::fail();
     } catch (err) {
         let err = js::caught(err);
-        js::assert_equal(errors::ARANGO_DATABASE_NOT_FOUND, err.errorNum);
+        js::assert_equal(errors::ARANGO_DATABASE_NOT_FOUND, js::property(err, "errorNum"));
     }
     js::assert_true(db::_databases().includes(global::dbName));
 }

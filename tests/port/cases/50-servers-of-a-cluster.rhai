@@ -11,7 +11,7 @@ import "arangosh/jsunity" as jsunity;
 const state = js::object(#{ visited: () });
 
 fn withRole(role) {
-    IM::get_arangods().filter(|arangod| arangod.isRole(role))
+    IM::get_arangods().filter(js::function(|function__, arangod| arangod.isRole(role), #{ length: 1 }))
 }
 
 fn set_up() {
@@ -25,28 +25,38 @@ fn tear_down() {
 }
 
 fn test_each_answers() {
-    IM::get_arangods().forEach(|arangod| {
-        arango::reconnect(arangod.endpoint, "_system");
+    IM::get_arangods().forEach(js::function(|function__, arangod| {
+        arango::reconnect(js::property(arangod, "endpoint"), "_system");
         let reply = arango::GET("/_api/version");
-        js::assert_equal("arango", reply.server, arangod.name);
-        global::state.visited.push(arangod.instanceRole);
-    });
-    js::assert_equal(IM::get_arangods().length, global::state.visited.length);
-    js::assert_true(js::list(["agent", "coordinator", "dbserver"]).every(|role| global::state.visited.includes(role)));
+        js::assert_equal("arango", js::property(reply, "server"), js::property(arangod, "name"));
+        global::state.visited.push(js::property(arangod, "instanceRole"));
+    }, #{ length: 1 }));
+    js::assert_equal(js::property(IM::get_arangods(), "length"), global::state.visited.length);
+    js::assert_true(
+        js::list(["agent", "coordinator", "dbserver"])
+            .every(js::function(|function__, role| global::state.visited.includes(role), #{ length: 1 }))
+    );
 }
 
 fn test_only_agents_have_a_tree() {
     for arangod in IM::get_arangods() {
-        arango::reconnect(arangod.endpoint, db::_name());
-        let code = arango::GET_RAW("/_api/agency/config").code;
-        js::assert_equal(arangod.isAgent(), js::identical(code, 200), #{ code: code, name: arangod.name });
+        arango::reconnect(js::property(arangod, "endpoint"), db::_name());
+        let code = js::property(arango::GET_RAW("/_api/agency/config"), "code");
+        js::assert_equal(
+            arangod.isAgent(),
+            js::identical(code, 200),
+            #{ code: code, name: js::property(arangod, "name") }
+        );
     }
 }
 
 fn test_roles() {
     js::assert_true(internal::isCluster());
-    js::assert_false(IM::get_arangods().some(|arangod| arangod.isAgent() && arangod.isFrontend()));
-    js::assert_equal(IM::get_url(), withRole("coordinator")[0].url);
+    js::assert_false(
+        IM::get_arangods()
+            .some(js::function(|function__, arangod| arangod.isAgent() && arangod.isFrontend(), #{ length: 1 }))
+    );
+    js::assert_equal(IM::get_url(), js::property(withRole("coordinator")[0], "url"));
     js::assert_equal(1, withRole("agent").length % 2);
 }
 

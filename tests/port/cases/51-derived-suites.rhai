@@ -7,43 +7,43 @@ fn BaseSuite(limit) {
     let queue = ();
     let refused = ();
 
-    let add = js::variadic(0, |jobs| {
-        jobs.forEach(|job| {
+    let add = js::variadic(0, js::function(|function__, jobs| {
+        jobs.forEach(js::function(|function__, job| {
             if queue.length < limit {
                 js::handle(queue).push(job);
             } else {
                 refused = js::add(refused, 1);
             }
-        });
-    });
+        }, #{ length: 1 }));
+    }, #{ name: "add" }));
 
     js::object(#{
-        setUp: || {
+        setUp: js::function(|function__| {
             queue = js::list();
             refused = 0;
-        },
+        }, #{ name: "setUp", constructor: true }),
 
-        tearDown: || {
+        tearDown: js::function(|function__| {
             queue = js::NULL;
-        },
+        }, #{ name: "tearDown", constructor: true }),
 
-        testAddsMany: || {
+        testAddsMany: js::function(|function__| {
             js::invoke(add, "a", "b", "c", "d");
             js::assert_equal(4, js::add(queue.length, refused));
             js::assert_true(queue.length <= limit);
             print(`limit ${limit}: ${queue.join("")}`);
-        },
+        }, #{ name: "testAddsMany", constructor: true }),
 
-        testAddsNone: || {
+        testAddsNone: js::function(|function__| {
             js::invoke(add);
             js::assert_equal([], queue);
             js::assert_equal(0, refused);
-        },
+        }, #{ name: "testAddsNone", constructor: true }),
 
-        testNeedsRoom: || {
+        testNeedsRoom: js::function(|function__| {
             js::invoke(add, "a", "b");
             js::assert_equal(["a", "b"], queue);
-        },
+        }, #{ name: "testNeedsRoom", constructor: true }),
     })
 }
 
@@ -56,10 +56,10 @@ fn ShortQueueSuite() {
 fn LongQueueSuite() {
     let suite = js::object();
     test_helper::deriveTestSuite(BaseSuite(3), suite, "_long");
-    js::set_member(suite, "testOwn_long", || {
+    js::set_member(suite, "testOwn_long", js::function(|function__| {
         js::assert_true(suite.hasOwnProperty("setUp"));
-    });
-    let names = js::keys(suite).filter(|name| name.startsWith("test"));
+    }, #{ constructor: true }));
+    let names = js::keys(suite).filter(js::function(|function__, name| name.startsWith("test"), #{ length: 1 }));
     js::assert_equal(4, names.length);
     suite
 }

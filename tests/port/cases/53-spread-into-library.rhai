@@ -9,7 +9,15 @@ js::print_line(
     js::apply(
         js::builtin("Object.assign"),
         (),
-        js::chain([#{}], sold.map(|name| js::from_entries([[name, name.length]])))
+        js::chain(
+            [#{}],
+            sold.map(
+                js::function(
+                    |function__, name| js::from_entries([[name, js::property(name, "length")]]),
+                    #{ length: 1 }
+                )
+            )
+        )
     )
 );
 js::print_line(js::apply(js::builtin("lodash.union"), (), js::chain([sold, ["kiwi"]])));
@@ -18,5 +26,11 @@ js::print_line(js::apply(js::builtin("lodash.intersection"), (), js::chain([frui
 js::print_line(js::apply(js::builtin("lodash.concat"), (), js::chain([["kiwi"]], sold)));
 js::print_line(js::apply(js::builtin("lodash.merge"), (), js::chain([#{}], [#{ a: 1 }, #{ b: 2 }])));
 print(fs::join(js::chain(["basket"], sold)));
-js::print_line(js::apply(js::builtin("Math.max"), (), js::chain([0], sold.map(|name| name.length))));
+js::print_line(
+    js::apply(
+        js::builtin("Math.max"),
+        (),
+        js::chain([0], sold.map(js::function(|function__, name| js::property(name, "length"), #{ length: 1 })))
+    )
+);
 js::print_line(js::apply_method(fruit, "concat", js::chain([sold, ["kiwi"]])));

@@ -1,4 +1,6 @@
 // The module sets module.exports inside a function and after a test with typeof.
 
-let Ruler = js::require("./lib/ruler");
-js::print_line(js::construct(Ruler, 5).draw());
+const globals = js::globals(["Ruler"]);
+
+globals.Ruler = js::require("./lib/ruler");
+js::print_line(js::construct(globals.Ruler, 5).draw());

@@ -2,6 +2,8 @@
 
 import "./lib/phone" as phone;
 
-let Phone = phone::Phone;
-let phone = js::construct(Phone);
-js::print_line(js::apply_method(phone, "call", ["Ada", 3]));
+const globals = js::globals(["Phone", "phone"]);
+
+globals.Phone = phone::Phone;
+globals.phone = js::construct(globals.Phone);
+js::print_line(js::apply_method(globals.phone, "call", ["Ada", 3]));

@@ -13,7 +13,7 @@ print(
 for verb in ["GET", "GET_RAW", "FETCH"] {
     print(
         verb,
-        if js::truthy(js::require("arangosh/arango")[verb]) {
+        if js::truthy(js::property(js::require("arangosh/arango"), verb)) {
             js::typeof(js::apply_method(js::require("arangosh/arango"), verb, ["/_api/version"]))
         } else {
             "unknown"

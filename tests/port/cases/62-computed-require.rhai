@@ -3,10 +3,26 @@
 import "arangosh/fs" as fs;
 import "./lib/tool-saw" as saw;
 
+const globals = js::globals(["saw", "tools"]);
+
+globals.saw = js::require("./lib/tool-saw");
 js::print_line(saw::use_("oak"));
-let tools = fs::list(fs::join(js::list([js::script_dir(), "lib"])))
-    .filter(|file| js::regex(#"^tool-.*\.js$"#).test(file))
-    .sort().map(|file| js::require(fs::join(js::list([js::script_dir(), "lib", file]))));
-for tool in tools {
-    js::print_line(tool.name, js::apply_method(tool, "use", ["ash"]));
-}
+globals.tools = fs::list(fs::join(js::list([js::script_dir(), "lib"])))
+    .filter(js::function(|function__, file| js::regex(#"^tool-.*\.js$"#).test(file), #{ length: 1 }))
+    .sort()
+    .map(
+        js::function(
+            |function__, file| js::require(fs::join(js::list([js::script_dir(), "lib", file]))),
+            #{ length: 1 }
+        )
+    );
+js::apply_method(
+    globals.tools,
+    "forEach",
+    [
+        js::function(
+            |function__, tool| js::print_line(js::property(tool, "name"), js::apply_method(tool, "use", ["ash"])),
+            #{ length: 1 }
+        ),
+    ]
+);

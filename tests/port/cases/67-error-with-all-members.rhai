@@ -5,5 +5,10 @@ try {
     throw js::arango_error(#{ code: 409, error: true, errorMessage: "the seat is taken", errorNum: 1200 });
 } catch (e) {
     let e = js::caught(e);
-    js::print_line(e.code, e.error, e.errorNum, e.errorMessage);
+    js::print_line(
+        js::property(e, "code"),
+        js::property(e, "error"),
+        js::property(e, "errorNum"),
+        js::property(e, "errorMessage")
+    );
 }

@@ -3,6 +3,14 @@
 let guests = js::parse("[{\"name\":\"Ada\",\"table\":4},{\"name\":\"Bo\"}]");
 print(
     js::stringify(
-        guests.map(|guest| js::object(#{ name: js::property(guest, "name"), table: js::property(guest, "table") }))
+        guests.map(
+            js::function(
+                |function__, guest| js::object(#{
+                    name: js::property(guest, "name"),
+                    table: js::property(guest, "table"),
+                }),
+                #{ length: 1 }
+            )
+        )
     )
 );

@@ -30,7 +30,7 @@ fn test_truthy_values() {
     js::assert_true(3);
     js::assert_true("rose");
     js::assert_true(#{});
-    js::assert_true(|| false);
+    js::assert_true(js::function(|function__| false, #{}));
     js::assert_true(js::matches("rose", js::regex("os")));
 }
 

@@ -8,5 +8,5 @@ try {
     arangosh::checkRequestResult(js::object(#{ code: 404, error: true, errorMessage: "no tea", errorNum: 1203 }));
 } catch (e) {
     let e = js::caught(e);
-    js::print_line(e.errorNum, e.code);
+    js::print_line(js::property(e, "errorNum"), js::property(e, "code"));
 }

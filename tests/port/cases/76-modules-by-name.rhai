@@ -3,4 +3,7 @@
 
 import "@arangodb/testutils/scales" as scales;
 
+const globals = js::globals(["scales"]);
+
+globals.scales = js::require("@arangodb/testutils/scales");
 js::print_line(scales::weigh(2500));

@@ -5,9 +5,15 @@ import "arangosh/test_helper" as helper;
 import "arangosh/test_helper_common" as test_helper_common;
 
 let kitchens = helper::getDBServers();
-print(kitchens.length, helper::getCoordinators().length, helper::getServersByType("agent").length);
-print(
-    test_helper_common::getUrlById(kitchens[0].id) == kitchens[0].url,
-    helper::getEndpointById(kitchens[0].id) == kitchens[0].url
+js::print_line(
+    js::property(kitchens, "length"),
+    js::property(helper::getCoordinators(), "length"),
+    js::property(helper::getServersByType("agent"), "length")
 );
-print(instanceManager::get_arangods().length);
+print(
+    test_helper_common::getUrlById(js::property(js::property(kitchens, 0), "id"))
+        == js::property(js::property(kitchens, 0), "url"),
+    helper::getEndpointById(js::property(js::property(kitchens, 0), "id"))
+        == js::property(js::property(kitchens, 0), "url")
+);
+js::print_line(js::property(instanceManager::get_arangods(), "length"));

@@ -7,7 +7,7 @@ let shelf = db::_create("CaseShelf");
 js::finally(|| {
     print(
         js::typeof(js::property(shelf, "_id")),
-        js::identical(shelf._id, arango::GET("/_api/collection/CaseShelf").id)
+        js::identical(js::property(shelf, "_id"), js::property(arango::GET("/_api/collection/CaseShelf"), "id"))
     );
 }, || {
     db::_drop("CaseShelf");

@@ -14,11 +14,11 @@ fn less(a, b) {
 }
 
 js::print_line(
-    minus(data.a, data.b),
-    less(data.b, data.n),
-    js::sub(data.a, data.b),
-    js::less(data.b, data.n),
-    js::less(data.missing, 1)
+    minus(js::property(data, "a"), js::property(data, "b")),
+    less(js::property(data, "b"), js::property(data, "n")),
+    js::sub(js::property(data, "a"), js::property(data, "b")),
+    js::less(js::property(data, "b"), js::property(data, "n")),
+    js::less(js::property(data, "missing"), 1)
 );
 
 let best = js::builtin("Infinity");
@@ -37,7 +37,7 @@ switch js::value(js::property("abc", 0)) {
         print("miss");
     }
 }
-switch js::value(js::div(data.n, 7)) {
+switch js::value(js::div(js::property(data, "n"), 7)) {
     1 => {
         print("hit");
     }

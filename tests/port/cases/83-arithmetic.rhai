@@ -5,38 +5,42 @@ const state = js::object(#{ calls: 0 });
 
 let data = js::parse("{\"id\":\"105\",\"five\":\"5\",\"n\":7,\"yes\":true,\"half\":0.5,\"nothing\":null}");
 js::print_line(
-    js::sub(data.id, data.five),
-    js::sub(data.id, 5),
-    js::sub(200, data.id),
-    js::mul(data.five, 2),
-    js::rem(data.id, 10),
-    js::pow(data.five, 2),
-    js::negate(data.five)
+    js::sub(js::property(data, "id"), js::property(data, "five")),
+    js::sub(js::property(data, "id"), 5),
+    js::sub(200, js::property(data, "id")),
+    js::mul(js::property(data, "five"), 2),
+    js::rem(js::property(data, "id"), 10),
+    js::pow(js::property(data, "five"), 2),
+    js::negate(js::property(data, "five"))
 );
 js::print_line(
-    js::add(data.id, 1),
-    js::add(1, data.id),
-    js::add(data.n, 1),
-    js::add(data.yes, 1),
-    js::add(data.missing, 1),
-    js::rem(data.n, 0),
-    js::mul(data.half, 4)
+    js::add(js::property(data, "id"), 1),
+    js::add(1, js::property(data, "id")),
+    js::add(js::property(data, "n"), 1),
+    js::add(js::property(data, "yes"), 1),
+    js::add(js::property(data, "missing"), 1),
+    js::rem(js::property(data, "n"), 0),
+    js::mul(js::property(data, "half"), 4)
 );
 print(
-    `${js::text(js::mul(data.half, 4))} ${js::text(js::add(data.half, data.half))} ${js::text(data.nothing)} ${js::text(js::div(data.n, 0))}`,
-    js::list([js::mul(data.half, 2)]).join()
+    `${js::text(js::mul(js::property(data, "half"), 4))} ${js::text(js::add(js::property(data, "half"), js::property(data, "half")))} ${js::text(js::property(data, "nothing"))} ${js::text(js::div(js::property(data, "n"), 0))}`,
+    js::list([js::mul(js::property(data, "half"), 2)]).join()
 );
-print(js::bit_or(data.id, 0), js::bit_and(data.five, 4), js::shift_left(data.half, 1));
+print(
+    js::bit_or(js::property(data, "id"), 0),
+    js::bit_and(js::property(data, "five"), 4),
+    js::shift_left(js::property(data, "half"), 1)
+);
 
-let id = data.id;
+let id = js::property(data, "id");
 id = js::increment(id);
-let rest = data.id;
-rest = js::sub(rest, data.five);
-let joined = data.id;
+let rest = js::property(data, "id");
+rest = js::sub(rest, js::property(data, "five"));
+let joined = js::property(data, "id");
 joined = js::add(joined, 1);
 data.five = js::sub(data.five, 1);
 let before = { let before2 = js::number(data.id); data.id = js::increment(before2); before2 };
-js::print_line(id, rest, joined, data.five, before, data.id);
+js::print_line(id, rest, joined, js::property(data, "five"), before, js::property(data, "id"));
 
 let counts = js::object(#{ a: 1, b: 1 });
 
@@ -61,7 +65,7 @@ js::print_line(
     fallback(""),
     fallback(false),
     fallback(js::list([1])),
-    js::add(js::or(data.unknown, 0), 1)
+    js::add(js::or(js::property(data, "unknown"), 0), 1)
 );
 
 fn length(text) {

@@ -2,23 +2,23 @@
 
 let numbers = js::list([3, 10, 2]);
 js::print_line(
-    numbers.reduce(|a, b| a + b),
-    js::list([2, 3]).reduce(|a, b| a * b),
-    numbers.reduce(|a, b, i| js::add(a, i), 0)
+    numbers.reduce(js::function(|function__, a, b| a + b, #{ length: 2 })),
+    js::list([2, 3]).reduce(js::function(|function__, a, b| a * b, #{ length: 2 })),
+    numbers.reduce(js::function(|function__, a, b, i| js::add(a, i), #{ length: 3 }), 0)
 );
 js::print_line(
     js::split("ab", ""),
     js::split("a,b", ",")[5] == (),
     js::list([3, 10, 2]).sort(),
-    js::list([3, 10, 2]).sort(|a, b| a - b)
+    js::list([3, 10, 2]).sort(js::function(|function__, a, b| a - b, #{ length: 2 }))
 );
 js::print_line(
-    js::list([0, 1, ""]).filter(|x| x),
-    js::list([1, 2]).some(|x| x - 1),
+    js::list([0, 1, ""]).filter(js::function(|function__, x| x, #{ length: 1 })),
+    js::list([1, 2]).some(js::function(|function__, x| x - 1, #{ length: 1 })),
     js::list([js::add(0.1, 0.2)]).includes(0.3),
     js::list([js::div(1, 0), 2]).join()
 );
-let each = js::list([1, 2]).forEach(|x| { print(x); });
+let each = js::list([1, 2]).forEach(js::function(|function__, x| { print(x); }, #{ length: 1, constructor: true }));
 print(each == ());
 
 let rows = [];

@@ -31,7 +31,7 @@ js::print_line(
     js::invoke(single, 1, pair()),
     state.calls,
     js::list([5, 6]).map(single),
-    js::list([5, 6]).map(|| global::state.calls),
+    js::list([5, 6]).map(js::function(|function__| global::state.calls, #{})),
     js::list(["1"]).map(js::builtin("Number"))
 );
 
@@ -68,22 +68,22 @@ print(descend(depth), depth);
 const handlers = js::list();
 
 fn emit(event) {
-    global::handlers.forEach(|handler| { js::invoke(handler, event); });
+    global::handlers.forEach(js::function(|function__, handler| { js::invoke(handler, event); }, #{ length: 1 }));
 }
 
-handlers.push(|event| {
+handlers.push(js::function(|function__, event| {
     js::print_line(event);
     if event == "a" {
         emit("b");
     }
-});
+}, #{ length: 1 }));
 emit("a");
 
 const list = js::list([3, 1, 2]);
 js::print_line(
-    global::list.filter(|x| js::less(x, list.length)),
-    global::list.map(|x| global::list.indexOf(x)),
-    global::list.slice().sort(|a, b| js::sub(global::list[a], a))
+    global::list.filter(js::function(|function__, x| js::less(x, list.length), #{ length: 1 })),
+    global::list.map(js::function(|function__, x| global::list.indexOf(x), #{ length: 1 })),
+    global::list.slice().sort(js::function(|function__, a, b| js::sub(global::list[a], a), #{ length: 2 }))
 );
 
 fn size() {
@@ -94,38 +94,59 @@ let viaVariable = js::list([size])[0];
 js::print_line(
     global::list.map(size),
     global::list.some(viaVariable),
-    global::list.reduce(|sum, x| js::add(sum, js::mul(x, size())), 0)
+    global::list.reduce(js::function(|function__, sum, x| js::add(sum, js::mul(x, size())), #{ length: 2 }), 0)
 );
 
 const tree = js::object(#{
     items: [[1, 2]],
     name: "t",
-    describe: || { global::tree.name },
-    "get label": || { `${js::text(global::tree.name)}!` },
+    describe: js::function(|function__| { global::tree.name }, #{ name: "describe" }),
+    "get label": js::function(|function__| { `${js::text(global::tree.name)}!` }, #{ name: "label" }),
 });
 js::print_line(
     global::tree.describe(),
     global::tree.label,
-    global::tree.items[0].map(|x| js::add(x, tree.items.length))
+    js::property(global::tree.items, 0)
+        .map(js::function(|function__, x| js::add(x, js::property(tree.items, "length")), #{ length: 1 }))
 );
-js::print_line(js::keys(tree).filter(|key| js::typeof(global::tree[key]) == "string").sort());
+js::print_line(
+    js::keys(tree).filter(js::function(|function__, key| js::typeof(global::tree[key]) == "string", #{ length: 1 }))
+        .sort()
+);
 
-let Grid = js::class("Grid", js::object(#{
-    constructor: || { this.rows = [1, 2]; this.scale = 10; },
-    cells: || {
-        let self = this;
-        this.rows.map(|row| js::handle(self).rows.map(|column| js::add(js::mul(row, self.scale), column)))
-    },
-}));
+let Grid = js::function(js::class("Grid", js::object(#{
+    constructor: js::function(|function__| { this.rows = [1, 2]; this.scale = 10; }, #{ name: "new Grid" }),
+    cells: js::function(
+        |function__| {
+            let self = this;
+            this.rows.map(
+                js::function(
+                    |function__, row| js::handle(self).rows
+                        .map(
+                            js::function(
+                                |function__, column| js::add(js::mul(row, js::property(self, "scale")), column),
+                                #{ length: 1 }
+                            )
+                        ),
+                    #{ length: 1 }
+                )
+            )
+        },
+        #{ name: "cells" }
+    ),
+})), #{ name: "Grid", constructor: true });
 js::print_line(js::construct(Grid).cells());
 js::print_line(
     js::list([#{ parts: [1], factor: 2 }])
         .map(
-            |options| {
-                let parts = options.parts;
-                let factor = options.factor;
-                parts.map(|part| js::mul(part, factor))
-            }
+            js::function(
+                |function__, options| {
+                    let parts = js::property(options, "parts");
+                    let factor = js::property(options, "factor");
+                    parts.map(js::function(|function__, part| js::mul(part, factor), #{ length: 1 }))
+                },
+                #{ length: 1 }
+            )
         )
 );
 
@@ -134,20 +155,36 @@ fn channel() {
     let once_group = js::object();
     let listeners = js::list();
     let byName = js::object();
-    let on = |name, listener| {
-        js::apply_method(js::handle(listeners), "push", [listener]);
-        js::set_member(js::handle(byName), name, listener);
-    };
-    let off = |listener| {
-        listeners = js::apply_method(js::handle(listeners), "filter", [|other| !js::identical(other, listener)]);
-    };
+    let on = js::function(
+        |function__, name, listener| {
+            js::apply_method(js::handle(listeners), "push", [listener]);
+            js::set_member(js::handle(byName), name, listener);
+        },
+        #{ name: "on", length: 2 }
+    );
+    let off = js::function(
+        |function__, listener| {
+            listeners = js::apply_method(
+                js::handle(listeners),
+                "filter",
+                [js::function(|function__, other| !js::identical(other, listener), #{ length: 1 })]
+            );
+        },
+        #{ name: "off", length: 1 }
+    );
     js::set_member(
         once_group,
         "once",
-        |once_group| { js::invoke(off, js::recursive(once_group, "once")); listeners.length + js::keys(byName).length }
+        js::function(
+            |function__, once_group| {
+                js::invoke(off, js::recursive(once_group, "once"));
+                listeners.length + js::keys(byName).length
+            },
+            #{ name: "once" }
+        )
     );
     on.call("once", js::recursive(once_group, "once"));
-    js::set_member(byName, "size", || js::keys(byName).length);
+    js::set_member(byName, "size", js::function(|function__| js::keys(byName).length, #{}));
     js::list([
         js::apply_method(js::handle(listeners), "indexOf", [js::recursive(once_group, "once")]),
         js::handle(byName).once(),
@@ -157,18 +194,27 @@ fn channel() {
 
 js::print_line(channel());
 
-let Lazy = js::class("Lazy", #{
-    constructor: || {
+let Lazy = js::function(js::class("Lazy", #{
+    constructor: js::function(|function__| {
         let self = this;
         for n in [1] {
             let n = n;
-            this.get = || js::add(self.base, n);
+            this.get = js::function(|function__| js::add(js::property(self, "base"), n), #{});
         }
         this.base = 1;
-    },
-    later: || {
-        let self = this;
-        || { js::set_member(self, "twice", || js::mul(js::handle(self).get(), 2)); js::handle(self).twice() }
-    },
-});
+    }, #{ name: "new Lazy" }),
+    later: js::function(
+        |function__| {
+            let self = this;
+            js::function(
+                |function__| {
+                    js::set_member(self, "twice", js::function(|function__| js::mul(js::handle(self).get(), 2), #{}));
+                    js::handle(self).twice()
+                },
+                #{}
+            )
+        },
+        #{ name: "later" }
+    ),
+}), #{ name: "Lazy", constructor: true });
 js::print_line(js::invoke(js::construct(Lazy).later()));

@@ -11,11 +11,14 @@ fn equality(a, b) {
 }
 
 let pairs = js::list([
-    [data.text, data.n], [data.ten, data.text], [data.ten, data.n], [data.missing, 1], [data.yes, 1], [data.list, 3],
+    [js::property(data, "text"), js::property(data, "n")], [js::property(data, "ten"), js::property(data, "text")],
+    [js::property(data, "ten"), js::property(data, "n")], [js::property(data, "missing"), 1],
+    [js::property(data, "yes"), 1], [js::property(data, "list"), 3],
     [js::builtin("Infinity"), js::builtin("Infinity")], [3.5, js::builtin("Infinity")],
     [js::negate(js::builtin("Infinity")), 2], [js::builtin("NaN"), 1], [js::builtin("NaN"), js::builtin("NaN")],
     [js::add(0.1, 0.2), 0.3], [1e-20, 0],
-    [js::mul(data.half, 2), 1], [data.list, data.list], [data.list, [3]],
+    [js::mul(js::property(data, "half"), 2), 1], [js::property(data, "list"), js::property(data, "list")],
+    [js::property(data, "list"), [3]],
 ]);
 for pair in pairs {
     let list = js::iterate(pair, 2);
@@ -26,18 +29,18 @@ for pair in pairs {
 
 print(equality(order, order), equality(order, equality));
 print(
-    js::less(data.text, 7),
-    js::at_least(data.text, 5),
-    js::at_most(data.missing, 1),
-    js::at_least(data.missing, 1),
-    js::greater(7, data.text),
-    js::identical(data.text, 5)
+    js::less(js::property(data, "text"), 7),
+    js::at_least(js::property(data, "text"), 5),
+    js::at_most(js::property(data, "missing"), 1),
+    js::at_least(js::property(data, "missing"), 1),
+    js::greater(7, js::property(data, "text")),
+    js::identical(js::property(data, "text"), 5)
 );
 print(
     !js::identical(js::parse_int("x"), 1),
     !js::identical(js::div(1, 0), 2),
     js::identical(js::div(1, 0), js::builtin("Infinity")),
-    js::greater(js::floor(js::div(data.n, 0)), 5),
+    js::greater(js::floor(js::div(js::property(data, "n"), 0)), 5),
     js::identical(js::sub(js::add(0.1, 0.2), 0.3), 0)
 );
 
@@ -73,4 +76,4 @@ fn rounds(limit) {
     count
 }
 
-print(rounds("3"), rounds(2.5), rounds(data.missing), rounds(js::builtin("Infinity")));
+print(rounds("3"), rounds(2.5), rounds(js::property(data, "missing")), rounds(js::builtin("Infinity")));

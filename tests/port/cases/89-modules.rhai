@@ -1,18 +1,24 @@
 // Nothing is known about values from another file: neither their types, nor who else refers to them.
 
+const globals = js::globals([
+    "store", "label", "map", "double", "list", "kept", "stack", "item", "trimmed", "emitter",
+]);
+
+globals.label = js::function(
+    |function__, x| { `main ${js::text(x)}` },
+    #{ name: "label", length: 1, constructor: true }
+);
+globals.map = js::function(
+    |function__, x| { `no method ${js::text(x)}` },
+    #{ name: "map", length: 1, constructor: true }
+);
+globals.double = js::function(
+    |function__, x| { `not ${js::text(x)}` },
+    #{ name: "double", length: 1, constructor: true }
+);
 import "./lib/store" as store;
 
-fn label(x) {
-    `main ${js::text(x)}`
-}
-
-fn map(x) {
-    `no method ${x}`
-}
-
-fn double(x) {
-    `not ${x}`
-}
+globals.store = js::require("./lib/store");
 
 js::print_line(
     js::sub(store::id(), 5),
@@ -22,61 +28,66 @@ js::print_line(
     store::less(2.5, js::builtin("Infinity"))
 );
 
-let list = js::list();
-js::print_line(store::fill(list) == (), list);
-let kept = js::object(#{ n: 1 });
-store::keep(kept);
-kept.n = 2;
+globals.list = js::list();
+js::print_line(store::fill(globals.list) == (), globals.list);
+globals.kept = js::object(#{ n: 1 });
+store::keep(globals.kept);
+globals.kept.n = 2;
 store::defaults.tags.push("t");
 store::names.sort().push("c");
 js::print_line(store::entries, store::defaults, store::names);
 
-let stack = js::construct(store::Stack);
-let item = js::list([1]);
-stack.add(item);
-stack.add([2]);
-stack.items[1].push(3);
-item.push(4);
-
-fn trimmed(value) {
-    js::apply_method(value, "trim", [])
-}
-
-js::print_line(stack.items, stack.includes(1), stack.join(2), trimmed(stack), trimmed(" a "));
-
-js::print_line(
-    store::each(js::list([1]), label),
-    store::each(js::list([2]), |x| label(x)),
-    js::invoke(store::labeller("!"), 3),
-    js::invoke(store::doubler(), 4),
-    double(4)
+globals.stack = js::construct(store::Stack);
+globals.item = js::list([1]);
+js::apply_method(globals.stack, "add", [globals.item]);
+globals.stack.add([2]);
+js::property(globals.stack.items, 1).push(3);
+globals.item.push(4);
+globals.trimmed = js::function(
+    |function__, value| js::apply_method(value, "trim", []),
+    #{ name: "trimmed", length: 1 }
 );
 js::print_line(
-    map(1),
-    store::entries[0].n,
+    js::property(globals.stack, "items"),
+    globals.stack.includes(1),
+    globals.stack.join(2),
+    js::invoke(globals.trimmed, globals.stack),
+    js::invoke(globals.trimmed, " a ")
+);
+
+js::print_line(
+    store::each(js::list([1]), globals.label),
+    store::each(js::list([2]), js::function(|function__, x| js::invoke(global::globals.label, x), #{ length: 1 })),
+    js::invoke(store::labeller("!"), 3),
+    js::invoke(store::doubler(), 4),
+    js::invoke(globals.double, 4)
+);
+js::print_line(
+    js::invoke(globals.map, 1),
+    js::property(js::property(store::entries, 0), "n"),
     store::routes.home.open(),
     store::retry(2),
     js::invoke(store::apply, js::require("./lib/store").minus, 7)
 );
 js::print_line(store::walk(3), js::require("./lib/store").walk(0, store::walk(0)));
-store::table().forEach(|value, key| { js::print_line(key, value); });
+store::table().forEach(js::function(|function__, value, key| js::print_line(key, value), #{ length: 2 }));
 
-const emitter = store::emitter();
+globals.emitter = store::emitter();
 for name in ["x", "y"] {
     let name = name;
-    global::emitter.on(|depth| {
+    js::apply_method(globals.emitter, "on", [js::function(|function__, depth| {
         js::print_line(name, depth);
         if js::greater(depth, 0) {
-            global::emitter.fire(js::sub(depth, 1));
+            global::globals.emitter.fire(js::sub(depth, 1));
         }
         ()
-    });
+    }, #{ length: 1 })]);
 }
-global::emitter.fire(1);
+globals.emitter.fire(1);
 
 try {
     store::broken(js::object());
 } catch (e) {
     let e = js::caught(e);
-    js::print_line(e.name);
+    js::print_line(js::property(e, "name"));
 }

@@ -16,17 +16,22 @@ fn keys() {
 }
 
 fn scaled(count_) {
-    js::list([1, 2]).map(|x| x * count_)
+    js::list([1, 2]).map(js::function(|function__, x| x * count_, #{ length: 1 }))
 }
 
 fn local() {
     let count_ = 0;
-    let add = || { count_ += 2; };
+    let add = js::function(|function__| { count_ += 2; }, #{ name: "add" });
     add.call();
     count_
 }
 
-js::print_line(scaled(5), local(), count(js::list([1])), js::list([[1, 2]]).map(|list| count(list)));
+js::print_line(
+    scaled(5),
+    local(),
+    count(js::list([1])),
+    js::list([[1, 2]]).map(js::function(|function__, list| count(list), #{ length: 1 }))
+);
 js::print_line(
     js::in_object("a", #{ a: 1 }),
     ["a"].index_of("a") != -1,
@@ -42,6 +47,6 @@ try {
     throw js::error("caught");
 } catch (error) {
     let error = js::caught(error);
-    js::print_line(error.message);
+    js::print_line(js::property(error, "message"));
 }
 print(LIMIT, error);

@@ -91,10 +91,10 @@ js::print_line(
     steps
 );
 
-state.callback = || "old";
+state.callback = js::function(|function__| "old", #{ name: "callback" });
 
 fn exchange() {
-    global::state.callback = || "new";
+    global::state.callback = js::function(|function__| "new", #{ name: "callback" });
 }
 
 js::print_line(js::invoke(state.callback, exchange()), js::invoke(state.callback));

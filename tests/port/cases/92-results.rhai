@@ -28,7 +28,7 @@ fn nested(fails) {
             return "parsed";
         } catch (e) {
             let e = js::caught(e);
-            return e.name;
+            return js::property(e, "name");
         }
     } else {
         let outcome = js::finally(|| {
@@ -48,7 +48,7 @@ fn rescued() {
             throw js::error("x");
         } catch (e) {
             let e = js::caught(e);
-            return [e.message];
+            return [js::property(e, "message")];
         }
     }, || {
         print("cleanup");
@@ -81,9 +81,12 @@ fn sometimes(x) {
     }
 }
 
-let object = js::object(#{ add: || { log.push(3); () } });
+let object = js::object(#{ add: js::function(|function__| { log.push(3); () }, #{ name: "add" }) });
 js::print_line(quiet() == (), sometimes(1), sometimes(0) == (), object.add() == ());
-print(js::list([1, 2]).map(|| { log.push(4); () }).every(|x| x == ()));
+print(
+    js::list([1, 2]).map(js::function(|function__| { log.push(4); () }, #{ constructor: true }))
+        .every(js::function(|function__, x| x == (), #{ length: 1 }))
+);
 
 fn remember(x) {
     { global::state.last = x; global::state.last }

@@ -21,15 +21,15 @@ fn name() {
 
 let data = js::parse("{\"word\":\"abc\",\"n\":7,\"one\":\"1\"}");
 js::print_line(
-    name(data.word[0]),
-    name(js::div(data.n, 7)),
+    name(js::property(data.word, 0)),
+    name(js::div(js::property(data, "n"), 7)),
     name(js::mul(0.5, 2)),
-    name(js::mul(js::div(data.n, 14), 3)),
-    name(data.one),
+    name(js::mul(js::div(js::property(data, "n"), 14), 3)),
+    name(js::property(data, "one")),
     name(js::list([1])),
     name()
 );
-for letter in data.word {
+for letter in js::property(data, "word") {
     js::print_line(name(letter), js::typeof(letter) == "string");
 }
 
@@ -57,7 +57,7 @@ switch state_.mode {
     }
 }
 
-let limit = js::div(data.n, 0);
+let limit = js::div(js::property(data, "n"), 0);
 if js::identical(limit, js::builtin("Infinity")) {
     print("infinite");
 } else {
@@ -65,7 +65,7 @@ if js::identical(limit, js::builtin("Infinity")) {
 }
 {
     let value2 = js::add(0.1, 0.2);
-    if js::identical(value2, js::mul(js::div(data.n, 70), 3.5)) || js::identical(value2, -1) {
+    if js::identical(value2, js::mul(js::div(js::property(data, "n"), 70), 3.5)) || js::identical(value2, -1) {
         print("hit");
     } else {
         print("neither");

@@ -2,8 +2,8 @@
 const transaction = {
   collections: { write: "orders" },
   action: function (params) {
-    // only the server has this
-    return require("@arangodb/only-in-the-server").count(params.name);
+    // the server runs this
+    return require("@arangodb").db._collection(params.name).count();
   },
 };
 print(String(transaction.action));

@@ -34,7 +34,10 @@ fn assignments(flag) {
         js::caught(e);
         print(`catch ${js::text(failed)}`);
     }
-    let show = || { print(`hoisted ${js::text(late)}`); };
+    let show = js::function(
+        |function__| { print(`hoisted ${js::text(late)}`); },
+        #{ name: "show", constructor: true }
+    );
 
     show.call();
     late = 1;
@@ -52,10 +55,10 @@ fn isOdd(n) {
 }
 
 fn counter(start) {
-    let shifted = |n, by| start + n + (by ?? 0);
-    let twice = |n| shifted.call(shifted.call(n, ()), ());
+    let shifted = js::function(|function__, n, by| start + n + (by ?? 0), #{ name: "shifted", length: 2 });
+    let twice = js::function(|function__, n| shifted.call(shifted.call(n, ()), ()), #{ name: "twice", length: 1 });
     print(twice.call(1));
-    || isEven(start)
+    js::function(|function__| isEven(start), #{})
 }
 
 js::print_line(js::invoke(counter(4)));
@@ -65,7 +68,7 @@ fn label2() {
 }
 
 fn first() {
-    || label2()
+    js::function(|function__| label2(), #{})
 }
 
 fn label3() {
@@ -73,23 +76,23 @@ fn label3() {
 }
 
 fn second(label1) {
-    || label3() + label1
+    js::function(|function__| label3() + label1, #{})
 }
 
 js::print_line(js::invoke(first()), js::invoke(second("!")));
 
-let countArguments = js::variadic(0, |arguments| {
-    let count = || arguments.length;
+let countArguments = js::variadic(0, js::function(|function__, arguments| {
+    let count = js::function(|function__| js::property(arguments, "length"), #{ name: "count" });
     count.call()
-});
-print(js::invoke(countArguments, 4, 5));
+}, #{ name: "countArguments", constructor: true }));
+js::print_line(js::invoke(countArguments, 4, 5));
 
 // An error without a code differs from every number.
 try {
     throw js::error("no code");
 } catch (e) {
     let e = js::caught(e);
-    print(e.code == 404, e.code != 404);
+    print(js::property(e, "code") == 404, js::property(e, "code") != 404);
 }
 
 print(js::stringify([#{ a: js::object(#{ z: 1, x: 2, y: 3 }), b: [js::object(#{ d: 1, c: 2 })] }]));

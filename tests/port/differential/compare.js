@@ -95,16 +95,6 @@ function reasonOf(original, actual) {
 
 const agrees = (original, actual) => isSameResult(original, actual) && !actual.hasCrashed;
 
-/** The errors for a member that a string, number or function lacks. `port` cannot know of these, but they are loud. */
-const MISSING_MEMBER = /getter is not registered|String index|Indexer unavailable|Data type incorrect|Bit-field index/;
-
-/** Such a block may print while the error passes through it. */
-const hasFinally = ({ files }) => [...files.values()].some((text) => text.includes('finally'));
-
-const hasStopped = (original, actual) =>
-  !actual.succeeded && !actual.hasCrashed && MISSING_MEMBER.test(actual.stderr)
-  && original.readsMissingMember && (original.stdout.startsWith(actual.stdout) || hasFinally(original));
-
 /** Runs the file `main` of the programs `names`, and returns the results by name. `originals` are by name, too. */
 async function runPrograms(agencysh, root, originals, names, main) {
   const batch = await runBatch(agencysh, root, names, main);
@@ -146,9 +136,6 @@ async function compareIn(agencysh, root, originals) {
       outcomes.push({ verdict: 'different', reason, scripts: new Map(), actual: unported.get(name) });
     } else if (agrees(original, actual)) {
       outcomes.push({ verdict: 'same' });
-    } else if (hasStopped(original, actual)) {
-      const reason = 'a missing member of a string, number or function ends the run';
-      outcomes.push({ verdict: 'stopped', reason, scripts: readScripts(path.join(root, name)), actual });
     } else {
       const scripts = readScripts(path.join(root, name));
       outcomes.push({ verdict: 'different', reason: reasonOf(original, actual), scripts, actual });
@@ -158,8 +145,8 @@ async function compareIn(agencysh, root, originals) {
 }
 
 /**
- * Returns `{ verdict, reason, scripts, actual }` for each result of `runOriginal`. The verdict is `same`, `reported`,
- * `stopped` or `different`.
+ * Returns `{ verdict, reason, scripts, actual }` for each result of `runOriginal`. The verdict is `same`, `reported`
+ * or `different`.
  */
 async function compare(agencysh, originals) {
   const root = fs.mkdtempSync(path.join(os.tmpdir(), 'agencysh-differential-'));

@@ -14,7 +14,6 @@ const EXCLUDED_ERRORS = /^(ReferenceError|SyntaxError)|constant variable|call st
 /** Watches all values and exceptions of a run. */
 class Guard {
   isViolated = false;
-  readsMissingMember = false;
   steps = 0;
 
   /** The program may catch the exception, but then the next value throws again. */
@@ -28,12 +27,6 @@ class Guard {
   observeValue(value) {
     this.require(++this.steps <= MAX_STEPS && sizeOf(value, []) <= MAX_VALUE_SIZE);
     return value;
-  }
-
-  /** Rhai has bits for the indexes of a number, and counts negative ones of a string from its end. */
-  observeMissingMember(value, key) {
-    this.readsMissingMember = true;
-    this.require(!(typeof value === 'number' ? /^-?\d+$/ : /^-\d+$/).test(key));
   }
 
   observeError(error) {
@@ -75,17 +68,6 @@ const START = new vm.Script('start()');
 
 // These scripts make the guard see the differences that docs/guides/porting.md lists.
 const FORBID_FUNCTION_TEXT = new vm.Script('Function.prototype.toString = () => violate();');
-const OBSERVE_MISSING_MEMBERS = new vm.Script(`
-  for (const { prototype } of [Boolean, Function, Number, String]) {
-    Object.setPrototypeOf(prototype, new Proxy(Object.create(Object.prototype), {
-      get(inherited, key, value) {
-        if (typeof key === 'string' && key !== 'toJSON' && !(key in inherited)) {
-          observeMissingMember(value, key);
-        }
-        return Reflect.get(inherited, key, value);
-      },
-    }));
-  }`);
 const FORBID_RHAI_METHODS = new vm.Script(`
   for (const name of ['contains', 'len', 'remove', 'to_string']) {
     Object.defineProperty(Object.prototype, name, {
@@ -136,7 +118,7 @@ function execute(files, context, guard) {
 }
 
 /**
- * Returns `{ files, readsMissingMember, stdout, succeeded }`, or nothing for a program beyond the limits.
+ * Returns `{ files, stdout, succeeded }`, or nothing for a program beyond the limits.
  *
  * The program runs twice: guarded and in strict mode, then as it is written. So a program is also refused if it
  * depends on the mode.
@@ -146,11 +128,9 @@ function runOriginal(program) {
   const context = vm.createContext({
     observeValue: (value) => guard.observeValue(value),
     observeError: (error) => guard.observeError(error),
-    observeMissingMember: (value, key) => guard.observeMissingMember(value, key),
     violate: () => guard.require(false),
   });
   FORBID_FUNCTION_TEXT.runInContext(context);
-  OBSERVE_MISSING_MEMBERS.runInContext(context);
   FORBID_RHAI_METHODS.runInContext(context);
 
   const guardedFiles = [...renderFiles(program, true)].map(([name, text]) => [name, `'use strict'; ${text}`]);
@@ -161,8 +141,7 @@ function runOriginal(program) {
 
   const files = renderFiles(program);
   const result = execute(files, vm.createContext(), guard);
-  const { isViolated, readsMissingMember } = guard;
-  return !isViolated && isSameResult(guarded, result) ? { files, readsMissingMember, ...result } : undefined;
+  return !guard.isViolated && isSameResult(guarded, result) ? { files, ...result } : undefined;
 }
 
 const isSameResult = (left, right) => left.stdout === right.stdout && left.succeeded === right.succeeded;

@@ -18,7 +18,7 @@ const USAGE = `usage: node run.js PROGRAM [OPTIONS]
   --shrink SEED    only reduce this program, and print the result
   --shrink-all N   after the run, reduce the first N programs that differ
 
-Exit code: 1 if a program differs or more than 5 % are reported, or stop, 2 for an error of the test itself.`;
+Exit code: 1 if a program differs or more than 5 % are reported, 2 for an error of the test itself.`;
 
 const BATCH_SIZE = 100;
 const MAX_REPORTED_SHARE = 0.05;
@@ -134,17 +134,17 @@ async function main() {
   }
 
   const results = await testSeeds(options);
-  const verdicts = ['same', 'reported', 'stopped', 'different'];
+  const verdicts = ['same', 'reported', 'different'];
   const groups = verdicts.map((verdict) => results.filter((result) => result.verdict === verdict));
-  const [, reported, stopped, different] = groups;
+  const [, reported, different] = groups;
 
-  printByReason([...reported, ...stopped], MAX_REPORTED_SEEDS_SHOWN);
+  printByReason(reported, MAX_REPORTED_SEEDS_SHOWN);
   printByReason(different, Infinity);
   console.log(verdicts.map((verdict, index) => `${groups[index].length} ${verdict}`).join(', '));
 
   const shrunk = different.slice(0, options.shrinkCount);
   await inParallel(shrunk, options.jobs, ({ seed }) => shrinkSeed(options.agencysh, seed));
-  return different.length === 0 && Math.max(reported.length, stopped.length) <= MAX_REPORTED_SHARE * results.length;
+  return different.length === 0 && reported.length <= MAX_REPORTED_SHARE * results.length;
 }
 
 main().then(

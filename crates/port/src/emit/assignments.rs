@@ -17,18 +17,29 @@ use crate::types::{Kinds, arithmetic};
 impl<'a> Emitter<'a> {
     /// `target = value;`
     pub(super) fn assign(&mut self, target: &'a Pattern, value: &'a Expr) {
-        if self.assign_sum(target, value).is_some() {
+        if self.repeats_global(target, value) || self.assign_sum(target, value).is_some() {
             return;
         }
 
         match target {
             Pattern::Target(target) => self.assign_to(target, value),
-            // Skip `db = require('internal').db`, a common first line in scripts that do not declare their variables.
-            Pattern::Name(name)
-                if self.variable_of(target).is_none()
-                    && Path::constant(&name.text).is_some_and(|global| self.scopes.path(value) == Some(global)) => {}
             _ => self.destructure_expr(target, value, Mode::Assign),
         }
+    }
+
+    /// Returns whether a predefined name gets the value that it has, as in `db = require('internal').db` or
+    /// `global.console = global.console || …`.
+    fn repeats_global(&self, target: &Pattern, value: &Expr) -> bool {
+        let current = match target {
+            Pattern::Name(name) if self.variable_of(target).is_none() => Path::constant(&name.text),
+            Pattern::Target(target) => self.scopes.path(target).filter(|path| !path.is_missing()),
+            _ => None,
+        };
+        let value = match (&value.kind, &current) {
+            (ExprKind::Binary(BinaryOp::Or, first, _), Some(Path::Module(_) | Path::Builtin(_))) => first,
+            _ => value,
+        };
+        current.is_some() && self.scopes.path(value) == current
     }
 
     /// `target = value` as an expression.

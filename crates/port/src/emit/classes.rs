@@ -28,7 +28,7 @@ impl<'a> Emitter<'a> {
         self.at.parent_class = outer;
 
         let args: Items = [name].into_iter().chain(parent).chain([body]).collect();
-        self.with_origin(class.span, false, js("class", args))
+        self.with_origin(class.span, None, js("class", args))
     }
 
     /// Returns whether a static field needs the class, which here exists only after all of them have been evaluated.

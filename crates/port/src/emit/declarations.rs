@@ -8,7 +8,7 @@ use super::patterns::Mode;
 use crate::names::export_name;
 use crate::rhai::{self, Item, Items, js};
 use crate::scopes::{BindingId, BindingKind, FILE, Source};
-use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Span, Stmt, StmtKind};
+use crate::syntax::{Class, DeclKind, Declarator, Function, Name, Pattern, Stmt, StmtKind};
 
 /// The declarations of a block that have to move up, because Rhai does not hoist them.
 pub(super) struct Hoisting {
@@ -192,11 +192,12 @@ impl<'a> Emitter<'a> {
         if self.plan.functions.contains_key(&id) {
             // Rhai cannot use a function name as a value before the function's definition.
             let is_known = self.out.declared.contains(&id) && !self.at.is_movable;
-            return if is_known {
+            let pointer = if is_known {
                 rhai::Expr::Name(name)
             } else {
                 rhai::Expr::call("Fn", [rhai::Expr::Str(name)])
             };
+            return self.with_declared_origin(id, pointer);
         }
         if let Some(group) = self.plan.groups.get(&id) {
             return js("recursive", [rhai::Expr::name(group), rhai::Expr::Str(name)]);
@@ -355,15 +356,6 @@ impl<'a> Emitter<'a> {
             name: self.plan.shared_name.clone(),
             value,
         });
-
-        for id in &self.scopes.shared_aliases {
-            let Some(path) = self.scopes.alias(*id) else { continue };
-            let value = self.path_value(&path, Span::default());
-            self.push_assign(
-                rhai::Expr::name(&self.plan.shared_name).member(&self.scopes.bindings[*id].name),
-                value,
-            );
-        }
     }
 
     /// Declares the objects that hold the variables shared by functions.

@@ -381,37 +381,16 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether a member of a value of unknown type is read with `js::property`.
     fn needs_any_value(&self, member: &Expr, object: &Expr) -> bool {
-        if self.source.origins.is_none() {
-            return self.types.expects_any_value(member, object) || self.may_walk_string(member);
+        if !self.types.expr(object).is_unknown() || self.is_in_target(member) {
+            return false;
         }
 
-        // In JavaScript that is run, `value.name` works for all values. But Rhai has its own meaning for `text[key]`
-        // and `number[key]`.
-        let has_dot = member.member().is_some_and(|(_, name)| is_member_name(name));
-        !has_dot && self.types.expr(object).is_unknown() && !self.is_in_target(member)
-    }
-
-    /// Returns whether `value[i]` may be a step through a string. Rhai would scan that string from its start each time.
-    fn may_walk_string(&self, member: &Expr) -> bool {
-        let ExprKind::Index { object, index, .. } = &member.kind else {
-            return false;
-        };
-        self.types.expr(object).is_unknown()
-            && self.types.expr(index).may_be(Kinds::NUMBER)
-            && !index.is_literal()
-            && !self.starts_link(member)
-            && !self.scopes.is_written(member)
-            && (self.types.expr(index).is(Kinds::NUMBER) || self.is_compared_with_character(member))
-    }
-
-    fn is_compared_with_character(&self, expr: &Expr) -> bool {
-        let Parent::Expr(user) = self.scopes.parent(expr) else {
-            return false;
-        };
-        let ExprKind::Binary(_, _, right) = &user.kind else {
-            return false;
-        };
-        matches!(&right.kind, ExprKind::Str(text) if text.chars().count() == 1)
+        // `a.b.c` fails in JavaScript, too, if `a` is a string or a number, unless all of these have a member `b`.
+        let next = self.scopes.member_of(member).and_then(Expr::member);
+        let is_borrowed = matches!(next, Some((_, "apply" | "bind" | "call" | "length" | "name")));
+        let is_own = |name| is_member_name(name) && !["constructor", "length", "name"].contains(&name);
+        let is_plain = member.member().is_some_and(|(_, name)| is_own(name));
+        !(is_plain && self.starts_link(member) && !is_borrowed)
     }
 
     /// Returns whether a member is assigned to, or begins a chain that is.

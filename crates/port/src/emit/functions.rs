@@ -3,12 +3,17 @@
 use agencysh_runtime::script::translation::{FunctionOrigin, ORIGIN_PARAMETER};
 
 use super::Emitter;
+use super::effects::is_listed;
 use super::jumps::{FrameKind, Tail};
 use super::patterns::Mode;
 use crate::names::singular;
+use crate::operator::BinaryOp;
 use crate::rhai::{self, Block, StmtKind, js};
 use crate::scopes::{BindingId, Parent};
-use crate::syntax::{self, Body, Expr, Function, Pattern, Span};
+use crate::syntax::{self, Body, Expr, ExprKind, Function, Key, Pattern, Property, Span};
+
+/// The built-in functions that turn a function into its source.
+const TEXT_FUNCTIONS: &str = "String console.log print";
 
 impl<'a> Emitter<'a> {
     /// A function as a value: a closure.
@@ -17,7 +22,7 @@ impl<'a> Emitter<'a> {
             // Abort only when the function is called, so that the other tests in the file can still run.
             let body =
                 self.block(|this| this.push_unsupported(function.span, construct, "rewrite it as a plain function"));
-            return self.with_origin(function.span, false, rhai::Expr::closure(Vec::new(), body));
+            return self.with_origin(function.span, None, rhai::Expr::closure(Vec::new(), body));
         }
 
         // a function expression that calls itself by a name of its own
@@ -72,7 +77,7 @@ impl<'a> Emitter<'a> {
             params,
             body: Box::new(body),
         };
-        let closure = self.with_origin(function.span, self.scopes.info(function).uses_this, closure);
+        let closure = self.with_origin(function.span, Some(function), closure);
 
         let is_variadic = function.rest.is_some() || self.scopes.info(function).uses_arguments;
         if is_variadic {
@@ -82,23 +87,97 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Connects the translation of the function or class at `span` with its source, unless the script is standalone.
-    pub(super) fn with_origin(&mut self, span: Span, uses_this: bool, mut value: rhai::Expr) -> rhai::Expr {
-        let Some(mut origin) = self.origin_at(span) else {
+    /// Gives the translation of the function or class at `span` its identity, its name and its length.
+    pub(super) fn with_origin(&mut self, span: Span, function: Option<&Function>, mut value: rhai::Expr) -> rhai::Expr {
+        let Some(mut origin) = self.source.origins.get(span).cloned() else {
             return value;
         };
-        origin.has_global_this &= uses_this;
-        let index = self.out.functions.len();
-        self.out.functions.push(origin.into());
+        origin.has_global_this &= function.is_some_and(|function| self.scopes.info(function).uses_this);
+
+        let (suffix, reference) = if self.source.is_standalone {
+            (String::new(), self.written_origin(&origin, function))
+        } else {
+            let index = self.out.functions.len();
+            self.out.functions.push(origin.into());
+            (index.to_string(), rhai::Expr::position(index))
+        };
 
         if let rhai::Expr::Closure { params, .. } = &mut value {
-            params.insert(0, format!("{ORIGIN_PARAMETER}{index}"));
+            params.insert(0, format!("{ORIGIN_PARAMETER}{suffix}"));
         }
-        js("function", [rhai::Expr::position(index), value])
+        js("function", [value, reference])
     }
 
-    fn origin_at(&self, span: Span) -> Option<FunctionOrigin> {
-        self.source.origins.as_ref()?.get(span).cloned()
+    /// Adds its origin to the `pointer` of a `fn` in a standalone script, if the declaration does not tell all of it.
+    pub(super) fn with_declared_origin(&self, id: BindingId, pointer: rhai::Expr) -> rhai::Expr {
+        let function = self.scopes.function_of(id).filter(|_| self.source.is_standalone);
+        let Some((function, origin)) = function.and_then(|it| Some((it, self.source.origins.get(it.span)?))) else {
+            return pointer;
+        };
+
+        let is_as_declared =
+            origin.name == self.plan.name(id) && self.plan.functions[&id].last() == Some(&origin.length);
+        if is_as_declared && !self.may_need_source(origin, Some(function)) {
+            return pointer;
+        }
+        js("function", [pointer, self.written_origin(origin, Some(function))])
+    }
+
+    /// The map that describes a function to `js::function`. Members with their default values are left out.
+    fn written_origin(&self, origin: &FunctionOrigin, function: Option<&Function>) -> rhai::Expr {
+        let flag = |is_set: bool| is_set.then_some(rhai::Expr::Bool(true));
+        let members = [
+            (
+                "name",
+                (!origin.name.is_empty()).then(|| rhai::Expr::string(&origin.name)),
+            ),
+            (
+                "length",
+                (origin.length > 0).then(|| rhai::Expr::position(origin.length)),
+            ),
+            ("constructor", flag(origin.is_constructor)),
+            ("global_this", flag(origin.has_global_this)),
+            (
+                "source",
+                self.may_need_source(origin, function)
+                    .then(|| rhai::Expr::string(origin.text())),
+            ),
+        ];
+        let items = members.into_iter().filter_map(|(name, value)| {
+            Some(rhai::Item {
+                key: Some(name.to_owned()),
+                ..value?.into()
+            })
+        });
+        rhai::Expr::Map(rhai::Items {
+            items: items.collect(),
+            last_comments: Vec::new(),
+        })
+    }
+
+    /// Returns whether a function seems to be printed or sent to a server. Without its source, that would end the run.
+    fn may_need_source(&self, origin: &FunctionOrigin, function: Option<&Function>) -> bool {
+        let is_code = |name: &str| ["action", "command"].contains(&name);
+        let takes_text = |user: &Expr| match &user.kind {
+            ExprKind::Template(_) | ExprKind::Binary(BinaryOp::Add, ..) => true,
+            ExprKind::Member { name, .. } => name == "toString",
+            ExprKind::Call { callee, .. } => self
+                .scopes
+                .builtin(callee)
+                .is_some_and(|name| is_listed(TEXT_FUNCTIONS, &name)),
+            ExprKind::Object(properties) => properties.iter().any(
+                |property| matches!(property, Property::Value { key: Key::Name(key), .. } if is_code(key.as_str())),
+            ),
+            _ => false,
+        };
+
+        let own = function.and_then(|function| self.scopes.info(function).expr);
+        let name = function.and_then(|function| self.scopes.name_of(function));
+        let references = name.into_iter().flat_map(|id| &self.scopes.bindings[id].references);
+        let mut uses = own.into_iter().chain(references.filter_map(|usage| usage.expr));
+        self.scopes.session.is_some()
+            || is_code(&origin.name)
+            || uses.any(|usage| matches!(self.scopes.parent(usage), Parent::Expr(user) if takes_text(user)))
     }
 
     /// Emits `fn name(…) { … }`, and an overload for each smaller argument count with which it is called.
@@ -109,9 +188,9 @@ impl<'a> Emitter<'a> {
         self.out.declared.insert(id);
 
         let name = self.plan.name(id).to_owned();
-        if self.source.origins.is_some() {
+        if !self.source.is_standalone {
             // A function that an edit has put around the file has no source, but its lines belong in a stack.
-            let mut origin = self.origin_at(function.span).unwrap_or_default();
+            let mut origin = self.source.origins.get(function.span).cloned().unwrap_or_default();
             origin.declaration = Some((name.clone(), params.len()));
             self.out.functions.push(origin.into());
         }

@@ -6,6 +6,8 @@
 
 use agencysh_js::{Builtin, builtin};
 
+use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, comes_with_arangosh, installed_name};
+
 use super::Emitter;
 use super::calls::{MAX_ARGUMENTS, needs_list};
 use crate::interface::{Function, Member, Module};
@@ -120,6 +122,7 @@ impl<'a> Emitter<'a> {
                 body: Box::new(js("require", [rhai::Expr::name("path")])),
             },
             Path::Module(module) => object_of(module),
+            Path::Member(module, name) if self.is_installed(module, name) => object_of(module).member(name),
             Path::Member(module, name) if self.scopes.is_bound_late(module) => {
                 let value = object_of(module).member(name);
                 if path.is_missing() {
@@ -139,8 +142,11 @@ impl<'a> Emitter<'a> {
                 (Some(_), _) => object_of(module).member(name),
             },
             Path::Missing(Missing::Module(name)) => {
-                let advice =
-                    "there is no such file; add its directory to the module path, for example in agencysh.toml";
+                let advice = if name.starts_with("@arangodb") || comes_with_arangosh(name) {
+                    INSTALLATION_ADVICE
+                } else {
+                    "there is no such file; add its directory to the module path, for example in agencysh.toml"
+                };
                 self.unsupported(span, &format!("the module {name}"), advice)
             }
             Path::Missing(Missing::Builtin(name)) => {
@@ -149,13 +155,20 @@ impl<'a> Emitter<'a> {
         }
     }
 
+    /// Returns whether a member that our module lacks is left to the installation.
+    fn is_installed(&self, module: &Module, name: &str) -> bool {
+        self.scopes.has_installation && module.member(name).is_none() && installed_name(&module.path).is_some()
+    }
+
     pub(super) fn missing_member(&mut self, span: Span, module: &Module, name: &str) -> rhai::Expr {
         let has_functions = module
             .interface
             .members
             .values()
             .any(|member| matches!(member, Member::Function(_)));
-        let advice = if has_functions {
+        let advice = if installed_name(&module.path).is_some() {
+            INSTALLATION_ADVICE.to_owned()
+        } else if has_functions {
             format!("`agencysh doc {}` lists what there is", module.path)
         } else {
             "do without it".to_owned()
@@ -174,6 +187,10 @@ impl<'a> Emitter<'a> {
             },
             Path::Member(module, name) => match module.member(name) {
                 Some(Member::Function(function)) => (module, name, function),
+                None if self.is_installed(module, name) => {
+                    let arguments = self.argument_list(call, args);
+                    return js("apply", [object_of(module).member(name), object_of(module), arguments]);
+                }
                 None if module.interface.is_library => {
                     let stop = self.missing_member(call.span, module, name);
                     if !self.scopes.is_bound_late(module) {

@@ -3,7 +3,7 @@
 use super::Emitter;
 use crate::names::singular;
 use crate::paths::Path;
-use crate::rhai::{self, Link, js};
+use crate::rhai::{self, js};
 use crate::syntax::{Expr, ExprKind, Key, Pattern, PatternEntry};
 use crate::types::Kinds;
 
@@ -34,7 +34,7 @@ impl<'a> Emitter<'a> {
                 let list = self.holder(pattern, "list", from, self.is_constant_name(value));
                 return self.destructure_list(items, rest.as_deref(), &list, mode);
             }
-            Pattern::Object { .. } if self.may_be_primitive(value) || self.types.is_mixed_data(value) => {
+            Pattern::Object { .. } if self.may_be_primitive(value) => {
                 self.holder(pattern, "parts", js("to_object", [from]), false)
             }
             Pattern::Object { .. } => {
@@ -56,15 +56,17 @@ impl<'a> Emitter<'a> {
     /// Declares a pattern's names, except aliases. Returns false if the pattern must be destructured at run time.
     fn destructure_path(&mut self, pattern: &'a Pattern, path: &Path, value: &'a Expr) -> bool {
         match pattern {
-            Pattern::Name(name) => {
-                if self
-                    .variable_of(pattern)
-                    .is_none_or(|id| self.scopes.alias(id).is_none())
-                {
+            Pattern::Name(name) => match self.variable_of(pattern) {
+                Some(id) if self.scopes.shared_aliases.contains(&id) => {
+                    let value = self.path_value(path, value.span);
+                    self.push_assign(rhai::Expr::name(&self.plan.shared_name).member(&name.text), value);
+                }
+                Some(id) if self.scopes.alias(id).is_some() => {}
+                _ => {
                     let value = self.path_value(path, value.span);
                     self.declare(name, value);
                 }
-            }
+            },
             Pattern::Object { entries, rest: None } => {
                 let Some(entries) = entries.iter().map(named_entry).collect::<Option<Vec<_>>>() else {
                     return false;
@@ -155,11 +157,7 @@ impl<'a> Emitter<'a> {
             };
             keys.push(key.clone());
 
-            // In JavaScript that is run, only `object.name` works for all values.
-            let part = match Link::to(key) {
-                Link::Index(key) if self.source.origins.is_some() => js("property", [object.clone(), *key]),
-                link => object.clone().link(link, false),
-            };
+            let part = js("property", [object.clone(), key]);
             self.destructure(&entry.value, part, mode);
         }
 

@@ -157,6 +157,8 @@ pub(crate) struct Scopes<'a> {
     pub(crate) meets_unknown_code: bool,
     /// Whether any global variable or member of a module may have been replaced.
     pub(crate) binds_late: bool,
+    /// Whether ArangoDB's own modules are on the module path. They supply the members that ours lack.
+    pub(crate) has_installation: bool,
     /// The blocks in braces, other than the bodies of functions.
     pub(crate) blocks: HashSet<Span>,
     /// The blocks of `try` that have a `catch`.

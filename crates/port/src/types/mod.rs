@@ -5,7 +5,6 @@
 
 mod handles;
 mod kinds;
-mod mixed_data;
 mod results;
 mod status_codes;
 
@@ -22,8 +21,6 @@ pub(crate) struct Types<'a> {
     scopes: &'a Scopes<'a>,
     bindings: Vec<Type>,
     results: Vec<Type>,
-    /// Whether the script is plain Rhai, in which the `length` of a number is an error rather than undefined.
-    is_standalone: bool,
 }
 
 /// If types still change after this many iterations, none of them is certain.
@@ -47,9 +44,9 @@ const ELEMENT_METHODS: &[&str] = &[
 const READING_MEMBERS: &[&str] = &["concat", "includes", "indexOf", "join", "length", "reduce", "slice"];
 
 impl<'a> Types<'a> {
-    pub(crate) fn of(scopes: &'a Scopes<'a>, is_standalone: bool) -> Self {
+    pub(crate) fn of(scopes: &'a Scopes<'a>) -> Self {
         // Types can depend on each other in cycles, so start with empty types and iterate until nothing changes.
-        let mut types = Self::filled(scopes, is_standalone, Type::default());
+        let mut types = Self::filled(scopes, Type::default());
         for _ in 0..MAX_ITERATIONS {
             let before = (types.bindings.clone(), types.results.clone());
             for (id, info) in scopes.functions.iter().enumerate() {
@@ -65,13 +62,12 @@ impl<'a> Types<'a> {
                 return types;
             }
         }
-        Self::filled(scopes, is_standalone, Type::any())
+        Self::filled(scopes, Type::any())
     }
 
-    fn filled(scopes: &'a Scopes<'a>, is_standalone: bool, initial: Type) -> Self {
+    fn filled(scopes: &'a Scopes<'a>, initial: Type) -> Self {
         Self {
             scopes,
-            is_standalone,
             bindings: vec![initial; scopes.bindings.len()],
             results: vec![initial; scopes.functions.len()],
         }
@@ -271,14 +267,10 @@ impl<'a> Types<'a> {
                 value,
             } => arithmetic(*operator, self.expr(target), self.expr(value)),
             ExprKind::Member { object, name, .. } if name == "length" => {
-                // `length` is an integer for strings and arrays. `port` assumes the same for an unknown type.
+                // `length` is an integer for strings and arrays.
                 let object_type = self.expr(object);
-                let is_length = object_type.kinds.is_empty()
-                    || object_type.is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH)
-                    || object_type.is_unknown()
-                        && self.is_standalone
-                        && !self.scopes.methods.contains("length")
-                        && !self.is_mixed_data(object);
+                let is_length =
+                    object_type.kinds.is_empty() || object_type.is(Kinds::STRING | Kinds::ARRAY | Kinds::NULLISH);
                 if is_length { Type::of(Kinds::INT) } else { Type::any() }
             }
             ExprKind::Index { object, index, .. } if self.expr(index).is(Kinds::INT) => {

@@ -20,7 +20,7 @@ fn increase(name) {
     increase(name, ())
 }
 
-const changes_ = || global::state.changes;
+const changes_ = js::function(|function__| global::state.changes, #{});
 export changes_ as changes;
 
 fn names() {

@@ -1,6 +1,6 @@
 const globals = js::globals(["addName"]);
 
-globals.addName = || {
+globals.addName = js::function(|function__| {
     js::global_variable("count");
     let target = js::globals();
     target.count = js::add(target.count, 1);
@@ -10,6 +10,6 @@ globals.addName = || {
         [js::invoke(js::global_variable("label"), js::global_variable("count"))]
     );
     ()
-};
+}, #{ name: "addName", constructor: true });
 js::invoke(globals.addName);
 js::print_line(js::global_variable("prefix"))

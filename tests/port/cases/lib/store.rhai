@@ -12,13 +12,16 @@ private fn double(x) {
     js::mul(x, 2)
 }
 
-export const Stack = js::class("Stack", js::object(#{
-    constructor: || { this.items = []; },
-    add: |item| { this.items.push(item); () },
-    includes: |item| { this.items.length + 100 },
-    join: |other| { js::list([other]) },
-    trim: || { "trimmed" },
-}));
+export const Stack = js::function(js::class("Stack", js::object(#{
+    constructor: js::function(|function__| { this.items = []; }, #{ name: "new Stack" }),
+    add: js::function(|function__, item| { this.items.push(item); () }, #{ name: "add", length: 1 }),
+    includes: js::function(
+        |function__, item| { js::add(js::property(js::property(this, "items"), "length"), 100) },
+        #{ name: "includes", length: 1 }
+    ),
+    join: js::function(|function__, other| { js::list([other]) }, #{ name: "join", length: 1 }),
+    trim: js::function(|function__| { "trimmed" }, #{ name: "trim" }),
+})), #{ name: "Stack", constructor: true });
 
 export const names = js::list(["b", "a"]);
 
@@ -45,7 +48,7 @@ fn keep(value) {
 }
 
 fn each(list, callback) {
-    list.map(|x| label(js::invoke(callback, x)))
+    list.map(js::function(|function__, x| label(js::invoke(callback, x)), #{ length: 1 }))
 }
 
 fn doubler() {
@@ -53,7 +56,7 @@ fn doubler() {
 }
 
 fn labeller(suffix) {
-    |x| label(x) + js::text(suffix)
+    js::function(|function__, x| label(x) + js::text(suffix), #{ length: 1 })
 }
 
 fn walk(depth) {
@@ -62,7 +65,7 @@ fn walk(depth) {
 }
 
 fn broken(value) {
-    value.missing.member
+    js::property(value.missing, "member")
 }
 
 fn table() {
@@ -72,16 +75,27 @@ fn table() {
 fn emitter() {
     let listeners = js::list();
     js::object(#{
-        on: |listener| js::handle(listeners).push(listener),
-        fire: |x| js::handle(listeners).forEach(|listener| { js::invoke(listener, x); }),
+        on: js::function(|function__, listener| js::handle(listeners).push(listener), #{ name: "on", length: 1 }),
+        fire: js::function(
+            |function__, x| js::handle(listeners)
+                .forEach(js::function(|function__, listener| { js::invoke(listener, x); }, #{ length: 1 })),
+            #{ name: "fire", length: 1 }
+        ),
     })
 }
 
-export const routes = js::object(#{ home: #{ open: || js::keys(global::routes).length + global::state.visits } });
+export const routes = js::object(#{
+    home: #{
+        open: js::function(|function__| js::keys(global::routes).length + global::state.visits, #{ name: "open" }),
+    },
+});
 
 fn retry(tries) {
     global::state.visits += 1;
     if js::identical(tries, 0) { "done" } else { retry(js::sub(tries, 1)) }
 }
 
-export const apply = js::variadic(1, |callback, args| js::apply(callback, (), js::chain(args, [1, "surplus"])));
+export const apply = js::variadic(
+    1,
+    js::function(|function__, callback, args| js::apply(callback, (), js::chain(args, [1, "surplus"])), #{ length: 1 })
+);

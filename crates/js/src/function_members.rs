@@ -1,0 +1,37 @@
+//! `f.name` for a function pointer that is known to be an object.
+//!
+//! Rhai tries an indexer when a type has no getter of that name. For a function in plain Rhai, these indexers fail as
+//! if they did not exist, so that a misspelled name is an error.
+
+use std::any::TypeId;
+
+use rhai::{Dynamic, EvalAltResult, FnPtr, FuncRegistration, Module};
+
+use crate::collection::target_object;
+use crate::properties::{self, INDEX_GETTER, INDEX_SETTER};
+use crate::{add_function, function_object, members};
+
+/// Adds the indexers.
+pub(crate) fn add_indexers(module: &mut Module) {
+    let (function, any) = (TypeId::of::<FnPtr>(), TypeId::of::<Dynamic>());
+
+    add_function(
+        module,
+        FuncRegistration::new(INDEX_GETTER),
+        &[function, any],
+        |ctx, args| {
+            let is_object = function_object::origin(&ctx, &args[0]).is_some()
+                || function_object::existing(&ctx, &args[0]).is_some();
+            if is_object || args[1].to_string() == "prototype" {
+                return members::of_any(&ctx, args[0].clone(), &args[1]);
+            }
+            Err(EvalAltResult::ErrorIndexingType("Fn".to_owned(), ctx.call_position()).into())
+        },
+    );
+    add_function(
+        module,
+        FuncRegistration::new(INDEX_SETTER),
+        &[function, any, any],
+        |ctx, args| properties::assign(&ctx, &target_object(&ctx, &args[0])?, &args[1], &args[2]).map(Into::into),
+    );
+}
