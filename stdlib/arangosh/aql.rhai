@@ -18,8 +18,9 @@ fn aql(strings, rest) {
     let built = js::object(#{ query: "", bindVars: #{} });
     append_template(built, js::map_of(), template);
 
-    // Not enumerable. The template is kept so that a query that embeds this one can renumber the parameters.
-    js::define_property(built, "_template", #{ value: template })
+    // The template is kept so that a query that embeds this one can renumber the parameters.
+    built._source = js::function(|identity| template, #{ name: "_source", source: "() => template" });
+    built
 }
 
 /// Returns a value that `aql` inserts as text.
@@ -56,8 +57,8 @@ private fn append_template(built, names, template) {
 
 private fn append_value(built, names, value) {
     let is_object = js::is_object(value);
-    if is_object && value._template != () {
-        append_template(built, names, value._template);
+    if is_object && js::is_function(value._source) {
+        append_template(built, names, js::invoke(value._source));
     } else if is_object && js::is_function(value.toAQL) {
         built.query += js::text(value.toAQL());
     } else if !js::is_undefined(value) {

@@ -327,6 +327,76 @@ fn ensureIndex(description) {
     api::send(this, "POST /_api/index?collection={_name}", #{ body: description })
 }
 
+/// Creates a hash index on the fields in `rest`, whose last element may be an object with options.
+///
+/// `collection.ensureHashIndex(rest: List) -> Object`
+fn ensureHashIndex(rest) { index_on(this, rest, #{ type: "hash" }) }
+
+/// Creates a unique hash index on the fields in `rest`, whose last element may be an object with options.
+///
+/// `collection.ensureUniqueConstraint(rest: List) -> Object`
+fn ensureUniqueConstraint(rest) { index_on(this, rest, #{ type: "hash", unique: true }) }
+
+/// Creates a skiplist index on the fields in `rest`, whose last element may be an object with options.
+///
+/// `collection.ensureSkiplist(rest: List) -> Object`
+fn ensureSkiplist(rest) { index_on(this, rest, #{ type: "skiplist" }) }
+
+/// Creates a unique skiplist index on the fields in `rest`, whose last element may be an object with options.
+///
+/// `collection.ensureUniqueSkiplist(rest: List) -> Object`
+fn ensureUniqueSkiplist(rest) { index_on(this, rest, #{ type: "skiplist", unique: true }) }
+
+/// Creates a full-text index on a field, for words of at least `minLength` characters.
+///
+/// `collection.ensureFulltextIndex(field: string, minLength?: integer) -> Object`
+fn ensureFulltextIndex(field, minLength) { index_on(this, [field], #{ type: "fulltext", minLength: minLength }) }
+
+/// Creates a geo index on two fields, or on one field whose coordinates are in GeoJSON's order if `second` is true.
+///
+/// `collection.ensureGeoIndex(first: string, second?: string | boolean) -> Object`
+fn ensureGeoIndex(first, second) {
+    let fields = if js::is_string(second) { [first, second] } else { [first] };
+    index_on(this, fields, #{ type: "geo", geoJson: second == true })
+}
+
+/// The same as `ensureGeoIndex`.
+///
+/// `collection.ensureGeoConstraint(first: string, second?: string | boolean) -> Object`
+fn ensureGeoConstraint(first, second) { this.ensureGeoIndex(first, second) }
+
+/// Returns the `documents` with these keys; a missing one is left out.
+///
+/// `collection.documents(keys: List) -> Object`
+fn documents(keys) {
+    let found = js::filter(this.document(keys), |document| document.error != true || document._key != ());
+    js::object(#{ documents: found })
+}
+
+/// Removes the documents with these keys. Returns how many were `removed`, and how many keys were `ignored`.
+///
+/// `collection.removeByKeys(keys: List) -> Object`
+fn removeByKeys(keys) {
+    let ignored = js::filter(this.remove(keys), |result| result.error == true).len;
+    js::object(#{ removed: keys.len - ignored, ignored: ignored })
+}
+
+/// Calls a function with each document and its position. Options: `limit`, and the `probability` of each document.
+///
+/// `collection.iterate(iterator: function, options?: Object) -> ()`
+fn iterate(iterator, options) {
+    let options = values::options(options, ["limit", "probability"]);
+    let limit = if js::is_nil(options.limit) { "" } else { `LIMIT ${js::number(options.limit)} ` };
+    let ending = `FILTER RAND() < ${js::number(options.probability ?? 1)} ${limit}RETURN doc`;
+
+    let cursor = queries::execute(this, documents::example_query(this, #{}, ending, #{}));
+    let position = 0;
+    while cursor.hasNext() {
+        js::invoke(iterator, cursor.next(), position);
+        position += 1;
+    }
+}
+
 /// Like `ensureIndex`, for an index on `_from` or `_to` and further fields.
 ///
 /// `collection.ensureVertexCentricIndex(rest: List) -> Object`
@@ -413,6 +483,12 @@ fn _PRINT(context) {
     let kind = if this._type == global::EDGE_TYPE { "edge" } else { "document" };
     let status = if this._status == global::STATUS_DELETED { "deleted" } else { "loaded" };
     context.output += `[ArangoCollection ${this._id}, "${this._name}" (type ${kind}, status ${status})]`;
+}
+
+private fn index_on(collection, rest, description) {
+    let options = options_or(js::last(rest), #{});
+    let fields = js::filter(rest, |field| js::is_string(field));
+    js::apply_method(collection, "ensureIndex", [js::assign(js::object(), options, description, #{ fields: fields })])
 }
 
 private fn revision_tree(collection, method, query) {

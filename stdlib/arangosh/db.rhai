@@ -61,7 +61,10 @@ fn _createDatabase(name, options, users) {
 /// Drops a database.
 ///
 /// `db::_dropDatabase(database: string) -> boolean`
-fn _dropDatabase(name) { api::send(#{ name: name }, "DELETE /_api/database/{name}").result }
+fn _dropDatabase(name) {
+    _flushCache();
+    api::send(#{ name: name }, "DELETE /_api/database/{name}").result
+}
 
 /// Lists the names of the databases, regardless of which one is current.
 ///
@@ -120,13 +123,22 @@ fn _endpoints() { api::send(#{}, "GET /_api/endpoint") }
 /// `db::_getLicense() -> Object`
 fn _getLicense() { api::send(#{}, "GET /_admin/license") }
 
+/// Sets the licence of an Enterprise Edition. With `force`, it may expire sooner than the current one.
+///
+/// `db::_setLicense(license: string, force?: boolean) -> Object`
+fn _setLicense(license) { _setLicense(license, false) }
+fn _setLicense(license, force) {
+    let parts = #{ query: #{ force: js::truthy(force) }, body: js::stringify(license) };
+    api::send(#{}, "PUT /_admin/license", parts).result
+}
+
 /// Compacts all data of the server.
 ///
 /// `db::_compact(options?: Object) -> Object`
 fn _compact() { _compact(()) }
 fn _compact(options) { api::send(#{}, "PUT /_admin/compact", #{ body: values::given_or(options, #{}) }) }
 
-/// Makes later calls return new handles for collections and views. They see the server's current state in any case.
+/// Makes later calls return new handles for collections and views.
 ///
 /// `db::_flushCache() -> ()`
 fn _flushCache() { data_sources::forget_all() }
@@ -173,13 +185,18 @@ fn _createEdgeCollection(name, properties) { _create(name, properties, global::E
 /// `db::_collection(collection: string) -> collection`
 fn _collection(name) {
     let description = api::send(#{ name: name_of(name) }, "GET /_api/collection/{name}", global::MAY_BE_MISSING);
-    if description == () { js::NULL } else { data_sources::handle_of("collection", description) }
+    if description != () {
+        return data_sources::handle_of("collection", description);
+    }
+    data_sources::forget("collection", #{ _dbName: arango::database(), _name: name_of(name) });
+    js::NULL
 }
 
-/// Returns the collection or view `db.NAME`; undefined if there is none.
+/// Returns the collection or view `db.NAME`; undefined if there is none. A collection is remembered until this script
+/// drops it, changes the database or calls `_flushCache`.
 ///
 /// `db::member(name: string) -> collection`
-fn member(name) { js::defined(_collection(name)) ?? js::defined(_view(name)) }
+fn member(name) { data_sources::find("collection", name) ?? js::defined(_collection(name)) ?? js::defined(_view(name)) }
 
 /// Lists the collections of the current database, sorted by name.
 ///

@@ -47,6 +47,11 @@ fn next() { forward(this, "next") }
 /// `example_cursor.count() -> integer`
 fn count() { forward(this, "count") }
 
+/// Runs the query now instead of on first use. The size of the batches is left to the server.
+///
+/// `example_cursor.execute(batchSize?: integer) -> ()`
+fn execute(batchSize) { forward(this, "hasNext"); () }
+
 /// Deletes the cursor in the server, if there is one.
 ///
 /// `example_cursor.dispose() -> ()`

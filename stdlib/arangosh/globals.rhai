@@ -81,3 +81,8 @@ fn V8_TO_VPACK(value) { js::value(vpack::encode(values::data(value))) }
 ///
 /// `globals::VPACK_TO_V8(bytes: Buffer) -> any`
 fn VPACK_TO_V8(bytes) { js::parse_vpack(bytes) }
+
+/// Writes a format with its placeholders filled, without a newline.
+///
+/// `globals::printf(rest: List) -> ()`
+fn printf(rest) { term::write(js::apply(js::builtin("sprintf"), (), rest)); }

@@ -112,6 +112,16 @@ fn options() {
     js::value(options)
 }
 
+/// Fills the placeholders of a format, as `console.log` does.
+///
+/// `internal::sprintf(rest: List) -> string`
+fn sprintf(rest) { js::apply(js::builtin("sprintf"), (), rest) }
+
+/// Writes the result of `sprintf` without a newline.
+///
+/// `internal::printf(rest: List) -> ()`
+fn printf(rest) { term::write(sprintf(rest)); }
+
 /// Writes values without a separator and without a newline.
 ///
 /// `internal::output(rest: List) -> ()`

@@ -1,6 +1,7 @@
 //! `print` and `console`.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use agencysh_macros::natives;
@@ -75,6 +76,10 @@ fn write_log(ctx: &Call, level: LogLevel, topic: &str, values: &[Dynamic]) -> Re
 #[derive(Default)]
 struct Timers(Mutex<HashMap<ImmutableString, f64>>);
 
+/// The number of open groups of `console.group`.
+#[derive(Default)]
+struct Groups(AtomicUsize);
+
 /// The state of `js::start_capture`.
 #[derive(Default)]
 struct Capture {
@@ -116,7 +121,55 @@ pub mod natives {
     /// assert::equal(term::capture(|| js::console_log("%s leads %d", "A", 4, "shards")), "A leads 4 shards\n");
     /// ```
     fn console_log(ctx: &Call, values: Rest) -> Result<()> {
-        write_line(ctx, &format(ctx, &values.0, PrintStyle::Console)?)
+        let depth = run_of(ctx)?.extension::<Groups>().0.load(Ordering::Relaxed);
+        write_line(
+            ctx,
+            &["  ".repeat(depth), format(ctx, &values.0, PrintStyle::Console)?].concat(),
+        )
+    }
+
+    /// Like `js::console_log`, and indents the following lines until `js::console_group_end`.
+    ///
+    /// `js::console_group(value…: any) -> ()`
+    ///
+    /// arangosh equivalent: `console.group(format, value)`, `console.groupCollapsed(format, value)`.
+    ///
+    /// ```rhai
+    /// let lines = term::capture(|| { js::console_group("a"); js::console_log("b"); js::console_group_end(); });
+    /// assert::equal(lines, "a\n  b\n");
+    /// ```
+    fn console_group(ctx: &Call, values: Rest) -> Result<()> {
+        console_log(ctx, values)?;
+        run_of(ctx)?.extension::<Groups>().0.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Ends the innermost group of `js::console_group`, if there is one.
+    ///
+    /// `js::console_group_end() -> ()`
+    ///
+    /// arangosh equivalent: `console.groupEnd()`.
+    ///
+    /// ```rhai
+    /// assert::equal(term::capture(|| { js::console_group_end(); js::console_log("a"); }), "a\n");
+    /// ```
+    fn console_group_end(ctx: &Call) -> Result<()> {
+        let depth = &run_of(ctx)?.extension::<Groups>().0;
+        depth.store(depth.load(Ordering::Relaxed).saturating_sub(1), Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Returns the line that `js::console_log` would print, without its end.
+    ///
+    /// `js::sprintf(value…: any) -> string`
+    ///
+    /// arangosh equivalent: `internal.sprintf(format, value)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::sprintf("%s leads %d", "A", 4), "A leads 4");
+    /// ```
+    fn sprintf(ctx: &Call, values: Rest) -> Result<String> {
+        format(ctx, &values.0, PrintStyle::Console)
     }
 
     /// Collects the output from now on instead of writing it, and returns whether it was being collected already.

@@ -51,8 +51,9 @@ pub(crate) fn printed(ctx: &Call, value: &Dynamic, style: PrintStyle) -> Result<
 fn custom_text(ctx: &Call, value: &Dynamic, depth: usize, style: PrintStyle) -> Result<Option<ImmutableString>> {
     if is_function(value) {
         return Ok(match function_object::origin(ctx, value) {
+            Some(origin) if origin.text().is_empty() && depth > 0 => Some("[Function]".into()),
             Some(origin) if depth > 0 && style == PrintStyle::Print => Some(abbreviated(origin.text()).into()),
-            Some(origin) => Some(origin.text().into()),
+            Some(_) => Some(function_object::source_text(ctx, value)?),
             None => value.is_fnptr().then(|| primitive_to_string(value)),
         });
     }

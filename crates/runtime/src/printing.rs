@@ -177,6 +177,12 @@ impl<'d> Printer<'d> {
             HandleContent::Elements(elements) => {
                 self.list(elements.iter().map(|element| (None, element)), ['[', ']'], depth, out);
             }
+            HandleContent::Members(members) if members.is_empty() => {
+                // arangosh breaks the line even here.
+                out.push_str("{ ");
+                self.new_line(depth, out);
+                out.push('}');
+            }
             HandleContent::Members(members) => {
                 let members = members.iter().map(|(name, value)| (Some(name.as_str()), value));
                 self.list(members, ['{', '}'], depth, out);

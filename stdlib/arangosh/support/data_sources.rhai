@@ -1,6 +1,6 @@
 //! Remembers the handles of collections and views, so that `db.orders === db.orders` holds as in arangosh.
 //!
-//! This saves no request: the server is always asked whether a collection or view exists.
+//! `db.NAME` trusts them, as it does in arangosh. `db._collection(name)` always asks the server.
 //!
 //! ```rhai
 //! import "arangosh/support/data_sources" as data_sources;
@@ -58,4 +58,4 @@ fn forget_all() { js::handle(global::HANDLES).clear(); () }
 
 private fn remember(kind, handle) { js::handle(global::HANDLES).set(key_of(kind, handle), handle); () }
 
-private fn key_of(kind, handle) { `${kind}/${handle._dbName}/${handle._name}` }
+private fn key_of(kind, handle) { `${arango::handle()}/${kind}/${handle._dbName}/${handle._name}` }

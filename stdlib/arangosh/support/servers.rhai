@@ -153,8 +153,14 @@ fn privileged_request(method, path, body) {
     }
 
     let options = if body == () { #{} } else { #{ json: values::data(body) } };
-    let repeated = current_instance().request(method, path, options);
-    if repeated.code in [401, 403] {
+    let repeated = ();
+    try {
+        repeated = current_instance().request(method, path, options);
+    } catch (error) {
+        // The run does not know this server as a part of its cluster, so there is no superuser for it.
+        if !errors::normalize(error).kind.starts_with("cluster.") { throw; }
+    }
+    if repeated == () || repeated.code in [401, 403] {
         return response;
     }
 

@@ -68,7 +68,6 @@ pub(super) fn missing_functions(path: &str) -> &'static str {
              preventExtensions seal"
         }
         "String" => "fromCodePoint raw",
-        "console" => "group groupCollapsed groupEnd",
         _ => "",
     }
 }
@@ -159,6 +158,7 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("parseFloat", "parse_float"),
     ("parseInt", "parse_int"),
     ("print", "print_line"),
+    ("sprintf", "sprintf"),
     ("Array.from", "list_from"),
     ("Array.isArray", "is_list"),
     ("Array.of", "list_with"),
@@ -240,6 +240,9 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("console.errorStack", "console_error"),
     ("console.fatal", "console_fatal"),
     ("console.getline", "console_getline"),
+    ("console.group", "console_group"),
+    ("console.groupCollapsed", "console_group"),
+    ("console.groupEnd", "console_group_end"),
     ("console.info", "console_log"),
     ("console.infoLines", "console_log"),
     ("console.log", "console_log"),
