@@ -9,6 +9,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use super::config_file::ConfigFiles;
+use super::profile::Profile;
 use super::{CommandResult, UsageError};
 
 /// An option of arangosh.
@@ -34,6 +35,8 @@ use ArangoshOption::{Fixed, FixedFlag, Flag, List, Refused, Script, Value};
 
 // These options have no agencysh spelling. `RewrittenArgs` gives them their effect.
 const CHECK_CONFIGURATION: &str = "check-configuration";
+pub(super) const AUTHENTICATION: &str = "server.authentication";
+pub(super) const PRETTY_PRINT: &str = "console.pretty-print";
 const STARTUP_DIRECTORY: &str = "javascript.startup-directory";
 const MODULE_DIRECTORY: &str = "javascript.module-directory";
 const TEST_FILTER: &str = "javascript.unit-test-filter";
@@ -45,6 +48,10 @@ const MODULE_SUBFOLDERS: [&str; 4] = ["client/modules", "common/modules", "node"
 // `docs/reference/command_line.md` lists them.
 const IGNORED_FLAG: ArangoshOption = Flag(None, None);
 const IGNORED_VALUE: ArangoshOption = Value(None);
+
+/// The options for which 0 means no limit, and the number of seconds that stands for that: ten years.
+const TIMEOUTS: [&str; 2] = ["--server.request-timeout", "--server.connection-timeout"];
+const NO_LIMIT: &str = "315360000";
 
 const LEAVE_OUT: &str = "leave it out";
 
@@ -74,11 +81,11 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
     ("log.foreground-tty", IGNORED_FLAG),
     ("log.force-direct", IGNORED_FLAG),
     ("console.colors", Flag(None, Some("--color=never"))),
-    ("console.pretty-print", IGNORED_FLAG),
+    (PRETTY_PRINT, Flag(None, None)),
     ("console.auto-complete", IGNORED_FLAG),
     ("console.history", Flag(None, Some("--no-history"))),
     ("quiet", IGNORED_FLAG),
-    ("server.authentication", IGNORED_FLAG),
+    (AUTHENTICATION, Flag(None, None)),
     ("server.force-json", Flag(Some("--force-json"), None)),
     (
         "server.max-packet-size",
@@ -193,6 +200,7 @@ impl ScriptAction {
 pub(super) struct RewrittenArgs {
     /// Arguments for clap.
     pub(super) args: Vec<OsString>,
+    pub(super) profile: Profile,
     /// Scripts to run in order instead of a command.
     pub(super) steps: Vec<ScriptAction>,
     /// Arguments of these scripts.
@@ -212,9 +220,14 @@ impl RewrittenArgs {
         self.settings.get(name).map_or(&[], Vec::as_slice)
     }
 
+    /// The value of a boolean option of arangosh, if it is given.
+    pub(super) fn flag(&self, name: &str) -> Option<bool> {
+        self.values(name).last().map(|value| value == "true")
+    }
+
     /// Returns whether the options are only to be checked.
     pub(super) fn checks_configuration(&self) -> bool {
-        self.values(CHECK_CONFIGURATION) == ["true"]
+        self.flag(CHECK_CONFIGURATION) == Some(true)
     }
 
     /// The patterns that select among the tests of `--javascript.unit-tests`.
@@ -340,11 +353,16 @@ impl RewrittenArgs {
 /// # Errors
 /// A configuration file cannot be read or is invalid, or an option of arangosh has a value that we cannot honour.
 pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandResult<RewrittenArgs> {
+    let profile = Profile::of(&argv);
     let mut rest = VecDeque::from(argv);
-    let mut result = RewrittenArgs::default();
+    let mut result = RewrittenArgs {
+        profile,
+        ..RewrittenArgs::default()
+    };
     result.args.extend(rest.pop_front());
 
     let mut config = ConfigFiles::default();
+    config.defaults = profile.default_config_files();
     // names of the options that have been translated
     let mut given = Vec::new();
     let mut has_command = false;
@@ -383,9 +401,19 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
             // In arangosh, the arguments of a script may precede the option that names it.
             _ if text != "--"
                 && has_script_option(&rest)
-                && (is_named_arangosh(&result.args) || !is_command_or_file(text, command)) =>
+                && (profile.prefers_script_arguments || !is_command_or_file(text, command)) =>
             {
                 result.script_args.push(lossy(arg));
+            }
+            _ if profile.prefers_script_arguments
+                && !configured_options(&config, &[], &[], command)?.steps.is_empty() =>
+            {
+                let words = if text == "--" {
+                    rest.drain(..).collect()
+                } else {
+                    vec![arg]
+                };
+                result.script_args.extend(words.into_iter().map(lossy));
             }
             _ => {
                 has_command = true;
@@ -419,7 +447,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     let end = result.args.len() - script_tail;
     let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
     result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
-    result.has_arangosh_options |= !has_command && is_named_arangosh(&result.args);
+    result.has_arangosh_options |= !has_command && profile.speaks_javascript;
 
     let from_files = configured_options(&config, &given, &result.args[..end], command)?;
     if !has_command && result.steps.is_empty() {
@@ -441,7 +469,9 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     result.configured.clone_from(&from_files.args);
     result.settings.extend(from_files.settings);
 
+    let end = end + from_files.args.len();
     result.args.splice(after_program..after_program, from_files.args);
+    remove_zero_timeouts(&mut result.args[..end]);
     Ok(result)
 }
 
@@ -460,10 +490,21 @@ fn is_command_or_file(word: &str, command: &clap::Command) -> bool {
     ["help", "-"].contains(&word) || command.find_subcommand(word).is_some() || Path::new(word).is_file()
 }
 
-/// Returns whether the program was started under the name `arangosh`.
-pub(super) fn is_named_arangosh(argv: &[OsString]) -> bool {
-    argv.first()
-        .is_some_and(|program| Path::new(program).ends_with("arangosh"))
+/// Replaces the value 0 of arangosh's timeouts, which means that there is no limit.
+fn remove_zero_timeouts(args: &mut [OsString]) {
+    let mut is_timeout = false;
+    for arg in args {
+        let text = arg.to_string_lossy().into_owned();
+        let is_zero = |value: &str| value.trim().parse() == Ok(0.0);
+        match split_option(&text) {
+            (name, Some(value)) if TIMEOUTS.contains(&name) && is_zero(value) => {
+                *arg = format!("{name}={NO_LIMIT}").into()
+            }
+            (value, None) if is_timeout && is_zero(value) => *arg = NO_LIMIT.into(),
+            _ => {}
+        }
+        is_timeout = TIMEOUTS.contains(&text.as_str());
+    }
 }
 
 /// arangosh accepts `----NAME`, which `internal.toArgv` makes of a key that has its dashes already.
@@ -584,6 +625,12 @@ fn configured_options(
     for (name, value) in options {
         let is_replaced = given.contains(&name.as_str()) || is_overridden(&name, args, command);
         if !is_replaced && !result.record(&name, &value)? {
+            if config.defaults.len() > 1 {
+                // The file `NAME.local` overrides the other one.
+                result
+                    .args
+                    .retain(|arg| split_option(&arg.to_string_lossy()).0 != format!("--{name}"));
+            }
             result.args.push(format!("--{name}={value}").into());
         }
     }
@@ -807,7 +854,7 @@ mod tests {
             .iter()
             .filter(|(_, option)| matches!(option, Flag(None, None) | Value(None) | Fixed(..)))
             .map(|(name, _)| *name)
-            .filter(|name| ![CHECK_CONFIGURATION, STARTUP_DIRECTORY].contains(name))
+            .filter(|name| ![AUTHENTICATION, CHECK_CONFIGURATION, PRETTY_PRINT, STARTUP_DIRECTORY].contains(name))
             .collect();
 
         documented.sort_unstable();

@@ -119,6 +119,9 @@ pub(super) struct ConnectionArgs {
     /// Whether the command line was written for arangosh, and so expects its default endpoint
     #[arg(skip)]
     pub(super) has_arangosh_options: bool,
+    /// Whether a terminal is asked for root's password if there are no credentials
+    #[arg(skip)]
+    pub(super) asks_for_root: bool,
     #[arg(skip = Once::new())]
     announced: Once,
 }
@@ -498,7 +501,8 @@ impl ConnectionArgs {
 
         // Like arangosh, assume the user root if there is a password but no user name.
         let has_token = self.jwt_secret_file.is_some() || self.jwt_token.is_some();
-        let root = self.password.as_ref().filter(|_| !has_token).map(|_| "root".to_owned());
+        let may_ask = self.asks_for_root && servers.topology.is_none() && std::io::stdin().is_terminal();
+        let root = (!has_token && (self.password.is_some() || may_ask)).then(|| "root".to_owned());
         let username = self.username.clone().or(root);
         let password = match (&username, &self.password_file) {
             (Some(_), Some(file)) => {

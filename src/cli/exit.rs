@@ -60,14 +60,6 @@ impl ExitCode {
         outcome.exit_code.map_or(Self::OK, Self::low_byte)
     }
 
-    /// Returns the code with which a failure ends the program. Harnesses expect 1 of arangosh, whatever the cause.
-    pub(super) fn for_program(self, is_arangosh: bool) -> Self {
-        if is_arangosh && ![Self::OK, Self::INTERRUPTED].contains(&self) {
-            return Self::FAILED;
-        }
-        self
-    }
-
     /// The code for an aborted run.
     pub(super) fn of_error(error: &HostError) -> Self {
         match error {

@@ -31,6 +31,7 @@ mod option_scope;
 mod options;
 mod output;
 mod port;
+mod profile;
 mod project;
 mod reference_pages;
 mod repl;
@@ -257,9 +258,8 @@ pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
 
     let command = script_commands::add_mentioned_commands(base_command(), &argv);
     let mut command = without_empty_variables(options::add_format_shortcuts(command));
-    let code = parse_and_run(&mut command, &argv).unwrap_or_else(|error| {
-        print_clap_error(&error.format(&mut command)).for_program(argv::is_named_arangosh(&argv))
-    });
+    let code = parse_and_run(&mut command, &argv)
+        .unwrap_or_else(|error| profile::Profile::of(&argv).exit_code(print_clap_error(&error.format(&mut command))));
     output::failure().unwrap_or(code).0
 }
 
@@ -489,6 +489,7 @@ fn dispatch(cli: Cli, name: &str, command: Option<Command>) -> ExitCode {
         Some(Command::Completions { shell }) => Ok(completions::print(Some(shell))),
         Some(Command::Man) => Ok(completions::print(None)),
         None if output::is_interactive() => repl::run(&options, &repl),
+        None if options.profile.speaks_javascript => repl::run_piped(&options, &repl),
         None if options.connection.has_arangosh_options => run::run_javascript_from_stdin(&options),
         None => run::run_stdin(&options, &[]),
     };
@@ -510,6 +511,6 @@ fn paused_failures(command: &Command) -> Option<PausedFailures> {
 fn usage_error(options: &GlobalOptions, result: CommandResult) -> ExitCode {
     result.unwrap_or_else(|error| {
         options.reporter().usage_error(&error.to_string());
-        ExitCode::USAGE.for_program(options.is_named_arangosh)
+        options.profile.exit_code(ExitCode::USAGE)
     })
 }

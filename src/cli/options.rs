@@ -9,10 +9,11 @@ use agencysh_runtime::script::translation::is_javascript;
 use clap::{Arg, ArgAction, ArgMatches, Args, ColorChoice, Command, ValueEnum, value_parser};
 use rhai::Dynamic;
 
-use super::argv::{RewrittenArgs, is_named_arangosh};
+use super::argv::{self, RewrittenArgs};
 use super::connection::{ConnectionArgs, announce};
 use super::exit::ExitCode;
 use super::output::{self, LogOutput, OutputFormat};
+use super::profile::Profile;
 use super::report::Reporter;
 use super::restrictions::Restrictions;
 use super::seconds::parse_seconds;
@@ -108,7 +109,7 @@ pub(super) struct GlobalOptions {
     #[arg(skip)]
     pub(super) target_option: Option<&'static str>,
     #[arg(skip)]
-    pub(super) is_named_arangosh: bool,
+    pub(super) profile: Profile,
     /// Set if scripts can pause for the REPL
     #[arg(skip)]
     pub(super) debugging: Option<Debugging>,
@@ -132,8 +133,12 @@ impl GlobalOptions {
         self.connection.has_arangosh_options = rewritten.has_arangosh_options;
         self.connection.register_secrets();
         self.connection.prefer_command_line(matches);
-        self.is_named_arangosh = is_named_arangosh(&rewritten.args);
-        if self.is_named_arangosh {
+
+        self.profile = rewritten.profile;
+        self.profile.prints_pretty = rewritten.flag(argv::PRETTY_PRINT).unwrap_or(self.profile.prints_pretty);
+        self.connection.asks_for_root =
+            self.profile.asks_for_root && rewritten.flag(argv::AUTHENTICATION) != Some(false);
+        if self.profile.trusts_any_server {
             self.connection.trust_like_arangosh();
         }
     }
@@ -242,7 +247,7 @@ impl GlobalOptions {
             .notes(output::eprintln)
             .log_sink(move |record| output::log(record, json, &logs))
             .color(self.colors_stdout())
-            .pretty(std::io::stdout().is_terminal())
+            .pretty(self.profile.prints_pretty || std::io::stdout().is_terminal())
             .deadline(self.deadline))
     }
 

@@ -455,7 +455,7 @@ pub(super) fn exit_code(
         Ok(outcome) => of_outcome(outcome),
         Err(error) => {
             options.reporter().host_error(error);
-            ExitCode::of_error(error).for_program(options.is_named_arangosh)
+            options.profile.exit_code(ExitCode::of_error(error))
         }
     }
 }

@@ -52,6 +52,8 @@ const PREDEFINED_VARIABLES: [(&str, &str); 5] = [
 
 /// A REPL session.
 pub(crate) struct ReplSession {
+    /// Whether the REPL reads entries as JavaScript.
+    pub(crate) speaks_javascript: bool,
     host: Host,
     scope: Arc<Mutex<Scope<'static>>>,
     functions: AST,
@@ -89,6 +91,7 @@ impl ReplSession {
         scope.push_dynamic(LAST_VALUE_VARIABLE, Dynamic::UNIT);
         let scope = Arc::new(Mutex::new(scope));
         Self {
+            speaks_javascript: false,
             host,
             scope,
             functions: AST::new_from_module(names.functions),

@@ -1,6 +1,6 @@
 //! Installations of ArangoDB, played by strict stubs: the command lines of arangod, and the client tools.
 
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
 use std::os::unix::fs::symlink;
 use std::process::{Command, Stdio};
 
@@ -360,4 +360,88 @@ fn tools_that_cannot_run_name_the_reason() {
         let code = format!("c.run_tool({tool:?}, [])");
         assert_fails(&run_with_tool_on_path(options, &code), part);
     }
+}
+
+#[test]
+fn the_installation_supplies_what_our_modules_lack() {
+    let folder = Folder::new();
+    let module = "exports.theirs = () => require('@arangodb').ERROR_NO_ERROR + 7; exports.aql = 'hidden';";
+    folder.file("js/client/modules/@arangodb/index.js", module);
+    folder.file(
+        "a.js",
+        "const shell = require('@arangodb'); print(shell.theirs(), typeof shell.aql, shell.none);",
+    );
+    folder.file("b.js", "require('@arangodb/foxx/manager').install();");
+
+    let run = |options: &[&str]| agencysh_in(&folder, &[&["--server.endpoint=none"], options].concat());
+    assert_eq!(
+        run(&["--javascript.startup-directory=js", "a.js"]).stdout,
+        "7 function undefined\n"
+    );
+    for script in ["a.js", "b.js"] {
+        assert_contains(&run(&[script]).stderr, "--javascript.startup-directory");
+    }
+}
+
+/// The program under the name arangosh, with `folder` as its home and its working directory.
+fn arangosh(folder: &Folder) -> Command {
+    let link = folder.path().join("arangosh");
+    let _ = symlink(env!("CARGO_BIN_EXE_agencysh"), &link);
+    let mut command = Command::new(link);
+    command.current_dir(folder.path()).env("HOME", folder.path());
+    command
+}
+
+#[test]
+fn arangosh_answers_each_statement_on_a_pipe() {
+    let folder = Folder::new();
+    folder.file(".arangosh.rc", "var coins = 7;");
+    let mut command = arangosh(&folder);
+    command.args(["--server.endpoint", "none"]);
+    let mut shell = command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(shell.stdout.take().unwrap()).lines();
+
+    for (entry, answer) in [
+        ("coins /= 2", "3.5"),
+        ("function twice(n) {\n return 2 * n;\n}\nthrow 1\ntwice(coins)", "7"),
+        ("for (let n = 0; n < 3; n++) { n * 10; }", "20"),
+        ("print([1])", "[ "),
+    ] {
+        writeln!(shell.stdin.as_mut().unwrap(), "{entry}").unwrap();
+        assert_eq!(lines.next().unwrap().unwrap(), answer);
+    }
+    drop(shell.stdin.take());
+    assert_eq!(shell.wait().unwrap().code(), Some(1));
+}
+
+#[test]
+fn arangosh_finds_its_configuration_and_passes_words_to_its_script() {
+    let folder = Folder::new();
+    let settings = "[server]\nendpoint = tcp://127.0.0.1:1\nrequest-timeout = 0\n";
+    folder.file(
+        ".arangodb/arangosh.conf",
+        format!("{settings}[javascript]\nexecute-string = print(ARGUMENTS.join())"),
+    );
+    folder.file(".arangodb/arangosh.conf.local", "[server]\nendpoint = none\n");
+
+    let output = arangosh(&folder).args(["status", "now"]).output().unwrap();
+    assert_eq!(output.stdout, b"status,now\n", "{output:?}");
+}
+
+#[test]
+fn a_collection_is_remembered_and_has_the_older_methods() {
+    let folder = Folder::new();
+    let script = "db._create('c').insert([{_key: 'a'}, {_key: 'b'}]);
+        print(db.c.documents(['a', 'x']).documents.length, db.c.removeByKeys(['a', 'x']).ignored);
+        db.c.iterate((document, position) => printf('%s at %d\\n', document._key, position));
+        arango.DELETE('/_api/collection/c');
+        print(db.c.name(), db._collection('c'), db.c);";
+    folder.file("a.js", script);
+    let output = agencysh_in(&folder, &["run", "--simulated=1,1,1", "a.js"]);
+    assert_eq!(output.stdout, "1 1\nb at 0\nc null undefined\n", "{output:?}");
 }

@@ -32,7 +32,7 @@ fn javascript_is_translated_and_shares_its_variables_with_rhai() {
             ("point.x / 2", "503\n"),
             (
                 "function shifted(n) {\rreturn base + half(n)\r}",
-                "rhai> let shifted = |n| {\n",
+                "rhai> let shifted = js::function(|function__, n| {\n",
             ),
             ("var base = 2000", "rhai> base = 2000;\n"),
             ("shifted(6)", "2003\n"),

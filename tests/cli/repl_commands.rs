@@ -580,3 +580,13 @@ fn the_variables_of_arangosh_are_declared_on_first_use() {
         "{script}"
     );
 }
+
+#[test]
+fn an_entry_that_is_valid_in_both_languages_has_that_of_the_session() {
+    let mut repl = Repl::start();
+    assert!(repl.run("7007 / 2").contains("3503\r"));
+    repl.run(":language javascript");
+    let shown = repl.run("7007 / 2");
+    assert!(shown.contains("3503.5") && shown.contains("agencysh(js)"), "{shown}");
+    leave(repl);
+}

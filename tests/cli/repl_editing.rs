@@ -95,7 +95,7 @@ fn tab_completes_the_names_that_the_cluster_has() {
     wait_for_completion(&mut repl, ":get Plan/Dat\tsh\tname", "shop\r\n");
     wait_for_completion(&mut repl, ":shards --coll\t ord\t", "_system/orders");
     wait_for_completion(&mut repl, "db._useDatabase(\"sh\t\")", "true");
-    repl.expect("agencysh embedded@shop");
+    repl.expect("agencysh(rhai) embedded@shop");
     leave(repl);
 }
 
@@ -184,7 +184,7 @@ fn tab_connects_to_existing_targets() {
     wait_for_completion(&mut repl, "agency::current().get(\"Plan/Su\tL\t\")", "42\r\n");
     let address = url.trim_start_matches("http://");
     wait_until("the leader in the prompt", || {
-        repl.run("").contains(&format!("agencysh {address}@_system t"))
+        repl.run("").contains(&format!("agencysh(rhai) {address}@_system t"))
     });
     leave(repl);
 }
@@ -252,9 +252,9 @@ fn input_and_output_are_coloured() {
     }
 
     // green after success, red after an error
-    repl.expect("\u{1b}[1;32magencysh embedded@_system> ");
+    repl.expect("\u{1b}[1;32magencysh(rhai) embedded@_system> ");
     repl.press("throw 1\r");
-    repl.expect("\u{1b}[1;31magencysh embedded@_system> ");
+    repl.expect("\u{1b}[1;31magencysh(rhai) embedded@_system> ");
     repl.enter("exit");
     assert_eq!(repl.ended().0, 1);
 }
@@ -275,9 +275,9 @@ fn t4_no_color_and_dumb_terminals_disable_colors() {
     let mut dumb = Repl::spawn(Folder::new(), |command| {
         command.env("TERM", "dumb").env_remove("NO_COLOR");
     });
-    dumb.expect("agencysh embedded@_system> ");
+    dumb.expect("agencysh(rhai) embedded@_system> ");
     dumb.enter("[6 * 7]");
-    let shown = dumb.expect("agencysh embedded@_system> ");
+    let shown = dumb.expect("agencysh(rhai) embedded@_system> ");
     assert!(shown.contains("42") && !shown.contains('\u{1b}'), "{shown:?}");
 
     dumb.enter("exit(3)");
@@ -292,13 +292,13 @@ fn the_prompt_shows_leader_and_term() {
         let prompt = repl.run("");
         let mut words = prompt.split_whitespace();
         let has_term = words.any(|word| word.starts_with('t') && word.ends_with('>'));
-        prompt.contains("agencysh embedded@_system agent") && has_term
+        prompt.contains("agencysh(rhai) embedded@_system agent") && has_term
     });
 
     repl.run("let leader = a.leader();");
     repl.run("for s in cluster::current().servers(`agent`) { if s.id != leader { s.stop(); } }");
     wait_until("no leader in the prompt", || {
-        repl.run("").contains("agencysh embedded@_system no leader> ")
+        repl.run("").contains("agencysh(rhai) embedded@_system no leader> ")
     });
     leave(repl);
 }

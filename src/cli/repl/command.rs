@@ -19,6 +19,7 @@ pub(super) enum Action {
     Help,
     /// `:help`
     ListCommands,
+    Language,
     Load,
     Page,
     Save,
@@ -70,6 +71,12 @@ const COMMANDS: &[CommandSpec] = &[
         action: Action::ListCommands,
         argument: "",
         description: "this list",
+    },
+    CommandSpec {
+        name: ":language",
+        action: Action::Language,
+        argument: "NAME",
+        description: "switches the session to rhai or to javascript",
     },
     CommandSpec {
         name: ":load",

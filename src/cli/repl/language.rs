@@ -1,6 +1,7 @@
 //! Decides whether an entry is Rhai or JavaScript, and whether it is complete.
 //!
-//! Rhai has priority: `7 / 2` is 3. An entry is JavaScript only if it cannot be meant as Rhai.
+//! A session has one language at a time. In a session in Rhai, `7 / 2` is 3, and an entry is JavaScript only if it
+//! cannot be meant as Rhai.
 
 use rhai::ParseErrorType;
 
@@ -27,6 +28,10 @@ enum Objection {
 
 /// Returns the language in which an entry is meant.
 pub(super) fn language_of(session: &ReplSession, text: &str) -> Language {
+    if session.speaks_javascript {
+        return Language::JavaScript;
+    }
+
     let Some(objection) = objection(session, text) else {
         return Language::Rhai;
     };
@@ -51,14 +56,15 @@ pub(super) fn translate(session: &ReplSession, text: &str) -> Result<TranslatedE
 
 /// Returns whether an entry continues on the next line.
 pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
-    if session.is_incomplete(text) {
+    let may_be_rhai = !session.speaks_javascript;
+    if may_be_rhai && session.is_incomplete(text) {
         return true;
     }
 
     // Rhai stops at the first JavaScript keyword, before it can notice what is missing at the end: a bracket, an
     // operand, a body, or the end of a comment.
-    let is_valid_with = |next_line: &str| translate(session, &format!("{text}\n{next_line}")).is_ok();
-    session.parse_error(text).is_some()
+    let is_valid_with = |next_line: &str| agencysh_port::is_valid(&format!("{text}\n{next_line}"));
+    (!may_be_rhai || session.parse_error(text).is_some())
         && !is_valid_with("")
         && (has_open_end(text) || ["x", "{}", "*/"].into_iter().any(is_valid_with))
 }

@@ -26,7 +26,7 @@ mod tokens;
 mod transcript;
 
 use std::cell::RefCell;
-use std::io::ErrorKind;
+use std::io::{BufRead, ErrorKind};
 use std::os::fd::AsFd;
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -53,7 +53,7 @@ pub(super) const HELP_HEADING: &str = "REPL";
 #[derive(Debug, Args)]
 #[command(next_help_heading = HELP_HEADING)]
 pub(super) struct ReplArgs {
-    /// Do not run ~/.agencyshrc
+    /// Do not run ~/.agencyshrc, or ~/.arangosh.rc under the name arangosh
     #[arg(long)]
     no_init: bool,
     /// Do not read or write ~/.agencysh_history
@@ -76,7 +76,8 @@ enum Ending {
 pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
     options.connection.announce_target();
-    let session = ReplSession::new(super::options::build(options.target_builder()?)?);
+    let mut session = ReplSession::new(super::options::build(options.target_builder()?)?);
+    session.speaks_javascript = options.profile.speaks_javascript;
     interrupt::on_ctrl_c_in_repl(session.interrupt_handle());
     output::eprintln(concat!(
         "agencysh ",
@@ -88,6 +89,59 @@ pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
         Ending::Exit(code) => code,
         Ending::Continue => ExitCode::OK,
     })
+}
+
+/// Runs each statement of JavaScript on stdin as soon as it is complete. Fails in the end if any of them has failed.
+pub(super) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
+    let target = options.connection.target_summary()?;
+    let mut session = ReplSession::new(options.script_host()?);
+    session.speaks_javascript = true;
+    interrupt::on_ctrl_c(session.interrupt_handle());
+
+    let probe = session.probe(target.exists);
+    let session = Rc::new(RefCell::new(session));
+    let mut runner = EntryRunner::new(options, Rc::clone(&session), probe, target);
+    if let Some(file) = in_home(options.profile.init_file).filter(|file| !args.no_init && file.exists())
+        && runner.run_init_file(&file).is_break()
+    {
+        return Ok(runner.code);
+    }
+
+    let mut has_failed = false;
+    let next_entry = || read_piped_entry(&session.borrow());
+    while let Some(entry) = next_entry() {
+        let is_exit = runner.run(&entry).is_break();
+        if interrupt::is_pressed() {
+            return Ok(ExitCode::INTERRUPTED);
+        }
+        if is_exit && !command::ReplCommand::parse(&entry).is_some_and(|command| command.is_exit()) {
+            return Ok(runner.code);
+        }
+        has_failed |= runner.code != ExitCode::OK;
+        if is_exit {
+            break;
+        }
+    }
+
+    has_failed |= session.borrow().host().has_failed_suites();
+    Ok(if has_failed { ExitCode::FAILED } else { ExitCode::OK })
+}
+
+/// Reads lines until they form a complete entry, or stdin ends.
+fn read_piped_entry(session: &ReplSession) -> Option<String> {
+    // Reading from a pipe may block forever.
+    interrupt::exit_on_next();
+    let mut entry = Vec::new();
+    while std::io::stdin()
+        .lock()
+        .read_until(b'\n', &mut entry)
+        .is_ok_and(|length| length > 0)
+    {
+        if !language::is_incomplete(session, &String::from_utf8_lossy(&entry)) {
+            break;
+        }
+    }
+    (!entry.is_empty()).then(|| String::from_utf8_lossy(&entry).into_owned())
 }
 
 /// Reads and runs entries until the user leaves.
@@ -120,7 +174,7 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
     prompt.request_status();
 
     let mut runner = EntryRunner::new(options, Rc::clone(&session), entry_probe, target);
-    if let Some(file) = in_home(".agencyshrc").filter(|file| !args.no_init && file.exists())
+    if let Some(file) = in_home(options.profile.init_file).filter(|file| !args.no_init && file.exists())
         && runner.run_init_file(&file).is_break()
     {
         return Ending::Exit(runner.code);
@@ -132,7 +186,11 @@ fn read_entries(options: &GlobalOptions, args: &ReplArgs, session: ReplSession, 
         let text = if output::is_dumb_terminal() && has_typed_ahead() {
             Default::default()
         } else {
-            prompt.text(runner.code != ExitCode::OK, runner.last)
+            prompt.text(
+                runner.code != ExitCode::OK,
+                runner.last,
+                session.borrow().speaks_javascript,
+            )
         };
 
         match editor.readline(&text) {
@@ -204,7 +262,7 @@ fn without_prompt(line: &str) -> &str {
         return line;
     };
 
-    let is_ours = prompt.split(' ').next() == Some("agencysh") || line.starts_with(runner::TRANSLATION_PROMPT);
+    let is_ours = prompt.split([' ', '(']).next() == Some("agencysh") || line.starts_with(runner::TRANSLATION_PROMPT);
     let is_of_arangosh = prompt.split_once('@').is_some_and(|(address, database)| {
         let port = address.rsplit_once(':').map(|(_, port)| port);
         port.is_some_and(|port| port.parse::<u16>().is_ok()) && !database.is_empty() && !prompt.contains([' ', '\n'])

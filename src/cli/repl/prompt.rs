@@ -74,10 +74,10 @@ impl Prompt {
     }
 
     /// The prompt without and with colours; `last` is the duration of the last command.
-    pub(super) fn text(&self, has_failed: bool, last: Duration) -> (String, String) {
+    pub(super) fn text(&self, has_failed: bool, last: Duration, speaks_javascript: bool) -> (String, String) {
         let plain = match &self.template {
             Some(template) => self.expand(template, last),
-            None => self.default_text(),
+            None => self.default_text(if speaks_javascript { "js" } else { "rhai" }),
         };
 
         let color = if has_failed { BOLD_RED } else { BOLD_GREEN };
@@ -113,9 +113,9 @@ impl Prompt {
         }
     }
 
-    fn default_text(&self) -> String {
+    fn default_text(&self, language: &str) -> String {
         let target = self.target_name();
-        let mut words = vec!["agencysh".to_owned()];
+        let mut words = vec![format!("agencysh({language})")];
         words.extend(target.as_ref().map(|target| format!("{target}@{}", self.database())));
 
         match self.status() {

@@ -28,7 +28,7 @@ use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, stdlib
 
 const HELP: &str = "\
 Enter Rhai code; its value is printed and stored as `_` and `_last`. Unfinished code continues on the next line.
-JavaScript for arangosh works, too: it is translated, and you see the Rhai that runs.
+An entry that can only be arangosh's JavaScript runs, too. `:language javascript` makes that the session's language.
   help NAME       reference of a function, namespace or arangosh name: help agency::cas, help fs, help SYS_DOWNLOAD
   help functions  all built-in functions
   :help           commands such as :doc, :load, :time, :vars
@@ -59,6 +59,8 @@ pub(super) struct EntryRunner<'o> {
     color: bool,
     /// Set while pasted entries are waiting to run. A pager would block them.
     has_more_entries: bool,
+    /// Set once an entry in JavaScript has run in a session in Rhai.
+    has_noted_javascript: bool,
     transcript: Transcript,
     /// Set by `:continue`.
     pub(super) has_continued: bool,
@@ -83,6 +85,7 @@ impl<'o> EntryRunner<'o> {
             target,
             color: options.colors_stdout(),
             has_more_entries: false,
+            has_noted_javascript: false,
             transcript: Transcript::default(),
             has_continued: false,
             code: ExitCode::OK,
@@ -92,8 +95,13 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs `~/.agencyshrc`; an error in it does not affect the exit code.
     pub(super) fn run_init_file(&mut self, file: &Path) -> ControlFlow<()> {
-        let result = self.run_file(file);
-        let next = self.finish(result, |_, _| {});
+        let next = match self.javascript_in(file) {
+            Some(code) => self.run_javascript(&code, |_, _| {}),
+            None => {
+                let result = self.run_file(file);
+                self.finish(result, |_, _| {})
+            }
+        };
         if next.is_continue() {
             self.code = ExitCode::OK;
         }
@@ -153,6 +161,12 @@ impl<'o> EntryRunner<'o> {
                 );
             }
             (Action::Exit, _) => return ControlFlow::Break(()),
+            (Action::Language, name @ ("rhai" | "javascript")) => {
+                self.session.borrow_mut().speaks_javascript = name != "rhai"
+            }
+            (Action::Language, name) => {
+                self.fail(&format!("unknown language '{name}'"), Some("choose rhai or javascript"))
+            }
             (Action::Load, file) => return self.load(&expand_path(file)),
             (Action::Page, "") => self.show_paged(),
             (Action::Page, code) => return self.run_code(code, |runner, _| runner.show_paged()),
@@ -252,7 +266,7 @@ impl<'o> EntryRunner<'o> {
         self.finish(result, Self::show)
     }
 
-    /// Returns the text of a file without the extension of a script, if it would be JavaScript when typed.
+    /// Returns the text of a file without the extension of a script, if it is detected as JavaScript.
     fn javascript_in(&self, file: &Path) -> Option<String> {
         // A pipe can be read only once.
         if !file.is_file() || is_javascript(file) || file.extension().is_some_and(|extension| extension == "rhai") {
@@ -336,6 +350,13 @@ impl<'o> EntryRunner<'o> {
         }
 
         let rhai = translated.script.text.trim();
+        if self.session.borrow().speaks_javascript {
+            return self.run_rhai(rhai, show);
+        }
+
+        if !std::mem::replace(&mut self.has_noted_javascript, true) {
+            output::note("note: this is JavaScript, and runs as the Rhai below; `:language javascript` switches to it");
+        }
         for line in rhai.lines().filter(|line| !line.is_empty()) {
             let line = format!("{TRANSLATION_PROMPT}{}", natives::escape_control_characters(line));
             output::eprintln(&if self.options.colors_stderr() {
@@ -404,6 +425,11 @@ impl<'o> EntryRunner<'o> {
     fn show(&mut self, value: &Dynamic) {
         if value.is_unit() {
             return;
+        }
+        // A program that reads the output expects all of it, in arangosh's layout.
+        if !output::is_interactive() {
+            let printed = self.session.borrow_mut().eval_aside("js::print_line(_last)");
+            return printed.err().iter().for_each(|error| self.reporter.host_error(error));
         }
         let Some(mut shown) = self.last_value() else { return };
 
