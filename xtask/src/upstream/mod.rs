@@ -61,6 +61,8 @@ enum Part {
     Maintenance,
     /// scripts/unittest, with agencysh in the place of arangosh
     Framework,
+    /// The list of the members of the client's modules that scripts cannot reach
+    Members,
 }
 
 pub(crate) fn run(options: &Options) -> Result<()> {
@@ -87,6 +89,14 @@ pub(crate) fn run(options: &Options) -> Result<()> {
                 Some(checkout) => maintenance::run(&sh, &program, checkout, &mut ported)?,
                 None => skipped = "; the maintenance tasks were skipped, as they need --maintenance",
             },
+            Part::Members => {
+                let script = workspace::root().join("xtask/src/upstream/members.js");
+                cmd!(
+                    sh,
+                    "{program} --simulated=1,1,1 --javascript.startup-directory js {script}"
+                )
+                .run()?;
+            }
             Part::Framework => framework::run(&sh, &program, options.arangod.as_deref(), &mut unittest)?,
         }
     }
@@ -101,7 +111,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         sh.current_dir().join("logs").display()
     );
     ensure!(
-        ported.passed + unittest.passed > 0,
+        ported.passed + unittest.passed > 0 || matches!(parts, [Part::Members]),
         "no test has passed; check the parts and --filter"
     );
     Ok(())
