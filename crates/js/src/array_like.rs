@@ -7,9 +7,9 @@ use crate::coercion::{clamped_index, is_primitive, relative_index, truthy};
 use crate::collection::{iterate, member};
 use crate::constructors::too_long;
 use crate::convert::{from_index, from_len, is_function, to_object};
-use crate::cursor::JsCursor;
 use crate::equality::is_strictly_equal;
 use crate::function::call;
+use crate::iteration::is_lazy;
 use crate::methods::call_method;
 use crate::null::is_nil;
 use crate::object::{JsObject, new_array};
@@ -34,7 +34,7 @@ pub(crate) fn collect(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
     match class_name(value) {
         // `iterate` throws the `TypeError` for `null` and `undefined`.
         "Array" | "Buffer" | "Map" | "Set" | "String" | "Null" | "Undefined" => iterate(ctx, value),
-        _ if JsCursor::of(value).is_some() => iterate(ctx, value),
+        _ if JsObject::of(value).is_some_and(|object| is_lazy(&object)) => iterate(ctx, value),
         "Object" if to_object(value).is_none() => {
             let type_name = ctx.engine().map_type_name(value.type_name());
             Err(error::unsupported(

@@ -7,10 +7,10 @@ use crate::buffer::from_byte;
 use crate::characters::{Characters, char_count};
 use crate::coercion::{primitive_to_string, to_string, truthy, type_of};
 use crate::convert::{from_len, to_js, to_object};
-use crate::cursor::JsCursor;
 use crate::entries::live_pairs;
 use crate::function::{call, get_property};
 use crate::iteratee::Iteratee;
+use crate::iteration::{Iteration, Loop, is_lazy};
 use crate::null::is_null;
 use crate::object::{JsObject, Kind, Properties, array_index, new_array, new_object};
 use crate::{Call, Result, error, function_object, properties};
@@ -59,20 +59,17 @@ pub(crate) fn iterate(ctx: &Call, value: &Dynamic) -> Result<Vec<Dynamic>> {
         return Ok(text.chars().map(|letter| letter.to_string().into()).collect());
     }
 
-    let object = JsObject::of(value);
-    if let Some(elements) = object.as_ref().and_then(iterable_elements) {
-        return Ok(elements);
+    match JsObject::of(value) {
+        Some(object) if is_lazy(&object) => Iteration::begin(ctx, value)?.take(ctx, usize::MAX),
+        Some(object) if let Some(elements) = iterable_elements(&object) => Ok(elements),
+        _ => Err(not_iterable(ctx, value)),
     }
-
-    if let Some(cursor) = JsCursor::of(value) {
-        return cursor.rows(ctx, usize::MAX);
-    }
-
-    Err(not_iterable(ctx, value))
 }
 
+pub(crate) type Elements = Box<dyn Iterator<Item = Result> + Send>;
+
 /// The elements of a `for` loop. An array, `Set` or `Map` can change during the loop.
-pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
+pub(crate) fn elements(value: &Dynamic) -> Elements {
     let iterated = JsObject::of(value).and_then(|array| array.own_property(ITERATED));
     let object = JsObject::of(iterated.as_ref().unwrap_or(value));
 
@@ -85,16 +82,14 @@ pub(crate) fn elements(value: &Dynamic) -> Box<dyn Iterator<Item = Result>> {
         return Box::new(live_pairs(object).map(element).map(Ok));
     }
 
-    if let Some(cursor) = JsCursor::of(value) {
-        // Rhai ignores errors in a loop with an empty body, so the first error has to end the iteration.
-        let mut has_failed = false;
-        return Box::new(cursor.take_while(move |row| !std::mem::replace(&mut has_failed, row.is_err())));
+    if let Some(elements) = Loop::of(value) {
+        return Box::new(elements);
     }
 
     let message = if is_null(value) {
         "null is not iterable"
     } else {
-        "an object is not iterable: loop over its keys() or values()"
+        "an object is not iterable: loop over its keys() or values(), or over js::iterate of a generator"
     };
     let error = NativeError::without_number("argument.type", ErrorName::TypeError, message);
     Box::new(std::iter::once(Err(error.into_engine_error(Position::NONE))))

@@ -8,8 +8,8 @@ use rhai::{Array, Dynamic, EvalAltResult, ImmutableString, Map};
 
 use crate::coercion::{to_number, to_string};
 use crate::convert::{from_len, to_js};
-use crate::cursor::JsCursor;
 use crate::function::call;
+use crate::iteration::{self, Iteration, Loop};
 use crate::object::{JsObject, Kind, Properties, define, new_array, new_object};
 use crate::regex::RegExp;
 use crate::{
@@ -172,7 +172,8 @@ pub mod natives {
     ///
     /// `js::iterate(value: any, count?: integer) -> any`
     ///
-    /// For a cursor, the result is a list of its next `count` rows, or without `count` the cursor itself.
+    /// For a cursor, a generator or an object with `[Symbol.iterator]`, the result is a list of its next `count`
+    /// elements. Without `count`, it is a value for one `for` loop, which reads an element in each round.
     /// A `for` loop over the result also gets the elements that are added to the value meanwhile.
     /// Errors: `TypeError` for other values.
     /// arangosh equivalent: `for (element of value)`, `[a, b] = value`.
@@ -182,10 +183,12 @@ pub mod natives {
     /// assert::equal(js::iterate(js::map_of([["a", 1]]))[0][1], 1);
     /// ```
     fn iterate(ctx: &Call, value: Dynamic, count: Optional) -> Result {
-        match (JsCursor::of(&value), count.as_ref().and_then(properties::to_index)) {
-            (Some(cursor), Some(count)) => cursor.rows(ctx, count).map(new_array),
-            (Some(_), None) => Ok(value),
-            (None, _) => collection::iterable(ctx, value),
+        if !JsObject::of(&value).is_some_and(|object| iteration::is_lazy(&object)) {
+            return collection::iterable(ctx, value);
+        }
+        match count.as_ref().and_then(properties::to_index) {
+            Some(count) => Iteration::begin(ctx, &value)?.take(ctx, count).map(new_array),
+            None => Loop::pending(ctx, &value),
         }
     }
 
@@ -202,7 +205,7 @@ pub mod natives {
     /// ```
     fn cursor(ctx: &Call, object: Dynamic) -> Result {
         let object = collection::target_object(ctx, &object)?;
-        JsCursor::attach(ctx, &object)?;
+        iteration::make_cursor(ctx, &object)?;
         Ok(object.into())
     }
 

@@ -15,7 +15,7 @@
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
 //! * `append`: `+=` that extends a string in place
-//! * `cursor`: iteration over the result of a query
+//! * `iteration`, `generator`: values that produce their elements one at a time
 //! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
 //! * `inheritance`: the prototype of a value
 //! * `array_like`: the methods of arrays for other values with a `length`
@@ -43,7 +43,6 @@ mod collection;
 pub mod console;
 pub mod constructors;
 mod convert;
-mod cursor;
 pub mod date;
 mod date_parser;
 mod deep;
@@ -53,10 +52,12 @@ pub mod error;
 pub mod function;
 mod function_members;
 mod function_object;
+pub mod generator;
 pub mod globals;
 mod inheritance;
 pub mod inspection;
 mod iteratee;
+mod iteration;
 pub mod json;
 mod locale;
 pub mod lodash;
@@ -96,6 +97,7 @@ use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call}
 
 pub use builtins::{Builtin, builtin, lodash_name};
 pub use error::thrown_to_error_map;
+pub use iteration::ITERATOR_KEY;
 pub use modules::member_name;
 use native::Native;
 use object::JsObject;

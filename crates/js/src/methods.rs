@@ -13,6 +13,7 @@ use crate::class::class_name;
 use crate::coercion::{as_number, built_in_string, to_string};
 use crate::convert::{from_len, is_function};
 use crate::function::{Function, call, invoke};
+use crate::iteration::ITERATOR_KEY;
 use crate::modules::{ArangoshModule, has_own_property};
 use crate::null::is_nil;
 use crate::object::{JsObject, Kind, new_array};
@@ -20,7 +21,7 @@ use crate::prototypes::{Method, lacks_method};
 use crate::recursion::Level;
 use crate::{
     Call, MethodResult, Result, add_function, arg, array_like, array_methods, buffer, check_size, collection, date,
-    entries, error, function_object, number, properties, regex_methods, run_of, string_methods,
+    entries, error, function_object, generator, number, properties, regex_methods, run_of, string_methods,
 };
 
 /// Entry `n` lists the methods that take at most `n` arguments, separated by spaces.
@@ -190,6 +191,16 @@ fn exists_in_javascript(receiver: &Dynamic, name: &str) -> bool {
 
 /// Calls a method of JavaScript's types; `None` if there is none of this name.
 pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[Dynamic]) -> MethodResult {
+    if name == ITERATOR_KEY {
+        return match JsObject::of(receiver) {
+            Some(object) if object.class_name() == "Generator" => Ok(Some(object.into())),
+            Some(object) if object.property(name).is_some() => Err(error::unsupported(
+                ctx,
+                "calling an overridden [Symbol.iterator] has no translation",
+            )),
+            _ => generator::over(ctx, receiver).map(Some),
+        };
+    }
     if let Some(object) = JsObject::of(receiver) {
         return call_on_object(ctx, &object, name, args);
     }
@@ -243,6 +254,7 @@ fn call_on_object(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) -
             Kind::Buffer(_) => buffer::call,
             Kind::Set(_) | Kind::Map(_) => entries::call,
             Kind::Date(_) => date::call,
+            Kind::Generator(_) => generator::call,
             Kind::RegExp(_) => regex_methods::call,
             Kind::Function(_) => {
                 |ctx, function, name, args| call_on_function(ctx, &function.clone().into(), name, args)

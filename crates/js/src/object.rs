@@ -11,6 +11,8 @@ use crate::buffer::from_byte;
 use crate::convert::is_function;
 use crate::entries::Entries;
 use crate::function::Function;
+use crate::generator::Generator;
+use crate::iteration::ITERATOR_KEY;
 use crate::modules::ArangoshModule;
 use crate::object_registry;
 use crate::ordered_map::OrderedMap;
@@ -61,6 +63,7 @@ pub(crate) enum Kind {
     Date(f64),
     RegExp(Arc<RegExp>),
     Function(Arc<Function>),
+    Generator(Arc<Generator>),
     Error,
 }
 
@@ -76,6 +79,7 @@ impl Kind {
             Self::Date(_) => "Date",
             Self::RegExp(_) => "RegExp",
             Self::Function(_) => "Function",
+            Self::Generator(_) => "Generator",
             Self::Error => "Error",
         }
     }
@@ -307,7 +311,9 @@ impl Content {
     fn keys(&self) -> impl Iterator<Item = &ImmutableString> {
         let is_error = matches!(self.kind, Kind::Error);
         let enumerable = self.properties.iter().filter(move |(key, value)| {
-            let is_hidden = self.hidden.contains(*key) || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
+            let is_hidden = self.hidden.contains(*key)
+                || *key == ITERATOR_KEY
+                || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
             // a property that has only a setter would be undefined
             let accessor = value.read_lock::<Accessor>();
             !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())

@@ -14,6 +14,7 @@ use crate::convert::{from_len, to_js};
 use crate::deep::is_equal;
 use crate::equality::same_value_zero;
 use crate::function::{Function, get_property, invoke, set_property};
+use crate::iteration::PendingLoop;
 use crate::modules::has_property;
 use crate::object::{JsObject, Kind, array_index};
 use crate::operators::OPERATORS;
@@ -136,7 +137,9 @@ fn module() -> Shared<Module> {
 
     crate::append::add_operator(&mut module);
     function_members::add_indexers(&mut module);
-    module.set_iter_result(TypeId::of::<DataHandle>(), |value| collection::elements(&value));
+    for iterable in [TypeId::of::<DataHandle>(), TypeId::of::<PendingLoop>()] {
+        module.set_iter_result(iterable, |value| collection::elements(&value));
+    }
     module.into()
 }
 

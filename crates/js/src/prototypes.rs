@@ -35,6 +35,7 @@ pub(crate) fn missing_methods(class: &str) -> impl Iterator<Item = &'static str>
         "Array" => &["copyWithin"],
         "Buffer" => &["compare", "copy", "equals", "fill", "indexOf", "slice", "write"],
         "Date" => &["getYear", "setYear"],
+        "Generator" => &["throw"],
         "RegExp" => &["compile"],
         "String" => &["isWellFormed", "link", "small", "strike", "sub", "sup", "toWellFormed"],
         _ => &[],
@@ -55,9 +56,9 @@ fn own_methods(class: &str) -> &'static str {
         "Array" => {
             "at concat entries every fill filter find findIndex findLast findLastIndex flat flatMap forEach includes \
              indexOf join keys lastIndexOf map pop push reduce reduceRight reverse shift slice some sort splice \
-             toReversed toSorted toSpliced unshift values with"
+             toReversed toSorted toSpliced unshift values with [Symbol.iterator]"
         }
-        "Buffer" => "utf8Slice",
+        "Buffer" => "utf8Slice [Symbol.iterator]",
         "Date" => {
             "getDate getDay getFullYear getHours getMilliseconds getMinutes getMonth getSeconds getTime \
              getTimezoneOffset getUTCDate getUTCDay getUTCFullYear getUTCHours getUTCMilliseconds getUTCMinutes \
@@ -66,15 +67,16 @@ fn own_methods(class: &str) -> &'static str {
              toDateString toGMTString toISOString toJSON toLocaleDateString toLocaleTimeString toTimeString toUTCString"
         }
         "Function" => "apply bind call",
-        "Map" => "clear delete entries forEach get has keys set values",
+        "Generator" => "next return [Symbol.iterator]",
+        "Map" => "clear delete entries forEach get has keys set values [Symbol.iterator]",
         "Number" => "toExponential toFixed toPrecision",
         "RegExp" => "exec test",
-        "Set" => "add clear delete entries forEach has keys values",
+        "Set" => "add clear delete entries forEach has keys values [Symbol.iterator]",
         "String" => {
             "at charAt charCodeAt codePointAt concat endsWith includes indexOf lastIndexOf localeCompare match \
              matchAll normalize padEnd padStart repeat replace replaceAll search slice split startsWith substr \
              substring toLocaleLowerCase toLocaleUpperCase toLowerCase toUpperCase trim trimEnd trimLeft trimRight \
-             trimStart"
+             trimStart [Symbol.iterator]"
         }
         _ => "",
     }

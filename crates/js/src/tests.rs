@@ -6,6 +6,7 @@ use agencysh_control::RunControl;
 use agencysh_runtime::{Limits, NativeContextBuilder, compact, to_plain};
 use rhai::{Dynamic, Engine, EvalAltResult};
 
+use crate::object::JsObject;
 use crate::{builtins, function};
 
 /// The results are in JSON, in which `()` and NaN are null.
@@ -517,7 +518,11 @@ fn engine(context: NativeContextBuilder) -> Engine {
     engine.set_max_expr_depths(0, 0);
     agencysh_runtime::register(&mut engine, context.build());
     crate::register(&mut engine);
-    let without_path = [&builtins::natives::RHAI_MANIFEST, &function::natives::RHAI_MANIFEST];
+    let without_path = [
+        &builtins::natives::RHAI_MANIFEST,
+        &crate::generator::natives::RHAI_MANIFEST,
+        &function::natives::RHAI_MANIFEST,
+    ];
     let manifests = builtins::MANIFESTS.iter().copied().chain(without_path);
     engine.register_static_module("js", super::module(manifests).into());
     engine.register_fn("compact", |value: Dynamic| compact(&value));
@@ -762,6 +767,15 @@ fn objects_that_refer_to_each_other_are_freed_with_their_thread() {
 }
 
 #[test]
+fn a_suspended_generator_is_freed_when_it_is_dropped() {
+    let script = r#"let kept = js::object();
+        { let held = kept; js::generator(|| ["loop", || ["yield", held]]).next(); }
+        kept"#;
+    let kept = JsObject::of(&run(script).unwrap()).unwrap();
+    assert_eq!(kept.references(), 1);
+}
+
+#[test]
 fn lists_and_objects_obey_the_limits_of_the_run() {
     let limits = Limits {
         array_size: Some(10),
@@ -778,6 +792,7 @@ fn lists_and_objects_obey_the_limits_of_the_run() {
         "let l = js::list(); l[1000] = 1;",
         "let o = js::object(); for i in 0..100 { o[i] = i; }",
         "js::list_of(100)",
+        r#"js::list(js::generator(|| ["loop", || ["yield", 1]]))"#,
     ] {
         let error = engine.eval::<Dynamic>(script).unwrap_err();
         assert!(format!("{error:?}").contains("limit.size"), "{script}: {error:?}");

@@ -117,8 +117,14 @@ impl Origins {
 impl Visitor for Origins {
     fn function(&mut self, function: &Function) {
         let name = function.name.as_ref().map(|name| name.text.as_str());
-        self.add(function.span, name, required_parameters(function), !function.arrow);
-        if matches!(&function.body, Body::Block(body, _) if is_strict(body)) {
+        let generator = function.generator_body();
+        self.add(
+            function.span,
+            name,
+            required_parameters(function),
+            !function.arrow && generator.is_none(),
+        );
+        if matches!(&generator.unwrap_or(function).body, Body::Block(body, _) if is_strict(body)) {
             self.set_strict(function.span);
         }
     }

@@ -5,14 +5,15 @@ mod identifiers;
 
 use std::ops::ControlFlow;
 
+use agencysh_js::ITERATOR_KEY;
 use expressions::with_holes;
 use tree_sitter::{Node, ParseOptions, ParseState};
 
-use crate::cancel;
 use crate::syntax::{
-    Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Key, Member, MemberKind, Name,
-    Pattern, PatternEntry, Program, Span, Stmt, StmtKind,
+    Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Intrinsic, Key, Member,
+    MemberKind, Name, Pattern, PatternEntry, Program, Span, Stmt, StmtKind,
 };
+use crate::{cancel, wrapper};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SyntaxError {
@@ -372,6 +373,7 @@ impl Reader<'_> {
                     kind: ExprKind::Str(text),
                     ..
                 }) => Key::Name(text),
+                Some(inner) if is_iterator_symbol(&inner) => Key::Name(ITERATOR_KEY.to_owned()),
                 Some(inner) => Key::Computed(Box::new(inner)),
                 None => Key::Name(String::new()),
             },
@@ -395,15 +397,25 @@ impl Reader<'_> {
             }
         }
 
-        let body = match node.child_by_field_name("body") {
+        let mut body = match node.child_by_field_name("body") {
             Some(body) if body.kind() == "statement_block" => Body::Block(self.statements(body), span(body)),
             body => Body::Expr(Box::new(self.optional(body))),
         };
-        let unsupported = node.children(&mut node.walk()).find_map(|child| match child.kind() {
-            "*" => Some("a generator"),
-            "async" => Some("an async function"),
-            _ => None,
-        });
+        let has_word = |word| node.children(&mut node.walk()).any(|child| child.kind() == word);
+        let mut unsupported = has_word("async").then_some("an async function");
+        if let (true, Body::Block(statements, span)) = (has_word("*"), &body) {
+            let variables = wrapper::top_level_names(statements);
+            if params
+                .iter()
+                .flat_map(Pattern::names)
+                .any(|name| variables.contains(&name.text))
+            {
+                unsupported = Some("a generator that declares its parameter again");
+            }
+            let span = *span;
+            let kind = intrinsic(Intrinsic::Generator, span, closure(body, true, span));
+            body = Body::Expr(Box::new(Expr { kind, span }));
+        }
         let name = node
             .child_by_field_name("name")
             .filter(|name| name.kind() == "identifier");
@@ -498,13 +510,17 @@ fn shorthand_key(pattern: &Pattern) -> String {
 /// Wraps the value of a class field in a function, since it is evaluated anew for each instance.
 fn initializer(value: Expr) -> Expr {
     let span = value.span;
-    let body = Body::Expr(Box::new(value));
+    closure(Body::Expr(Box::new(value)), false, span)
+}
+
+/// A function without parameters that the source does not have.
+fn closure(body: Body, arrow: bool, span: Span) -> Expr {
     let function = Function {
         name: None,
         params: Vec::new(),
         rest: None,
         body,
-        arrow: false,
+        arrow,
         unsupported: None,
         span,
     };
@@ -513,6 +529,26 @@ fn initializer(value: Expr) -> Expr {
         kind: ExprKind::Function(Box::new(function)),
         span,
     }
+}
+
+fn intrinsic(intrinsic: Intrinsic, span: Span, argument: Expr) -> ExprKind {
+    let callee = Expr {
+        kind: ExprKind::Intrinsic(intrinsic),
+        span: Span {
+            end: span.start,
+            ..span
+        },
+    };
+    ExprKind::Call {
+        callee: Box::new(callee),
+        args: vec![argument],
+        optional: false,
+    }
+}
+
+/// Returns whether a computed key is `Symbol.iterator`, the only symbol that has a translation.
+fn is_iterator_symbol(key: &Expr) -> bool {
+    matches!(key.member(), Some((object, "iterator")) if object.name() == Some("Symbol"))
 }
 
 fn block_of(clause: Node<'_>) -> Option<Node<'_>> {

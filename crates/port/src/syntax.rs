@@ -162,7 +162,7 @@ pub(crate) struct Function {
     pub(crate) rest: Option<Box<Pattern>>,
     pub(crate) body: Body,
     pub(crate) arrow: bool,
-    /// `async` or a generator: has no translation.
+    /// The name of the construct, if the function has no translation.
     pub(crate) unsupported: Option<&'static str>,
     pub(crate) span: Span,
 }
@@ -283,7 +283,34 @@ pub(crate) enum ExprKind {
     },
     Spread(Box<Expr>),
     Sequence(Vec<Expr>),
+    /// The callee of a call that stands for other syntax.
+    Intrinsic(Intrinsic),
     Unsupported(&'static str),
+}
+
+/// Syntax that is written as a call with one argument, so that each analysis assumes that it runs unknown code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Intrinsic {
+    /// The whole body of a `function*`. The argument is an arrow function with the statements as they are written.
+    Generator,
+    Yield,
+    /// `yield*`
+    Delegate,
+}
+
+impl Function {
+    /// Returns the function that has the statements of a generator.
+    pub(crate) fn generator_body(&self) -> Option<&Self> {
+        match &self.body {
+            Body::Expr(call)
+                if let ExprKind::Call { callee, args, .. } = &call.kind
+                    && matches!(callee.kind, ExprKind::Intrinsic(Intrinsic::Generator)) =>
+            {
+                args.first()?.function()
+            }
+            _ => None,
+        }
+    }
 }
 
 impl Pattern {

@@ -190,10 +190,14 @@ fn a_slice_of_a_log_is_no_log() {
 }
 
 #[test]
-fn a_generator_ends_the_run_only_when_it_is_called() {
-    let translation = translation("const ids = function* () {};");
+fn a_generator_without_a_translation_ends_the_run_only_when_it_is_called() {
+    let translation = translation("const ids = function* () { try { yield; } finally {} };");
     assert_eq!(translation.findings.len(), 1);
-    assert!(translation.text.contains("ids = js::function("), "{}", translation.text);
+    assert!(
+        translation.text.contains("fn ids() {\n    js::unsupported("),
+        "{}",
+        translation.text
+    );
 }
 
 #[test]

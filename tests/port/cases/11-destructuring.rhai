@@ -4,7 +4,7 @@ let id = js::property(server, "id");
 let status = js::property(server, "status");
 let address = js::property(server, "endpoint");
 let shortName = js::property(server, "shortName") ?? "none";
-let list2 = js::list(js::iterate(js::property(server, "shards")));
+let list2 = js::list(js::property(server, "shards"));
 let firstShard = list2[0];
 let otherShards = list2.slice(1);
 js::print_line(id, status, address, shortName);

@@ -25,19 +25,19 @@ js::print_line(
 );
 let cursor = numbers();
 let first = js::iterate(cursor, 1)[0];
-for n in cursor {
+for n in js::iterate(cursor) {
     if js::identical(n, 3) {
         break;
     }
 }
-let list = js::list(js::iterate(cursor));
+let list = js::list(cursor);
 let fourth = list[0];
 let others = list.slice(1);
 js::print_line(first, fourth, others, cursor.hasNext());
 
 const towns = db::_create("towns");
 towns.insert(#{ _key: "bonn" });
-for entry in global::towns.all().limit(3) {
+for entry in js::iterate(global::towns.all().limit(3)) {
     let _key = js::property(entry, "_key");
     js::print_line(_key);
 }

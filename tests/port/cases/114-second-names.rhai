@@ -88,7 +88,9 @@ for value in js::list([js::parse("{\"a\": 1}"), js::set(["set"]), "text", #{ for
     }
 }
 try {
-    for shards in ({ let value2 = globals.plan.load; js::apply(js::property(value2, "values"), value2, []) }) {
+    for shards in js::iterate(
+        { let value2 = globals.plan.load; js::apply(js::property(value2, "values"), value2, []) }
+    ) {
         js::print_line(shards);
     }
 } catch (error) {

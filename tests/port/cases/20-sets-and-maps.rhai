@@ -6,7 +6,7 @@ for s in ["b", "a", "b", "c", "a"] {
 js::print_line(seen.size, seen.has("a"), seen.has("z"));
 print(js::chain(seen).join(" "), js::list_from(seen).length);
 js::print_line(seen.delete("a"), seen.delete("a"), seen.size);
-for s in seen {
+for s in js::iterate(seen) {
     js::print_line(s);
 }
 seen.forEach(js::function(|function__, s| { print(`each ${js::text(s)}`); }, #{ length: 1 }));
@@ -28,7 +28,7 @@ js::print_line(js::set("hello").size, js::set([1, "1"]).size);
 let endpoints = js::map_of();
 endpoints.set("PRMR-2", "tcp://b").set("PRMR-1", "tcp://a");
 js::print_line(endpoints.size, endpoints.get("PRMR-1"), endpoints.get("PRMR-9") == ());
-for endpoint2 in endpoints {
+for endpoint2 in js::iterate(endpoints) {
     let list2 = js::iterate(endpoint2, 2);
     let id = list2[0];
     let endpoint = list2[1];

@@ -104,7 +104,7 @@ while js::truthy(globals.changed) {
             #{ length: 1 }
         )
     );
-    for from in full {
+    for from in js::iterate(full) {
         let from = from;
         let to = js::sort_by(
             globals.servers,

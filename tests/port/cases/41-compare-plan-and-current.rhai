@@ -93,7 +93,7 @@ js::apply_method(
         ),
     ]
 );
-for problem2 in globals.problems {
+for problem2 in js::iterate(globals.problems) {
     let name = js::property(problem2, "name");
     let shard = js::property(problem2, "shard");
     let text = js::property(problem2, "text");

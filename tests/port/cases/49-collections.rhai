@@ -49,7 +49,7 @@ fn test_distribution() {
     let shards = js::property(arango::GET(`/_api/collection/${global::cn}/shards?details=true`), "shards");
     js::assert_equal(4, js::keys(shards).length);
     for shard in js::keys(shards) {
-        let list = js::list(js::iterate(js::property(shards, shard)));
+        let list = js::list(js::property(shards, shard));
         let leader = list[0];
         let followers = list.slice(1);
         js::assert_equal(1, js::property(followers, "length"));

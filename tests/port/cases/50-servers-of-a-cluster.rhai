@@ -39,7 +39,7 @@ fn test_each_answers() {
 }
 
 fn test_only_agents_have_a_tree() {
-    for arangod in IM::get_arangods() {
+    for arangod in js::iterate(IM::get_arangods()) {
         arango::reconnect(js::property(arangod, "endpoint"), db::_name());
         let code = js::property(arango::GET_RAW("/_api/agency/config"), "code");
         js::assert_equal(

@@ -16,7 +16,7 @@ while i > 0 {
     registry.on(js::function(|function__| this_i, #{}));
     i -= 2;
 }
-for x in js::property(data, "list") {
+for x in js::iterate(js::property(data, "list")) {
     let x = x;
     registry.on(js::function(|function__| x, #{}));
 }

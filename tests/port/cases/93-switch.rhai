@@ -29,7 +29,7 @@ js::print_line(
     name(js::list([1])),
     name()
 );
-for letter in js::property(data, "word") {
+for letter in js::iterate(js::property(data, "word")) {
     js::print_line(name(letter), js::typeof(letter) == "string");
 }
 

@@ -64,7 +64,7 @@ impl<'a> Emitter<'a> {
                 this => this,
             },
             ExprKind::Super => self.unsupported(expr.span, "this use of super", "call a method of the parent class"),
-            ExprKind::Undefined => rhai::Expr::Unit,
+            ExprKind::Undefined | ExprKind::Intrinsic(_) => rhai::Expr::Unit,
             ExprKind::Null => rhai::Expr::null(),
             ExprKind::Bool(value) => rhai::Expr::Bool(*value),
             ExprKind::Number(literal) => match numbers::rhai(literal) {

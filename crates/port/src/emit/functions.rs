@@ -225,6 +225,7 @@ impl<'a> Emitter<'a> {
     /// Translates parameters and body. A variadic function gets a last parameter for the remaining arguments.
     fn params_and_body(&mut self, function: &'a Function) -> (Vec<String>, Block) {
         let outer = std::mem::replace(&mut self.at.function, self.scopes.id_of(function));
+        let outer_yields = self.at.yields.take();
         let temporaries = self.at.temporaries.len();
 
         let mut params = Vec::new();
@@ -254,6 +255,7 @@ impl<'a> Emitter<'a> {
 
         self.at.temporaries.truncate(temporaries);
         self.at.function = outer;
+        self.at.yields = outer_yields;
         (params, body)
     }
 

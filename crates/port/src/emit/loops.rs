@@ -52,7 +52,7 @@ impl<'a> Emitter<'a> {
             } => {
                 let mode = if kind.is_some() { Mode::Declare } else { Mode::Assign };
                 let head = if *of {
-                    self.for_of_head(left, right, mode)
+                    self.for_of_head(left, right, body.span, mode)
                 } else {
                     self.for_in_head(left, right, body.span, mode)
                 };
@@ -62,12 +62,15 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    fn for_of_head(&mut self, pattern: &'a Pattern, iterated: &'a Expr, mode: Mode) -> Head {
+    fn for_of_head(&mut self, pattern: &'a Pattern, iterated: &'a Expr, body: Span, mode: Mode) -> Head {
         if let Some(head) = self.entries_head(pattern, iterated, mode) {
             return head;
         }
 
-        let list = self.iterable(iterated);
+        // A generator begins its iterations itself.
+        let is_ready = self.types.expr(iterated).is(Kinds::ARRAY) || self.may_yield(body);
+        let list = self.value(iterated);
+        let list = if is_ready { list } else { js("iterate", [list]) };
         self.head(list, (pattern, iterated), mode)
     }
 
@@ -193,19 +196,6 @@ impl<'a> Emitter<'a> {
             list,
             start,
         })
-    }
-
-    fn iterable(&mut self, list: &'a Expr) -> rhai::Expr {
-        // Rhai would iterate over a string as characters rather than strings, and reject a number at compile time.
-        let list_type = self.types.expr(list);
-        let may_be_primitive = list_type.may_be(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING);
-
-        let list = self.value(list);
-        if (may_be_primitive || list_type.is(Kinds::UNDEFINED)) && !list_type.is_unknown() {
-            js("iterate", [list])
-        } else {
-            list
-        }
     }
 
     fn three_part_loop(
@@ -338,6 +328,7 @@ impl<'a> Emitter<'a> {
         let is_whole = self.types.expr(to).is(Kinds::INT);
         let is_range = [counter, target].iter().all(|name| self.scopes.binding_of(name) == Some(id))
             && binding.sources.len() == 2
+            && !self.may_yield(body.span)
             && self.is_fresh(id)
             // closures see the final value of a `var`, which is beyond the range
             && !(binding.kind == BindingKind::Var && binding.is_captured())

@@ -1,7 +1,7 @@
 //! Builds the tree of the Rhai script.
 //!
 //! * statements: `statements`, `declarations`, `patterns`, `assignments`, `loops`, `callbacks`, `switch`,
-//!   `exceptions`, `jumps`
+//!   `exceptions`, `jumps`, `generators`
 //! * expressions: `expressions`, `operators`, `conditions`, `strings`, `literals`, `functions`, `classes`, `calls`
 //! * names defined by JavaScript, arangosh and other files: `modules`, `handles`
 //! * whether Rhai's values, variables and evaluation order behave like JavaScript's: `plain`, `captures`, `effects`,
@@ -23,6 +23,7 @@ mod effects;
 mod exceptions;
 mod expressions;
 mod functions;
+mod generators;
 mod handles;
 mod jumps;
 mod literals;
@@ -186,6 +187,8 @@ struct Place<'a> {
     is_movable: bool,
     /// Whether the code is inside a `try`, whose `catch` could observe partial side effects.
     is_in_try: bool,
+    /// In a generator, the number of its `yield`s so far.
+    yields: Option<usize>,
 }
 
 impl Emitter<'_> {

@@ -111,7 +111,7 @@ impl<'a> Emitter<'a> {
             Pattern::Array { items, rest } => {
                 // A cursor keeps the rows that the pattern does not take.
                 let elements = match rest {
-                    Some(_) => js("list", [js("iterate", [from])]),
+                    Some(_) => js("list", [from]),
                     None => js("iterate", [from, rhai::Expr::position(items.len())]),
                 };
                 let list = self.holder(pattern, "list", elements, false);

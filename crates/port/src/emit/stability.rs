@@ -3,6 +3,8 @@
 //! Any object may have a second name. So a member is stable only while no member is written and no script runs. The one
 //! exception is the length of an array that is certain to have no second name.
 
+use agencysh_js::ITERATOR_KEY;
+
 use super::Emitter;
 use super::effects::{READING_METHODS, is_listed};
 use crate::operator::BinaryOp;
@@ -63,11 +65,12 @@ impl Emitter<'_> {
                 .any(|call| !self.only_reports(call) && self.has_effects(call))
     }
 
-    /// Returns whether the file has functions that run without a visible call: accessors and conversion methods.
+    /// Returns whether the file has functions that run without a visible call: accessors, conversions and iterators.
     pub(super) fn has_implicit_calls(&self) -> bool {
-        let mut conversions = ["toJSON", "toString", "valueOf"].into_iter();
-        let mut definitions = ["defineProperties", "defineProperty"].into_iter();
+        let mut conversions = ["toJSON", "toString", "valueOf", ITERATOR_KEY].into_iter();
+        let mut definitions = ["defineProperties", "defineProperty", ITERATOR_KEY].into_iter();
         !self.scopes.accessors.is_empty()
+            || self.scopes.has_generators
             || definitions.any(|name| self.scopes.member_names.contains(name))
             || conversions.any(|name| self.scopes.methods.contains(name))
     }

@@ -2,9 +2,9 @@
 
 use tree_sitter::Node;
 
-use super::{Reader, first_named, is_comment, method_kind, named, span};
+use super::{ITERATOR_KEY, Reader, first_named, intrinsic, is_comment, is_iterator_symbol, method_kind, named, span};
 use crate::operator::{BinaryOp, UnaryOp};
-use crate::syntax::{Expr, ExprKind, Key, MemberKind, Part, Property, Span};
+use crate::syntax::{Expr, ExprKind, Intrinsic, Key, MemberKind, Part, Property, Span};
 
 /// Stands for an operator that a later version of the grammar may add.
 const UNKNOWN_OPERATOR: &str = "this operator";
@@ -136,10 +136,17 @@ impl Reader<'_> {
                     .unwrap_or_default(),
                 optional,
             },
-            "subscript_expression" => ExprKind::Index {
-                object: boxed("object"),
-                index: boxed("index"),
-                optional,
+            "subscript_expression" => match (boxed("object"), boxed("index")) {
+                (object, index) if is_iterator_symbol(&index) => ExprKind::Member {
+                    object,
+                    name: ITERATOR_KEY.to_owned(),
+                    optional,
+                },
+                (object, index) => ExprKind::Index {
+                    object,
+                    index,
+                    optional,
+                },
             },
             "call_expression" => {
                 let args = node.child_by_field_name("arguments");
@@ -161,7 +168,15 @@ impl Reader<'_> {
                 ExprKind::Sequence(named(node).into_iter().map(|child| self.expr(child)).collect())
             }
             "await_expression" => ExprKind::Unsupported("await"),
-            "yield_expression" => ExprKind::Unsupported("yield"),
+            "yield_expression" => {
+                let delegates = node.child(1).is_some_and(|star| star.kind() == "*");
+                let kind = if delegates {
+                    Intrinsic::Delegate
+                } else {
+                    Intrinsic::Yield
+                };
+                intrinsic(kind, span(node), self.optional(first_named(node)))
+            }
             _ => ExprKind::Unsupported("this expression"),
         }
     }

@@ -159,6 +159,7 @@ pub(crate) struct Scopes<'a> {
     pub(crate) binds_late: bool,
     /// Whether ArangoDB's own modules are on the module path. They supply the members that ours lack.
     pub(crate) has_installation: bool,
+    pub(crate) has_generators: bool,
     /// The blocks in braces, other than the bodies of functions.
     pub(crate) blocks: HashSet<Span>,
     /// The blocks of `try` that have a `catch`.

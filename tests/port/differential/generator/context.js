@@ -5,6 +5,7 @@
 
 const { block, fragment, primary, reference } = require('../tree');
 const { expressionRules, leafRules } = require('./expressions');
+const { YIELDS } = require('./generators');
 const { Scope } = require('./scope');
 const { member } = require('./syntax');
 const { COMPOUND_STATEMENTS, SIMPLE_STATEMENTS } = require('./statements');
@@ -41,6 +42,9 @@ class Context {
   /** The `break` and `continue` statements that are valid here. */
   jumps = [];
 
+  /** The type of the values of `yield`, if it is valid here. */
+  yields = undefined;
+
   /** Whether a `catch` is around this point. */
   isInTry = false;
 
@@ -59,7 +63,8 @@ class Context {
   }
 
   inFunction(result) {
-    return this.with({ scope: new Scope(this.scope, true), nesting: this.nesting - 1, result, jumps: [] });
+    const scope = new Scope(this.scope, true);
+    return this.with({ scope, nesting: this.nesting - 1, result, jumps: [], yields: undefined });
   }
 
   /** Draws rules from a table until one applies, and returns its node. */
@@ -167,7 +172,8 @@ class Context {
   /** Returns at least `min` statements. Some function declarations come after the code that calls them. */
   statements(min, max) {
     const at = this.with({ depth: this.nesting >= 1 ? 2 : 1 });
-    const next = () => at.apply(at.nesting > 0 && at.random.chance(0.45) ? COMPOUND_STATEMENTS : SIMPLE_STATEMENTS);
+    const plain = () => at.nesting > 0 && at.random.chance(0.45) ? COMPOUND_STATEMENTS : SIMPLE_STATEMENTS;
+    const next = () => at.apply(at.yields && at.random.chance(0.4) ? YIELDS : plain());
     const statements = this.random.several(min, max, next).flat();
     return [...statements.filter((node) => !node.isMovedDown), ...statements.filter((node) => node.isMovedDown)];
   }

@@ -6,6 +6,7 @@ const { changeThroughAlias } = require('./aliases');
 const { classDeclaration, cyclicObject, objectWithMethods } = require('./classes');
 const { EFFECTS, WILD_EXPRESSIONS } = require('./expressions');
 const { callback, functionDeclaration, functionValue, recursion } = require('./functions');
+const { generator } = require('./generators');
 const { requireModule } = require('./modules');
 const { bind, destructuringAssignment } = require('./patterns');
 const { binary, describeError, evaluate, method } = require('./syntax');
@@ -264,7 +265,9 @@ function blockWithExit(at, exitChance) {
   return block(last ? [...statements, last] : statements);
 }
 
-function tryStatement(at) {
+function tryStatement(outer) {
+  // A `yield` in any of these blocks is reported.
+  const at = outer.with({ yields: undefined });
   const hasCatch = at.random.chance(0.8);
   const body = attempt(blockWithExit(at.inBlock({ isInTry: hasCatch || at.isInTry }), 0.6));
   const handler = hasCatch ? catchClause(at) : '';
@@ -299,6 +302,7 @@ const COMPOUND_STATEMENTS = [
   [2.5, wildCode],
   [6, functionDeclaration],
   [1, recursion],
+  [4, generator],
   [1.5, objectWithMethods],
   [0.3, cyclicObject],
   [2, (at) => at.nesting > 1 ? classDeclaration(at) : undefined],

@@ -496,6 +496,7 @@ impl<'a> Walker<'a> {
                 }
                 self.reference(name, expr.span.start, Some(expr));
             }
+            ExprKind::Intrinsic(_) => self.scopes.has_generators = true,
             ExprKind::This | ExprKind::Super => {
                 self.scopes.this_uses.push((self.function, expr.span.start));
                 self.this();
