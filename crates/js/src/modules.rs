@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use agencysh_macros::natives;
 use agencysh_runtime::link::{self, Export, File, LinkedFunction};
 use agencysh_runtime::lock;
-use agencysh_runtime::script::lookup::{ShellModule, installed_name};
+use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, ShellModule, installed_name};
 use agencysh_runtime::script::resolver::{self, Required};
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, Engine, ImmutableString, Token};
@@ -111,9 +111,13 @@ impl ArangoshModule {
         }
 
         // The real arangosh may have this method, so a `catch` must not mistake its absence for a script error.
+        let advice = match installed_name(&self.path) {
+            Some(_) => INSTALLATION_ADVICE.to_owned(),
+            None => format!("`agencysh doc {}` lists its methods", self.path),
+        };
         let message = format!(
-            "{0}.{name} has no translation: the module {0} lacks it; `agencysh doc {1}` lists its methods",
-            self.name, self.path
+            "{0}.{name} has no translation: the module {0} lacks it; {advice}",
+            self.name
         );
         Err(error::unsupported(ctx, &message))
     }

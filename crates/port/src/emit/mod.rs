@@ -314,13 +314,7 @@ impl Emitter<'_> {
         self.report(span, construct, advice);
         js(
             "unsupported",
-            [rhai::Expr::string(
-                if advice == agencysh_runtime::script::lookup::INSTALLATION_ADVICE {
-                    format!("{construct} has no translation; {advice}")
-                } else {
-                    format!("{construct} has no translation")
-                },
-            )],
+            [rhai::Expr::string(format!("{construct} has no translation"))],
         )
     }
 

@@ -141,12 +141,12 @@ impl<'a> Emitter<'a> {
                 (None, None) => rhai::Expr::Unit,
                 (Some(_), _) => object_of(module).member(name),
             },
+            Path::Missing(Missing::Module(name)) if name.starts_with("@arangodb") || comes_with_arangosh(name) => {
+                self.not_installed(span, &format!("the module {name}"))
+            }
             Path::Missing(Missing::Module(name)) => {
-                let advice = if name.starts_with("@arangodb") || comes_with_arangosh(name) {
-                    INSTALLATION_ADVICE
-                } else {
-                    "there is no such file; add its directory to the module path, for example in agencysh.toml"
-                };
+                let advice =
+                    "there is no such file; add its directory to the module path, for example in agencysh.toml";
                 self.unsupported(span, &format!("the module {name}"), advice)
             }
             Path::Missing(Missing::Builtin(name)) => {
@@ -160,20 +160,30 @@ impl<'a> Emitter<'a> {
         self.scopes.has_installation && module.member(name).is_none() && installed_name(&module.path).is_some()
     }
 
+    /// Reports what an installation of ArangoDB may supply. The error at run time names the option, too.
+    fn not_installed(&mut self, span: Span, construct: &str) -> rhai::Expr {
+        self.report(span, construct, INSTALLATION_ADVICE);
+        let message = format!("{construct} has no translation; {INSTALLATION_ADVICE}");
+        js("unsupported", [rhai::Expr::string(message)])
+    }
+
     pub(super) fn missing_member(&mut self, span: Span, module: &Module, name: &str) -> rhai::Expr {
+        let construct = format!("{}.{name}", module.name());
+        if installed_name(&module.path).is_some() {
+            return self.not_installed(span, &construct);
+        }
+
         let has_functions = module
             .interface
             .members
             .values()
             .any(|member| matches!(member, Member::Function(_)));
-        let advice = if installed_name(&module.path).is_some() {
-            INSTALLATION_ADVICE.to_owned()
-        } else if has_functions {
+        let advice = if has_functions {
             format!("`agencysh doc {}` lists what there is", module.path)
         } else {
             "do without it".to_owned()
         };
-        self.unsupported(span, &format!("{}.{name}", module.name()), &advice)
+        self.unsupported(span, &construct, &advice)
     }
 
     pub(super) fn path_call(&mut self, path: &Path, call: &'a Expr, args: &'a [Expr]) -> rhai::Expr {

@@ -8,8 +8,9 @@ use std::sync::LazyLock;
 use super::{ScriptFileError, read_script_bytes, stdlib, strip_bom_and_shebang};
 use crate::{NativeError, with_causes};
 
-/// The beginnings of the modules that belong to ArangoDB's tests, not to the shell. Ours are only fallbacks.
-const TEST_SUPPORT: [&str; 3] = [
+/// The beginnings of our modules that are only fallbacks: ArangoDB's test support, and the graphs with their algorithms.
+const FALLBACKS: [&str; 4] = [
+    "arangosh/general_graph",
     "arangosh/replication_common",
     "arangosh/test_helper",
     "arangosh/testutils/",
@@ -18,17 +19,14 @@ const TEST_SUPPORT: [&str; 3] = [
 /// The directories of ArangoDB's tree that have the source of the shell's native modules, such as `internal`.
 const BOOTSTRAP_FOLDERS: [&str; 2] = ["client/bootstrap/modules", "common/bootstrap/modules"];
 
-/// Our modules that have only the core of ArangoDB's module, with the name of that one.
-const PARTIAL_MODULES: [(&str, &str); 12] = [
+/// Our modules that have only the core of ArangoDB's module, with the file that has the rest.
+const PARTIAL_MODULES: [(&str, &str); 8] = [
     ("analyzers", "@arangodb/analyzers"),
     ("aql/queries", "@arangodb/aql/queries"),
-    ("arangodb", "@arangodb"),
+    // The file of `@arangodb` itself only adds ArangoDB's own `db` and its classes.
+    ("arangodb", "@arangodb/common"),
     ("arangosh", "@arangodb/arangosh"),
     ("crypto", "@arangodb/crypto"),
-    ("general_graph", "@arangodb/general-graph"),
-    ("path", "path"),
-    ("request", "@arangodb/request"),
-    ("semver", "semver"),
     ("smart_graph", "@arangodb/smart-graph"),
     ("tasks", "@arangodb/tasks"),
     ("users", "@arangodb/users"),
@@ -118,7 +116,7 @@ impl ShellModule {
         // Some tests give the whole path of the file.
         let name = name.find("/@arangodb/").map_or(name, |slash| &name[slash + 1..]);
         match Self::with_fallbacks(name)? {
-            Self::Library(path) if TEST_SUPPORT.iter().any(|start| path.starts_with(start)) => Some(path),
+            Self::Library(path) if FALLBACKS.iter().any(|start| path.starts_with(start)) => Some(path),
             _ => None,
         }
     }
