@@ -160,7 +160,8 @@ fn compact() { send(this, "PUT", "/compact", #{}); () }
 fn drop(options) {
     let query = js::pick(options_or(options, #{ isSystem: options }), ["isSystem"]);
     send(this, "DELETE", "", #{ query: query, unless: [errors::ARANGO_DATA_SOURCE_NOT_FOUND] });
-    data_sources::forget("collection", this);
+    // `db._drop(id)` uses a handle that has the id as its name.
+    if this._id == () { data_sources::forget_all() } else { data_sources::forget("collection", this) }
     this._status = global::STATUS_DELETED;
 }
 

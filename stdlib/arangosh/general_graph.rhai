@@ -6,6 +6,7 @@
 //! ```
 
 import "arangosh/support/api" as api;
+import "arangosh/support/data_sources" as data_sources;
 import "arangosh/support/graphs" as graphs;
 
 /// Creates a graph, and those of its collections that do not exist.
@@ -35,7 +36,7 @@ fn _drop(name) { _drop(name, ()) }
 fn _drop(name, dropCollections) {
     let query = #{ dropCollections: js::truthy(dropCollections) };
     api::send(#{ name: name }, "DELETE /_api/gharial/{name}", #{ query: query });
-    ()
+    data_sources::forget_all();
 }
 
 /// Returns an edge definition; `from` and `to` are names of vertex collections, or lists of them.

@@ -85,4 +85,4 @@ fn VPACK_TO_V8(bytes) { js::parse_vpack(bytes) }
 /// Writes a format with its placeholders filled, without a newline.
 ///
 /// `globals::printf(rest: List) -> ()`
-fn printf(rest) { term::write(js::apply(js::builtin("sprintf"), (), rest)); }
+fn printf(rest) { term::write(js::sprintf(rest)); }

@@ -115,7 +115,17 @@ fn options() {
 /// Fills the placeholders of a format, as `console.log` does.
 ///
 /// `internal::sprintf(rest: List) -> string`
-fn sprintf(rest) { js::apply(js::builtin("sprintf"), (), rest) }
+fn sprintf(rest) { js::sprintf(rest) }
+
+/// Makes `print` write a line for each element.
+///
+/// `internal::startPrettyPrint(silent?: boolean) -> ()`
+fn startPrettyPrint(silent) { term::set_pretty(true); }
+
+/// Makes `print` write each value on one line.
+///
+/// `internal::stopPrettyPrint(silent?: boolean) -> ()`
+fn stopPrettyPrint(silent) { term::set_pretty(false); }
 
 /// Writes the result of `sprintf` without a newline.
 ///

@@ -122,10 +122,9 @@ pub mod natives {
     /// ```
     fn console_log(ctx: &Call, values: Rest) -> Result<()> {
         let depth = run_of(ctx)?.extension::<Groups>().0.load(Ordering::Relaxed);
-        write_line(
-            ctx,
-            &["  ".repeat(depth), format(ctx, &values.0, PrintStyle::Console)?].concat(),
-        )
+        let indent = "  ".repeat(depth);
+        let text = format(ctx, &values.0, PrintStyle::Console)?;
+        write_line(ctx, &format!("{indent}{}", text.replace('\n', &format!("\n{indent}"))))
     }
 
     /// Like `js::console_log`, and indents the following lines until `js::console_group_end`.
@@ -161,15 +160,15 @@ pub mod natives {
 
     /// Returns the line that `js::console_log` would print, without its end.
     ///
-    /// `js::sprintf(value…: any) -> string`
+    /// `js::sprintf(values: List) -> string`
     ///
     /// arangosh equivalent: `internal.sprintf(format, value)`.
     ///
     /// ```rhai
-    /// assert::equal(js::sprintf("%s leads %d", "A", 4), "A leads 4");
+    /// assert::equal(js::sprintf(["%s leads %d", "A", 4]), "A leads 4");
     /// ```
-    fn sprintf(ctx: &Call, values: Rest) -> Result<String> {
-        format(ctx, &values.0, PrintStyle::Console)
+    fn sprintf(ctx: &Call, values: Dynamic) -> Result<String> {
+        format(ctx, &crate::collection::iterate(ctx, &values)?, PrintStyle::Console)
     }
 
     /// Collects the output from now on instead of writing it, and returns whether it was being collected already.

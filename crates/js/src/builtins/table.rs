@@ -158,7 +158,6 @@ pub(super) const FUNCTIONS: &[(&str, &str)] = &[
     ("parseFloat", "parse_float"),
     ("parseInt", "parse_int"),
     ("print", "print_line"),
-    ("sprintf", "sprintf"),
     ("Array.from", "list_from"),
     ("Array.isArray", "is_list"),
     ("Array.of", "list_with"),
