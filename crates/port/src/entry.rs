@@ -8,13 +8,11 @@ use agencysh_runtime::script::engine::LAST_VALUE_VARIABLE;
 
 use crate::names::rhai_name;
 use crate::paths::Path;
+use crate::rhai::{self, js};
 use crate::scopes::Scopes;
 use crate::source::{Edit, Source};
-use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind};
+use crate::syntax::{ExprKind, Name, Pattern, Program, Span, Stmt, StmtKind, for_each_child};
 use crate::{Finding, SessionNames, TranslateError, parser, wrapper};
-
-/// Keeps the value of a round of a loop.
-const ASSIGN_VALUE: &str = "last_value__ = ";
 
 impl SessionNames {
     pub(crate) fn has_variable(&self, name: &str) -> bool {
@@ -78,12 +76,8 @@ pub(crate) fn with_value(source: Source, outer: &[String]) -> Result<Source, Tra
     source.edited(edits)
 }
 
+/// Puts `return` before each expression whose value may be that of `body`.
 fn return_last_value(body: &[Stmt], edits: &mut Vec<Edit>) {
-    take_last_value(body, "return ", edits);
-}
-
-/// Puts `prefix` before each expression whose value may be that of `body`.
-fn take_last_value(body: &[Stmt], prefix: &str, edits: &mut Vec<Edit>) {
     let Some(last) = body
         .iter()
         .rfind(|stmt| !stmt.is_empty() && !matches!(stmt.kind, StmtKind::Function(_)))
@@ -91,30 +85,23 @@ fn take_last_value(body: &[Stmt], prefix: &str, edits: &mut Vec<Edit>) {
         return;
     };
     match &last.kind {
-        StmtKind::Debugger if prefix != ASSIGN_VALUE => return_after_pause(body, last, edits),
-        StmtKind::Block(body) => take_last_value(body, prefix, edits),
+        StmtKind::Debugger => return_after_pause(body, last, edits),
+        StmtKind::Block(body) => return_last_value(body, edits),
         StmtKind::If { then, otherwise, .. } => {
             for branch in std::iter::once(then).chain(otherwise) {
-                take_last_value(std::slice::from_ref(branch), prefix, edits);
+                return_last_value(std::slice::from_ref(branch), edits);
             }
         }
         StmtKind::Try { body, handler, .. } => {
-            take_last_value(body, prefix, edits);
-            take_last_value(handler.as_ref().map_or(&[], |handler| &handler.body), prefix, edits);
+            return_last_value(body, edits);
+            return_last_value(handler.as_ref().map_or(&[], |handler| &handler.body), edits);
         }
-        StmtKind::For { body, .. }
-        | StmtKind::ForEach { body, .. }
-        | StmtKind::While { body, .. }
-        | StmtKind::DoWhile { body, .. } => {
-            let mut inner = Vec::new();
-            take_last_value(std::slice::from_ref(body), ASSIGN_VALUE, &mut inner);
-            if !inner.is_empty() && prefix != ASSIGN_VALUE {
-                edits.push(insertion(last.span.start, "{ let last_value__; ".to_owned()));
-                inner.push(insertion(last.span.end, "; return last_value__; }".to_owned()));
-            }
-            edits.append(&mut inner);
+        _ if last.is_loop() || matches!(last.kind, StmtKind::Labeled(..)) => {
+            edits.push(insertion(last.span.start, "{ let last_value__; ".to_owned()));
+            keep_values(last, edits);
+            edits.push(insertion(last.span.end, "; return last_value__; }".to_owned()));
         }
-        _ if has_value(last) => edits.push(insertion(last.span.start, prefix.to_owned())),
+        _ if has_value(last) => edits.push(insertion(last.span.start, "return ".to_owned())),
         _ => {}
     }
 }
@@ -134,6 +121,26 @@ fn return_after_pause(body: &[Stmt], debugger: &Stmt, edits: &mut Vec<Edit>) {
         edits.push(insertion(last.span.end, " } finally {".to_owned()));
         edits.push(insertion(debugger.span.end, " }".to_owned()));
     }
+}
+
+/// Stores the value of each expression that is a statement of a loop.
+fn keep_values(stmt: &Stmt, edits: &mut Vec<Edit>) {
+    if let StmtKind::Expr(value) = &stmt.kind {
+        edits.push(insertion(stmt.span.start, "last_value__ = (".to_owned()));
+        edits.push(insertion(value.span.end, ")".to_owned()));
+    }
+    for_each_child(stmt, &mut |child| keep_values(child, edits));
+}
+
+/// Returns the Rhai that runs an entry of a session in JavaScript. Its variables and its value become global.
+pub fn global_entry(name: &str, text: &str) -> String {
+    let value = js("execute_script", [text, name].map(rhai::Expr::string));
+    let kind = rhai::StmtKind::Value(js(
+        "set_member",
+        [js("globals", []), rhai::Expr::string("_last"), value],
+    ));
+    let (line, comment) = (1, None);
+    rhai::print(&[rhai::Stmt { kind, line, comment }], false).0
 }
 
 /// Returns whether a text is JavaScript without a syntax error.

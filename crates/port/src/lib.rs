@@ -49,7 +49,7 @@ use std::sync::Arc;
 use agencysh_control::{RunControl, Stop};
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
 use agencysh_runtime::script::translation::{Form, FunctionOrigin};
-pub use entry::{is_valid, split_entries};
+pub use entry::{global_entry, is_valid, split_entries};
 
 /// A line of a file, counted from 1.
 pub type Line = usize;

@@ -60,7 +60,9 @@ fn check(root: Node<'_>, source: &str, comments: &mut Vec<Comment>) -> Result<()
     let mut depth = 0;
     loop {
         let node = cursor.node();
-        if node.is_error() || node.is_missing() || depth > MAX_DEPTH {
+        // The grammar accepts a `try` that has neither `catch` nor `finally`.
+        let is_bare_try = node.kind() == "try_statement" && named(node).len() < 2;
+        if node.is_error() || node.is_missing() || is_bare_try || depth > MAX_DEPTH {
             return Err(SyntaxError {
                 offset: node.start_byte(),
             });

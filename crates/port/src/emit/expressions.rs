@@ -1,5 +1,6 @@
 //! Expressions: names, members and optional chains.
 
+use agencysh_js::builtin;
 use agencysh_js::globals::may_be_predefined;
 use agencysh_runtime::script::translation::Form;
 
@@ -385,12 +386,17 @@ impl<'a> Emitter<'a> {
             return false;
         }
 
-        // `a.b.c` fails in JavaScript, too, if `a` is a string or a number, unless all of these have a member `b`.
-        let next = self.scopes.member_of(member).and_then(Expr::member);
-        let is_borrowed = matches!(next, Some((_, "apply" | "bind" | "call" | "length" | "name")));
-        let is_own = |name| is_member_name(name) && !["constructor", "length", "name"].contains(&name);
-        let is_plain = member.member().is_some_and(|(_, name)| is_own(name));
-        !(is_plain && self.starts_link(member) && !is_borrowed)
+        // `a.b.c` fails in JavaScript, too, if `a` is a string or a number, unless these have a member `b`.
+        let is_optional = matches!(self.scopes.parent(member), Parent::Expr(user) if user.is_optional_chain());
+        let is_of_primitives = |name: &str| {
+            let mut classes = ["Number", "String"].into_iter();
+            ["__proto__", "constructor", "length", "name"].contains(&name)
+                || classes.any(|class| builtin(&format!("{class}.prototype.{name}")).is_some())
+        };
+        let is_plain = member
+            .member()
+            .is_some_and(|(_, name)| is_member_name(name) && !is_of_primitives(name));
+        !is_plain || !self.starts_link(member) || is_optional
     }
 
     /// Returns whether a member is assigned to, or begins a chain that is.
