@@ -53,6 +53,8 @@ const IGNORED_VALUE: ArangoshOption = Value(None);
 const TIMEOUTS: [&str; 2] = ["--server.request-timeout", "--server.connection-timeout"];
 const NO_LIMIT: &str = "315360000";
 
+const CONFIG_OPTIONS: [&str; 3] = ["-c", "--config", "--configuration"];
+
 const LEAVE_OUT: &str = "leave it out";
 
 /// Facts from ArangoDB: the option names of arangosh, each with its meaning here.
@@ -362,7 +364,10 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     result.args.extend(rest.pop_front());
 
     let mut config = ConfigFiles::default();
-    config.defaults = profile.default_config_files();
+    let mut options = rest.iter().take_while(|arg| *arg != "--");
+    if !options.any(|arg| CONFIG_OPTIONS.contains(&split_option(&arg.to_string_lossy()).0)) {
+        config.defaults = profile.default_config_files();
+    }
     // names of the options that have been translated
     let mut given = Vec::new();
     let mut has_command = false;
@@ -471,7 +476,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
 
     let end = end + from_files.args.len();
     result.args.splice(after_program..after_program, from_files.args);
-    remove_zero_timeouts(&mut result.args[..end]);
+    replace_zero_timeouts(&mut result.args[..end]);
     Ok(result)
 }
 
@@ -491,7 +496,7 @@ fn is_command_or_file(word: &str, command: &clap::Command) -> bool {
 }
 
 /// Replaces the value 0 of arangosh's timeouts, which means that there is no limit.
-fn remove_zero_timeouts(args: &mut [OsString]) {
+fn replace_zero_timeouts(args: &mut [OsString]) {
     let mut is_timeout = false;
     for arg in args {
         let text = arg.to_string_lossy().into_owned();
@@ -517,7 +522,7 @@ fn without_extra_dashes(text: &str) -> &str {
 /// Takes `-c FILE` or `--define KEY=VALUE`; returns false for other options, and if the value is missing.
 fn take_config_option(text: &str, rest: &mut VecDeque<OsString>, config: &mut ConfigFiles) -> bool {
     let (name, value) = split_option(text);
-    if !["-c", "--config", "--configuration", "--define"].contains(&name) {
+    if !CONFIG_OPTIONS.contains(&name) && name != "--define" {
         return false;
     }
     let Some(value) = value.map(str::to_owned).or_else(|| rest.pop_front().map(lossy)) else {
@@ -625,12 +630,6 @@ fn configured_options(
     for (name, value) in options {
         let is_replaced = given.contains(&name.as_str()) || is_overridden(&name, args, command);
         if !is_replaced && !result.record(&name, &value)? {
-            if config.defaults.len() > 1 {
-                // The file `NAME.local` overrides the other one.
-                result
-                    .args
-                    .retain(|arg| split_option(&arg.to_string_lossy()).0 != format!("--{name}"));
-            }
             result.args.push(format!("--{name}={value}").into());
         }
     }

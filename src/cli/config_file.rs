@@ -15,7 +15,7 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 #[derive(Debug, Default)]
 pub(super) struct ConfigFiles {
     files: Vec<PathBuf>,
-    /// The files that are read unless one is added.
+    /// The files that are read because no option names one. An option in one replaces that of the files before it.
     pub(super) defaults: Vec<PathBuf>,
     definitions: BTreeMap<String, String>,
 }
@@ -43,7 +43,6 @@ pub(super) enum ConfigFileError {
 impl ConfigFiles {
     /// Adds a file, unless it is called `none`.
     pub(super) fn add(&mut self, file: PathBuf) {
-        self.defaults.clear();
         if file != Path::new("none") {
             self.files.push(file);
         }
@@ -58,7 +57,13 @@ impl ConfigFiles {
     /// Returns the name and value of the options in all files. A name that is not in `known` is an error.
     pub(super) fn read(&self, known: &[&str]) -> Result<Vec<(String, String)>, ConfigFileError> {
         let mut options = Vec::new();
-        for file in self.defaults.iter().chain(&self.files) {
+        for file in &self.defaults {
+            let mut own = Vec::new();
+            self.read_file(file, known, 0, &mut own)?;
+            options.retain(|(earlier, _)| own.iter().all(|(name, _)| name != earlier));
+            options.append(&mut own);
+        }
+        for file in &self.files {
             self.read_file(file, known, 0, &mut options)?;
         }
         Ok(options)

@@ -9,6 +9,7 @@ use agencysh_natives::NativeError;
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::arango::ArangoTarget;
 use agencysh_natives::cluster::Clusters;
+use agencysh_natives::js::globals;
 use agencysh_natives::target::TargetSettings;
 use agencysh_os::lock;
 use agencysh_runtime::link::{CLOSURE_PREFIX, Imports, VisibleNames};
@@ -306,8 +307,12 @@ impl ReplSession {
         }
     }
 
-    /// Variables and their values, by name.
+    /// The variables of the session's language and their values, by name.
     pub(crate) fn variables(&self) -> Vec<(String, Dynamic)> {
+        if self.speaks_javascript {
+            return globals::assigned(&self.host.context).into_iter().collect();
+        }
+
         // a later variable shadows an earlier one
         let scope = lock(&self.scope);
         let visible: BTreeMap<&str, Dynamic> = scope.iter().map(|(name, _, value)| (name, value)).collect();
@@ -319,6 +324,10 @@ impl ReplSession {
 
     /// Value of a variable.
     pub(crate) fn variable(&self, name: &str) -> Option<Dynamic> {
+        if self.speaks_javascript && name != LAST_VALUE_VARIABLE {
+            return globals::assigned(&self.host.context).remove(name);
+        }
+
         let name = if name == "_" { LAST_VALUE_VARIABLE } else { name };
         lock(&self.scope).get(name).map(Dynamic::flatten_clone)
     }
@@ -379,7 +388,7 @@ impl ReplSession {
 
         agencysh_port::SessionNames {
             variables,
-            globals: agencysh_natives::js::globals::assigned_names(&self.host().context),
+            globals: globals::assigned(&self.host.context).into_keys().collect(),
             constants: names_where(Dynamic::is_read_only),
             rhai_data: names_where(|value| value.is_array() || value.is_map()),
             functions: self

@@ -366,7 +366,8 @@ fn tools_that_cannot_run_name_the_reason() {
 fn the_installation_supplies_what_our_modules_lack() {
     let folder = Folder::new();
     let module = "exports.theirs = () => require('@arangodb').ERROR_NO_ERROR + 7; exports.aql = 'hidden';";
-    folder.file("js/client/modules/@arangodb/index.js", module);
+    folder.file("js/client/modules/@arangodb/index.js", "");
+    folder.file("js/common/modules/@arangodb/common.js", module);
     folder.file(
         "a.js",
         "const shell = require('@arangodb'); print(shell.theirs(), typeof shell.aql, shell.none);",
@@ -410,6 +411,16 @@ fn arangosh_answers_each_statement_on_a_pipe() {
         ("coins /= 2", "3.5"),
         ("function twice(n) {\n return 2 * n;\n}\nthrow 1\ntwice(coins)", "7"),
         ("for (let n = 0; n < 3; n++) { n * 10; }", "20"),
+        (
+            "function early() { return late(); }\nvar late = () => match\nvar match = 5\nearly()",
+            "5",
+        ),
+        ("try {\n throw 1\n}\ncatch (error) {\n print(2)\n}", "2"),
+        ("for (var i = 0; i < 3; i++) {}\ni", "3"),
+        (
+            ":language rhai\nlet halves = i / 2;\n:language javascript\nhalves + 0.5",
+            "1.5",
+        ),
         ("print([1])", "[ "),
     ] {
         writeln!(shell.stdin.as_mut().unwrap(), "{entry}").unwrap();
@@ -440,8 +451,13 @@ fn a_collection_is_remembered_and_has_the_older_methods() {
         print(db.c.documents(['a', 'x']).documents.length, db.c.removeByKeys(['a', 'x']).ignored);
         db.c.iterate((document, position) => printf('%s at %d\\n', document._key, position));
         arango.DELETE('/_api/collection/c');
-        print(db.c.name(), db._collection('c'), db.c);";
+        print(db.c.name(), db._collection('c'), db.c);
+        db._drop(db._create('d')._id);
+        print(db.d);";
     folder.file("a.js", script);
     let output = agencysh_in(&folder, &["run", "--simulated=1,1,1", "a.js"]);
-    assert_eq!(output.stdout, "1 1\nb at 0\nc null undefined\n", "{output:?}");
+    assert_eq!(
+        output.stdout, "1 1\nb at 0\nc null undefined\nundefined\n",
+        "{output:?}"
+    );
 }

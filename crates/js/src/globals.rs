@@ -1,5 +1,6 @@
 //! The global object, and the texts that run in its scope: `executeScript`, `load` and `eval`.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use agencysh_macros::natives;
@@ -63,10 +64,15 @@ pub fn may_be_predefined(name: &str) -> bool {
         || LOWER_CASE_NAMES.split_whitespace().any(|listed| listed == name)
 }
 
-/// Returns the names of the global variables that the scripts of a run have created.
-pub fn assigned_names(run: &NativeContext) -> Vec<String> {
-    let keys = run.extension::<Globals>().0.get().map(JsObject::own_keys);
-    keys.into_iter().flatten().map(Into::into).collect()
+/// Returns the global variables that the scripts of a run have created.
+pub fn assigned(run: &NativeContext) -> BTreeMap<String, Dynamic> {
+    let Some(object) = run.extension::<Globals>().0.get().cloned() else {
+        return BTreeMap::new();
+    };
+    let variables = object.own_keys().into_iter();
+    variables
+        .filter_map(|name| Some((name.to_string(), object.own_property(&name)?)))
+        .collect()
 }
 
 /// The global object.

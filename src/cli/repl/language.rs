@@ -8,6 +8,9 @@ use rhai::ParseErrorType;
 use super::tokens::{KEYWORDS, TokenKind, tokenize};
 use crate::host::{HostError, ReplSession, TranslatedEntry};
 
+/// The lines that can complete a statement of JavaScript in which no bracket is open.
+const ENDINGS: [&str; 8] = ["x", "{}", "*/", ": x", "x : x", "catch {}", "while (x)", "x; while (x)"];
+
 /// The language of an entry.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Language {
@@ -61,12 +64,11 @@ pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
         return true;
     }
 
-    // Rhai stops at the first JavaScript keyword, before it can notice what is missing at the end: a bracket, an
-    // operand, a body, or the end of a comment.
+    // Rhai stops at the first JavaScript keyword, before it can notice what is missing at the end.
     let is_valid_with = |next_line: &str| agencysh_port::is_valid(&format!("{text}\n{next_line}"));
     (!may_be_rhai || session.parse_error(text).is_some())
         && !is_valid_with("")
-        && (has_open_end(text) || ["x", "{}", "*/"].into_iter().any(is_valid_with))
+        && (has_open_end(text) || ENDINGS.into_iter().any(is_valid_with))
 }
 
 /// Returns whether a text ends inside brackets or a template string.

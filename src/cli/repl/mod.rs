@@ -131,17 +131,18 @@ pub(super) fn run_piped(options: &GlobalOptions, args: &ReplArgs) -> CommandResu
 fn read_piped_entry(session: &ReplSession) -> Option<String> {
     // Reading from a pipe may block forever.
     interrupt::exit_on_next();
-    let mut entry = Vec::new();
-    while std::io::stdin()
-        .lock()
-        .read_until(b'\n', &mut entry)
-        .is_ok_and(|length| length > 0)
-    {
-        if !language::is_incomplete(session, &String::from_utf8_lossy(&entry)) {
+    let mut entry = String::new();
+    for line in std::io::stdin().lock().split(b'\n').map_while(Result::ok) {
+        let line = String::from_utf8_lossy(&line);
+        entry.extend([&line, "\n"]);
+
+        // Parsing a long list again after each of its lines would take quadratic time.
+        let is_continued = line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//");
+        if !is_continued && !language::is_incomplete(session, &entry) {
             break;
         }
     }
-    (!entry.is_empty()).then(|| String::from_utf8_lossy(&entry).into_owned())
+    (!entry.is_empty()).then_some(entry)
 }
 
 /// Reads and runs entries until the user leaves.

@@ -27,8 +27,8 @@ use crate::cli::{
 use crate::host::{HostError, ReplSession, RunResult, Target, TargetProbe, stdlib};
 
 const HELP: &str = "\
-Enter Rhai code; its value is printed and stored as `_` and `_last`. Unfinished code continues on the next line.
-An entry that can only be arangosh's JavaScript runs, too. `:language javascript` makes that the session's language.
+Enter code; its value is printed and stored as `_last`, in Rhai also as `_`. Unfinished code continues on the next line.
+The prompt shows the language, and `:language` switches it. A session in Rhai also runs what can only be JavaScript.
   help NAME       reference of a function, namespace or arangosh name: help agency::cas, help fs, help SYS_DOWNLOAD
   help functions  all built-in functions
   :help           commands such as :doc, :load, :time, :vars
@@ -161,9 +161,7 @@ impl<'o> EntryRunner<'o> {
                 );
             }
             (Action::Exit, _) => return ControlFlow::Break(()),
-            (Action::Language, name @ ("rhai" | "javascript")) => {
-                self.session.borrow_mut().speaks_javascript = name != "rhai"
-            }
+            (Action::Language, name @ ("rhai" | "javascript")) => self.switch_language(name == "javascript"),
             (Action::Language, name) => {
                 self.fail(&format!("unknown language '{name}'"), Some("choose rhai or javascript"))
             }
@@ -218,6 +216,30 @@ impl<'o> EntryRunner<'o> {
         }
 
         ControlFlow::Continue(())
+    }
+
+    /// Runs `:language`, and takes the variables along.
+    fn switch_language(&mut self, to_javascript: bool) {
+        let mut session = self.session.borrow_mut();
+        if session.speaks_javascript == to_javascript {
+            return;
+        }
+
+        let mut variables = session.variables();
+        variables.retain(|(name, _)| rhai::is_valid_identifier(name) && name != "_last");
+        session.speaks_javascript = to_javascript;
+        for (name, _) in variables {
+            let code = if to_javascript {
+                format!("js::set_member(js::globals(), \"{name}\", {name});")
+            } else {
+                format!("let {name} = js::property(js::globals(), \"{name}\");")
+            };
+            // This fails for a name such as `match`, which Rhai reserves.
+            let result = session.eval_aside(&code);
+            if result.is_ok() {
+                self.transcript.add_code(&code, None, &result);
+            }
+        }
     }
 
     /// Runs `:save`; fails if the file exists.
@@ -332,8 +354,13 @@ impl<'o> EntryRunner<'o> {
         ControlFlow::Continue(())
     }
 
-    /// Shows the translation of JavaScript and runs it. Nothing runs if a part has no translation.
+    /// Runs JavaScript. A session in Rhai shows the translation first, and runs nothing if a part has none.
     fn run_javascript(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
+        if self.session.borrow().speaks_javascript {
+            let name = self.session.borrow().next_input_name().replace("input", "JavaScript");
+            return self.run_rhai(&agencysh_port::global_entry(&name, code), show);
+        }
+
         let translated = language::translate(&self.session.borrow(), code);
         let translated = match translated {
             Ok(translated) => translated,
@@ -350,10 +377,6 @@ impl<'o> EntryRunner<'o> {
         }
 
         let rhai = translated.script.text.trim();
-        if self.session.borrow().speaks_javascript {
-            return self.run_rhai(rhai, show);
-        }
-
         if !std::mem::replace(&mut self.has_noted_javascript, true) {
             output::note("note: this is JavaScript, and runs as the Rhai below; `:language javascript` switches to it");
         }
