@@ -203,7 +203,11 @@ impl<'a> Emitter<'a> {
             _ if expr.is_literal() => {}
             _ if self.import(expr) || self.callback_loop(expr) => {}
             _ => {
-                let is_unit = self.types.expr(expr).is(Kinds::UNDEFINED);
+                // The translation of a function whose result no caller uses may return any value.
+                let is_own = expr
+                    .callee()
+                    .is_some_and(|callee| self.scopes.function_in(callee).is_some());
+                let is_unit = !is_own && self.types.expr(expr).is(Kinds::UNDEFINED);
                 let expr = self.operand(expr);
                 self.push(rhai::StmtKind::Effect { expr, is_unit });
             }
