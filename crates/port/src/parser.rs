@@ -7,7 +7,7 @@ use std::ops::ControlFlow;
 
 use agencysh_js::ITERATOR_KEY;
 use expressions::with_holes;
-use tree_sitter::{Node, ParseOptions, ParseState};
+use tree_sitter::{Node, ParseOptions, ParseState, Tree};
 
 use crate::syntax::{
     Body, Case, Class, Comment, DeclKind, Declarator, Expr, ExprKind, Function, Handler, Intrinsic, Key, Member,
@@ -25,6 +25,11 @@ pub(crate) struct SyntaxError {
 const MAX_DEPTH: usize = 400;
 
 pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
+    Ok(parse_again(source, None)?.0)
+}
+
+/// Like [`parse`], but reuses the unchanged parts of an `edited` tree, and also returns the new one.
+pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Program, Tree), SyntaxError> {
     let mut parser = tree_sitter::Parser::new();
     if parser.set_language(&tree_sitter_javascript::LANGUAGE.into()).is_err() {
         return Err(SyntaxError { offset: 0 });
@@ -39,7 +44,7 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
     };
     let options = ParseOptions::new().progress_callback(&mut progress);
     let mut read = |offset: usize, _| source.as_bytes().get(offset..).unwrap_or_default();
-    let Some(tree) = parser.parse_with_options(&mut read, None, Some(options)) else {
+    let Some(tree) = parser.parse_with_options(&mut read, edited, Some(options)) else {
         cancel::unwind()
     };
 
@@ -48,10 +53,8 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
     check(root, source, &mut comments)?;
 
     let reader = Reader { source };
-    Ok(Program {
-        body: reader.statements(root),
-        comments,
-    })
+    let body = reader.statements(root);
+    Ok((Program { body, comments }, tree))
 }
 
 /// Collects the comments, and checks for syntax errors and excessive nesting. Does not recurse.

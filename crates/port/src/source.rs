@@ -1,5 +1,7 @@
 //! A JavaScript file: its text with its syntax tree.
 
+use tree_sitter::{InputEdit, Point, Tree};
+
 use crate::origins::Origins;
 use crate::scopes::{BindingId, BindingKind, FILE, Scopes};
 use crate::syntax::{Program, Span};
@@ -14,6 +16,8 @@ pub(crate) struct Source {
     /// The call of the function whose statements have moved to the top level.
     pub(crate) wrapper: Option<Span>,
     line_starts: Vec<usize>,
+    /// The parser's own tree, with which an edited text is parsed faster.
+    tree: Tree,
 }
 
 /// A part of the source, and the JavaScript that replaces it.
@@ -21,12 +25,15 @@ pub(crate) type Edit = (Span, String);
 
 impl Source {
     pub(crate) fn parse(text: &str) -> Result<Self, TranslateError> {
-        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        Self::parse_again(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"), None)
+    }
+
+    fn parse_again(text: String, edited: Option<&Tree>) -> Result<Self, TranslateError> {
         let line_ends = text.match_indices('\n').map(|(at, _)| at + 1);
         let line_starts: Vec<usize> = std::iter::once(0).chain(line_ends).collect();
 
-        match parser::parse(&text) {
-            Ok(mut program) => {
+        match parser::parse_again(&text, edited) {
+            Ok((mut program, tree)) => {
                 let origins = Origins::of(&mut program, &text);
                 let wrapper = wrapper::unwrap(&mut program);
                 Ok(Self {
@@ -36,6 +43,7 @@ impl Source {
                     is_standalone: false,
                     wrapper,
                     line_starts,
+                    tree,
                 })
             }
             Err(error) => Err(TranslateError::Syntax {
@@ -55,6 +63,10 @@ impl Source {
         edits.sort_by_key(|(span, _)| (span.start, span.end));
         let origins = self.origins.edited(&self.text, &edits);
 
+        // Going backwards keeps the positions of the remaining edits valid.
+        let mut tree = self.tree.clone();
+        edits.iter().rev().for_each(|edit| tree.edit(&self.input_edit(edit)));
+
         let mut text = String::with_capacity(self.text.len());
         let mut copied = 0;
         for (span, replacement) in edits {
@@ -69,8 +81,31 @@ impl Source {
         Ok(Self {
             origins,
             is_standalone: self.is_standalone,
-            ..Self::parse(&text)?
+            ..Self::parse_again(text, Some(&tree))?
         })
+    }
+
+    /// Describes an edit to the parser.
+    fn input_edit(&self, (span, replacement): &Edit) -> InputEdit {
+        let point = |offset: usize| {
+            let row = self.line_of(offset) - 1;
+            Point::new(row, offset - self.line_starts[row])
+        };
+        let (start, old_end) = (point(span.start), point(span.end));
+
+        let inserted = "\n".repeat(old_end.row - start.row) + replacement.as_str();
+        let new_end = match inserted.rsplit_once('\n') {
+            Some((_, last)) => Point::new(start.row + inserted.matches('\n').count(), last.len()),
+            None => Point::new(start.row, start.column + inserted.len()),
+        };
+        InputEdit {
+            start_byte: span.start,
+            old_end_byte: span.end,
+            new_end_byte: span.start + inserted.len(),
+            start_position: start,
+            old_end_position: old_end,
+            new_end_position: new_end,
+        }
     }
 
     /// Returns whether a name belongs to the outermost scope of the text as it was written.
