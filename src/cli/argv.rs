@@ -36,6 +36,8 @@ use ArangoshOption::{Fixed, FixedFlag, Flag, List, Refused, Script, Value};
 // These options have no agencysh spelling. `RewrittenArgs` gives them their effect.
 const CHECK_CONFIGURATION: &str = "check-configuration";
 pub(super) const AUTHENTICATION: &str = "server.authentication";
+const COMPRESS_THRESHOLD: &str = "compress-request-threshold";
+const COMPRESS_TRANSFER: &str = "compress-transfer";
 pub(super) const PRETTY_PRINT: &str = "console.pretty-print";
 const STARTUP_DIRECTORY: &str = "javascript.startup-directory";
 const MODULE_DIRECTORY: &str = "javascript.module-directory";
@@ -97,8 +99,8 @@ const ARANGOSH_OPTIONS: &[(&str, ArangoshOption)] = &[
         "ssl.protocol",
         Fixed(&["5", "9"], "connections always accept both TLS 1.2 and 1.3"),
     ),
-    ("compress-transfer", IGNORED_FLAG),
-    ("compress-request-threshold", IGNORED_VALUE),
+    (COMPRESS_TRANSFER, Flag(None, None)),
+    (COMPRESS_THRESHOLD, Value(None)),
     ("console.prompt", Value(Some("--prompt="))),
     ("log", List(Some("--log-level="))),
     ("console.pager", IGNORED_FLAG),
@@ -225,6 +227,15 @@ impl RewrittenArgs {
     /// The value of a boolean option of arangosh, if it is given.
     pub(super) fn flag(&self, name: &str) -> Option<bool> {
         self.values(name).last().map(|value| value == "true")
+    }
+
+    /// Returns whether responses are to be compressed, and the size in bytes from which requests are.
+    pub(super) fn compression(&self) -> (bool, usize) {
+        let threshold = self
+            .values(COMPRESS_THRESHOLD)
+            .last()
+            .and_then(|size| size.parse().ok());
+        (self.flag(COMPRESS_TRANSFER) == Some(true), threshold.unwrap_or(0))
     }
 
     /// Returns whether the options are only to be checked.
@@ -560,6 +571,9 @@ fn translate_option(name: &str, option: ArangoshOption, value: &str) -> CommandR
     match option {
         Flag(if_true, _) if value == "true" => Ok(if_true.map(OsString::from)),
         Flag(_, if_false) => Ok(if_false.map(OsString::from)),
+        Value(None) if name == COMPRESS_THRESHOLD && value.parse::<usize>().is_err() => refuse(format!(
+            "'{value}' is not a size; give a number of bytes, or 0 for no compression"
+        )),
         // 0 seconds mean no deadline
         Value(Some("--deadline=")) if value == "0" => Ok(None),
         Value(ours) | List(ours) => Ok(ours.map(|ours| format!("{ours}{value}").into())),
@@ -853,7 +867,17 @@ mod tests {
             .iter()
             .filter(|(_, option)| matches!(option, Flag(None, None) | Value(None) | Fixed(..)))
             .map(|(name, _)| *name)
-            .filter(|name| ![AUTHENTICATION, CHECK_CONFIGURATION, PRETTY_PRINT, STARTUP_DIRECTORY].contains(name))
+            .filter(|name| {
+                ![
+                    AUTHENTICATION,
+                    CHECK_CONFIGURATION,
+                    COMPRESS_THRESHOLD,
+                    COMPRESS_TRANSFER,
+                    PRETTY_PRINT,
+                    STARTUP_DIRECTORY,
+                ]
+                .contains(name)
+            })
             .collect();
 
         documented.sort_unstable();

@@ -105,6 +105,9 @@ pub(super) struct GlobalOptions {
     /// The scripts that an option of arangosh declares to be JavaScript
     #[arg(skip)]
     javascript_files: Vec<PathBuf>,
+    /// The result of [`RewrittenArgs::compression`].
+    #[arg(skip)]
+    compression: (bool, usize),
     /// The option that selects servers, if it was typed rather than configured
     #[arg(skip)]
     pub(super) target_option: Option<&'static str>,
@@ -128,6 +131,7 @@ impl GlobalOptions {
         self.format = format_shortcut(matches).unwrap_or(self.format);
         self.module_path.extend(rewritten.module_folders());
         self.arangosh_settings = rewritten.settings_json();
+        self.compression = rewritten.compression();
         self.javascript_files = rewritten.javascript_files();
 
         self.connection.has_arangosh_options = rewritten.has_arangosh_options;
@@ -277,6 +281,7 @@ impl GlobalOptions {
             .limits(self.restrictions.limits())
             .options(self.to_json())
             .force_json(self.connection.force_json)
+            .compression(self.compression.0, self.compression.1)
             .tls(self.connection.tls_options())
             .operation_timeout(self.connection.timeout);
         builder.javascript_files.clone_from(&self.javascript_files);

@@ -125,7 +125,15 @@ impl HostBuilder {
 
     /// Sets whether `arango` initially uses JSON instead of VelocyPack.
     pub fn force_json(mut self, on: bool) -> Self {
-        self.target_settings.force_json = on;
+        self.target_settings.connection.force_json = on;
+        self
+    }
+
+    /// Sets whether `arango` requests compressed responses, and from which size it compresses a request; 0 is never.
+    #[cfg(feature = "cli")]
+    pub(crate) fn compression(mut self, of_responses: bool, from_bytes: usize) -> Self {
+        self.target_settings.connection.compress = of_responses.then_some(true);
+        self.target_settings.connection.compress_from_bytes = from_bytes;
         self
     }
 

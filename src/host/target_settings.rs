@@ -21,8 +21,8 @@ pub(super) struct SharedTargetSettings {
     pub(super) on_start: Option<Arc<dyn Fn() + Send + Sync>>,
     /// Initial database of `arango`.
     pub(super) database: Option<String>,
-    /// True if `arango` sends JSON instead of VelocyPack.
-    pub(super) force_json: bool,
+    /// Initial settings of `arango`, except for the timeout.
+    pub(super) connection: SharedConnectionSettings,
     /// TLS options of the scripts' clients, unless the target is running agents, which have their own options.
     pub(super) tls: TlsOptions,
     /// Servers besides the target that scripts may connect to; `None` means all.
@@ -33,11 +33,9 @@ pub(super) struct SharedTargetSettings {
 
 impl SharedTargetSettings {
     pub(super) fn connection_settings(&self) -> SharedConnectionSettings {
-        let defaults = SharedConnectionSettings::default();
         SharedConnectionSettings {
-            timeout: self.operation_timeout.unwrap_or(defaults.timeout),
-            force_json: self.force_json,
-            ..defaults
+            timeout: self.operation_timeout.unwrap_or(self.connection.timeout),
+            ..self.connection
         }
     }
 

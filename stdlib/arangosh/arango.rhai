@@ -113,10 +113,11 @@ fn PUT_RAW(path, body, headers) { requests::raw("PUT", path, body, headers) }
 
 /// Sends a POST request with the content of a file, and returns the parsed body.
 ///
-/// `arango::SEND_FILE(path: string, file: string) -> any`
+/// `arango::SEND_FILE(path: string, file: string, headers?: Object) -> any`
 ///
 /// Errors: those of `fs::read_blob`.
-fn SEND_FILE(path, file) { POST(path, fs::read_blob(file)) }
+fn SEND_FILE(path, file) { SEND_FILE(path, file, ()) }
+fn SEND_FILE(path, file, headers) { POST(path, fs::read_blob(file), headers) }
 
 /// Sets the secret that `reconnect` uses if it is given none; an empty one ends this.
 ///
@@ -192,7 +193,7 @@ fn getRole() { arango::role() }
 /// `arango::getMode() -> string`
 fn getMode() { arango::mode() }
 
-/// Returns the protocol of the connection, `http`.
+/// Returns the protocol of the connection, `http` or `http2`.
 ///
 /// `arango::protocol() -> string`
 fn protocol() { arango::protocol() }
@@ -227,10 +228,16 @@ fn timeout(seconds) { if seconds == () { js::value(arango::timeout()) } else { a
 /// `arango::forceJson(on: boolean) -> ()`
 fn forceJson(on) { arango::set_force_json(js::truthy(on)); }
 
-/// Sets whether responses are requested in compressed form.
+/// Returns whether responses are requested in compressed form, after setting that if `on` is given.
 ///
-/// `arango::compressTransfer(on: boolean) -> ()`
-fn compressTransfer(on) { arango::set_compress(js::truthy(on)); }
+/// `arango::compressTransfer(on?: boolean) -> boolean`
+fn compressTransfer() { arango::is_compressed() }
+fn compressTransfer(on) {
+    if on != () {
+        arango::set_compress(js::truthy(on));
+    }
+    compressTransfer()
+}
 
 /// Returns the text that `print` shows, which ends with `,connected]` if the server responds.
 ///

@@ -92,7 +92,8 @@ fn an_option_without_an_effect_is_refused() {
         ("--quiet=maybe eval 1", "expected true or false"),
         ("--server.max-packet-size 1048576 eval 1", "size limit"),
         ("-c tls.conf eval 1", "--ssl.protocol: '6'"),
-        ("--endpoint h2://h:1 eval 1", "HTTP/2"),
+        ("--endpoint vst://h:1 eval 1", "VelocyStream"),
+        ("--compress-request-threshold 1k eval 1", "number of bytes"),
     ] {
         let (code, output) = run_line(&folder, line);
         assert_eq!(code, Some(2), "{line}: {output}");

@@ -129,6 +129,13 @@ fn no_way_to_send_a_request_accepts_a_certificate_that_curl_refuses() {
             row,
         );
         setup.assert_reach(&["--endpoint=none", "--insecure"], WITH_OWN_CA, is_accepted, row);
+        let over_http2 = [
+            "--endpoint",
+            &setup.url.replace("https:", "h2s:"),
+            "--ca-file",
+            &setup.ca,
+        ];
+        setup.assert_reach(&over_http2, &["arango::version()"], is_accepted, row);
 
         for command in [&["get", "Plan"][..], &["status"], &["dump"]] {
             let result = output_of(program().current_dir(setup.folder.path()).args(target).args(command));

@@ -289,7 +289,7 @@ fn h19_large_velocypack_is_converted_to_json() {
 
 #[test]
 fn h20_h21_other_urls_are_rejected() {
-    for url in ["ftp://x", "tcp://x", "h2://x", "h2s://x", "vst://x", "no url"] {
+    for url in ["ftp://x", "tcp://x", "vst://x", "no url"] {
         assert_eq!(raised(url, "http::get(url)").1, "SyntaxError", "{url}");
     }
     assert_eq!(raised("http://0.0.0.0:1/", "http::get(url)").0, 10);

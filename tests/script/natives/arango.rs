@@ -582,3 +582,24 @@ fn a_host_without_permissions_can_only_reach_its_own_server() {
         assert_eq!(outcome.unwrap().to_json().unwrap(), json!(kind), "{script}");
     }
 }
+
+#[test]
+fn large_bodies_travel_over_http2() {
+    let script = r#"let cluster = cluster::launch(#{ backend: "embedded", agents: 1, coordinators: 1, dbservers: 1 });
+        let url = cluster.find("coordinator1").url;
+        url.replace("http:", "h2:");
+        arango::reconnect(url);
+        arango::set_compress(true);
+        arango::post("/_api/collection", #{ name: "c" });
+
+        // This is larger than the initial window of HTTP/2.
+        let text = "";
+        text.pad(200000, 'x');
+        arango::post("/_api/document/c", #{ _key: "a", text: text });
+        [arango::protocol(), arango::get("/_api/document/c/a").text == text, http::get(url + "/_api/version").code]"#;
+    let host = Host::builder().permissions(Permissions::all()).build().unwrap();
+    assert_eq!(
+        host.eval(script).unwrap().to_json().unwrap(),
+        json!(["http2", true, 200])
+    );
+}

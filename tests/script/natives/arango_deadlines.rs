@@ -127,6 +127,7 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
         ("http::get(`/x`)".to_owned(), &current),
         (reconnect(&login), &login),
         (reconnect(&version), &version),
+        (reconnect(&login).replace("http:", "h2:"), &login),
     ];
 
     for (script, hanging) in &scripts {

@@ -69,14 +69,15 @@ impl Endpoints {
     /// names are equivalent, and `location` may lack the path prefix, which agents do not know.
     pub(super) fn find(&self, location: &Endpoint) -> Option<Endpoint> {
         let list = lock(&self.list);
-        if list.contains(location) {
-            return Some(location.clone());
+        if let Some(known) = list.iter().find(|known| *known == location) {
+            return Some(known.clone());
         }
         let Endpoint::Tcp {
             host,
             port,
             tls,
             prefix,
+            ..
         } = location
         else {
             return None;

@@ -1,5 +1,6 @@
 //! Requests and responses: bodies, default headers and error objects.
 
+use std::io::Write;
 use std::ops::ControlFlow;
 
 use agencysh_agency::vpack::{self, VpackError, VpackProblem};
@@ -79,13 +80,33 @@ impl ServerRequest {
         let mut headers = self.headers;
         set_default_header(&mut headers, "accept", accepted);
         // by default the transport requests compressed responses
-        let encodings = if settings.compress { "gzip, deflate" } else { "identity" };
+        let encodings = if settings.compress == Some(true) {
+            "gzip, deflate"
+        } else {
+            "identity"
+        };
         set_default_header(&mut headers, "accept-encoding", encodings);
         if let Some(media_type) = media_type {
             set_default_header(&mut headers, "content-type", media_type);
         }
+
+        let is_encoded = headers.iter().any(|(name, _)| name == "content-encoding");
+        if (1..=body.len()).contains(&settings.compress_from_bytes)
+            && settings.compress != Some(false)
+            && !is_encoded
+            && let Some(compressed) = deflate(&body).filter(|compressed| compressed.len() < body.len())
+        {
+            set_default_header(&mut headers, "content-encoding", "deflate");
+            return (headers, compressed);
+        }
         (headers, body)
     }
+}
+
+fn deflate(body: &[u8]) -> Option<Vec<u8>> {
+    let mut encoder = flate2::write::ZlibEncoder::new(Vec::new(), flate2::Compression::fast());
+    encoder.write_all(body).ok()?;
+    encoder.finish().ok()
 }
 
 fn set_default_header(headers: &mut Vec<(String, String)>, name: &str, value: &str) {

@@ -11,8 +11,10 @@ pub struct SharedConnectionSettings {
     pub connect_timeout: Duration,
     /// True if bodies are JSON instead of VelocyPack.
     pub force_json: bool,
-    /// True to request compressed responses.
-    pub compress: bool,
+    /// True to request compressed responses. False also keeps requests from being compressed.
+    pub compress: Option<bool>,
+    /// The size from which the body of a request is compressed; 0 means never.
+    pub compress_from_bytes: usize,
 }
 
 impl Default for SharedConnectionSettings {
@@ -21,7 +23,8 @@ impl Default for SharedConnectionSettings {
             timeout: Duration::from_secs(1200),
             connect_timeout: Duration::from_secs(5),
             force_json: false,
-            compress: false,
+            compress: None,
+            compress_from_bytes: 0,
         }
     }
 }

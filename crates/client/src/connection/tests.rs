@@ -221,3 +221,28 @@ fn the_error_about_an_endpoint_does_not_show_its_password() {
         assert!(error.contains("SECRET@") && !error.contains("hunter2"), "{error}");
     }
 }
+
+#[test]
+fn a_body_is_compressed_from_the_threshold_on_if_that_makes_it_smaller() {
+    for (text, threshold, is_compressed) in [
+        ("a".repeat(100), 100, true),
+        ("a".repeat(100), 101, false),
+        ("a".repeat(100), 0, false),
+        ("ab".to_owned(), 1, false),
+    ] {
+        let settings = SharedConnectionSettings {
+            compress_from_bytes: threshold,
+            ..SharedConnectionSettings::default()
+        };
+        let (headers, body) = ServerRequest::new("POST", "/")
+            .body(RequestBody::Text(text.clone()))
+            .encode(settings);
+
+        assert_eq!(
+            headers.iter().any(|(name, _)| name == "content-encoding"),
+            is_compressed
+        );
+        let inflated = std::io::read_to_string(flate2::read::ZlibDecoder::new(&body[..]));
+        assert_eq!(inflated.ok(), is_compressed.then_some(text));
+    }
+}

@@ -16,7 +16,7 @@ use super::current_request::CurrentRequest;
 use super::record::{logged_url, recorded};
 use super::{
     AllowedHosts, Auth, Endpoint, HttpError, HttpOptions, HttpPhase, LazyResolver, PollingConnector, Request, Response,
-    Result, current_request, tls,
+    Result, current_request, http2, tls,
 };
 use crate::{log, unsupported};
 use agencysh_control::RunControl;
@@ -24,6 +24,8 @@ use agencysh_logging::secrets;
 
 /// Longer timeouts could exceed the range of `Instant`.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
+
+const USER_AGENT: &str = concat!("agencysh/", env!("CARGO_PKG_VERSION"));
 
 /// Idle connections are closed after this time.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
@@ -38,6 +40,7 @@ const CHUNK_BYTES: usize = 64 * 1024;
 #[derive(Debug, Clone)]
 pub struct HttpClient {
     agent: Agent,
+    http2: Arc<http2::Pool>,
     options: Arc<HttpOptions>,
 }
 
@@ -56,12 +59,15 @@ impl HttpClient {
             .max_idle_age(MAX_IDLE_TIME)
             .max_idle_connections(MAX_IDLE_CONNECTIONS)
             .max_idle_connections_per_host(MAX_IDLE_CONNECTIONS_PER_HOST)
-            .user_agent(concat!("agencysh/", env!("CARGO_PKG_VERSION")))
+            .user_agent(USER_AGENT)
             .build();
-        let tls = tls::TlsConnector(options.tls.client_config()?.into());
+        let tls = options.tls.client_config()?;
+        let http2 = http2::Pool::new(tls.clone(), MAX_IDLE_CONNECTIONS).into();
+        let tls = tls::TlsConnector(tls.into());
         let agent = Agent::with_parts(config, PollingConnector.chain(tls), LazyResolver);
         Ok(Self {
             agent,
+            http2,
             options: options.into(),
         })
     }
@@ -74,8 +80,8 @@ impl HttpClient {
             ..(*self.options).clone()
         };
         Self {
-            agent: self.agent.clone(),
             options: options.into(),
+            ..self.clone()
         }
     }
 
@@ -243,7 +249,7 @@ impl HttpClient {
         let invalid = |reason: http::Error| translate(ureq::Error::Http(reason), request.url.as_str());
         let mut builder = http::Request::builder()
             .method(request.method.as_bytes())
-            .uri(parse_uri(&request.url)?);
+            .uri(parse_uri(&with_http_scheme(&request.url))?);
         for (name, value) in &request.headers {
             if !name.eq_ignore_ascii_case("content-length") {
                 builder = builder.header(name.as_bytes(), value.as_bytes());
@@ -270,7 +276,11 @@ impl HttpClient {
         }
 
         let needs_body = matches!(request.method.as_str(), "POST" | "PUT" | "PATCH");
-        let result = if request.body.is_empty() && !needs_body {
+        let result = if endpoint.is_http2() {
+            let agent = HeaderValue::from_static(USER_AGENT);
+            message.headers_mut().entry(header::USER_AGENT).or_insert(agent);
+            self.http2.send(endpoint, message.map(|()| request.body.clone()))
+        } else if request.body.is_empty() && !needs_body {
             self.agent.run(message)
         } else {
             self.agent.run(message.map(|()| request.body.as_slice()))
@@ -314,9 +324,9 @@ fn receive(
 
     let encoding = parts.headers.get(header::CONTENT_ENCODING);
     let mut reader: Box<dyn Read + '_> = Box::new(body.with_config().limit(limit).reader());
-    // ureq decodes gzip, but not deflate
-    if encoding.is_some_and(|name| name.as_bytes() == b"deflate") {
-        reader = inflate_reader(reader).map_err(|error| translate(error.into(), &url))?;
+    // For HTTP/1.1, ureq has already decoded gzip and removed the header.
+    if let Some(encoding @ (b"deflate" | b"gzip")) = encoding.map(HeaderValue::as_bytes) {
+        reader = decoder(encoding, reader).map_err(|error| translate(error.into(), &url))?;
     }
 
     copy(&mut reader, sink.unwrap_or(&mut std::io::sink()), limit, &url)?;
@@ -379,6 +389,12 @@ fn authorization(auth: &Auth) -> String {
     format!("{scheme} {credential}")
 }
 
+/// Replaces the scheme `h2` or `h2s`, which only selects the version of the protocol.
+fn with_http_scheme(url: &str) -> Cow<'_, str> {
+    url.strip_prefix("h2")
+        .map_or(url.into(), |rest| format!("http{rest}").into())
+}
+
 /// Parses a URL; escapes characters that a URI does not allow.
 fn parse_uri(url: &str) -> Result<http::Uri> {
     let bad = |reason: String| HttpError::BadUrl {
@@ -407,14 +423,14 @@ fn redirect_target(url: &str, headers: &http::HeaderMap) -> Result<String> {
     let target = url::Url::parse(url)
         .and_then(|base| base.join(location))
         .map_err(|_| bad())?;
-    if !matches!(target.scheme(), "http" | "https") || !target.has_host() {
+    if !matches!(target.scheme(), "http" | "https" | "h2" | "h2s") || !target.has_host() {
         return Err(bad());
     }
     Ok(target.into())
 }
 
-/// Decodes `deflate`: with a zlib header, as in the standard, or without, as some servers send it.
-fn inflate_reader<'r>(mut compressed: impl Read + 'r) -> std::io::Result<Box<dyn Read + 'r>> {
+/// Decodes `gzip`, or `deflate`: with a zlib header, as in the standard, or without, as some servers send it.
+fn decoder<'r>(encoding: &[u8], mut compressed: impl Read + 'r) -> std::io::Result<Box<dyn Read + 'r>> {
     let mut head = Vec::with_capacity(2);
     compressed.by_ref().take(2).read_to_end(&mut head)?;
 
@@ -425,6 +441,8 @@ fn inflate_reader<'r>(mut compressed: impl Read + 'r) -> std::io::Result<Box<dyn
     let whole = std::io::Cursor::new(head.clone()).chain(compressed);
     if head.is_empty() {
         Ok(Box::new(whole))
+    } else if encoding == b"gzip" {
+        Ok(Box::new(flate2::read::MultiGzDecoder::new(whole)))
     } else if has_zlib_header {
         Ok(Box::new(flate2::read::ZlibDecoder::new(whole)))
     } else {

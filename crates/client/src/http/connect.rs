@@ -32,10 +32,14 @@ impl Connector<()> for PollingConnector {
     type Out = PollingTransport;
 
     fn connect(&self, _: &ConnectionDetails, _: Option<()>) -> UreqResult<Option<Self::Out>> {
-        let socket = open().map_err(to_ureq_error)?;
-        let transport = PollingTransport::new(socket).map_err(|source| to_ureq_error(unreachable(source)))?;
-        Ok(Some(transport))
+        transport().map(Some)
     }
+}
+
+/// Opens a connection for the current request.
+pub(super) fn transport() -> UreqResult<PollingTransport> {
+    let socket = open().map_err(to_ureq_error)?;
+    PollingTransport::new(socket).map_err(|source| to_ureq_error(unreachable(source)))
 }
 
 /// Connects to the endpoint of the current request.

@@ -15,16 +15,39 @@ const DEFAULT_PORT: u16 = 8529;
 pub enum Endpoint {
     /// TCP, encrypted with `tls`. The host is a name or an IP address, IPv6 in brackets. The prefix precedes the
     /// path of each request: it is empty, or a path such as `/graphs` below which a proxy offers the server.
-    #[display("http+{}://{host}:{port}{prefix}", if *tls { "ssl" } else { "tcp" })]
+    #[display("{version}+{}://{host}:{port}{prefix}", if *tls { "ssl" } else { "tcp" })]
     Tcp {
         host: String,
         port: u16,
         tls: bool,
         prefix: String,
+        version: HttpVersion,
     },
     /// A Unix socket.
     #[display("http+unix://{}", path.display())]
     Unix { path: PathBuf },
+}
+
+/// The version of HTTP for an endpoint. All versions are equal and have the same hash, because they lead to the same
+/// server, with the same credentials and permissions.
+#[derive(Debug, Clone, Copy, Eq, derive_more::Display)]
+pub enum HttpVersion {
+    /// HTTP/1.1
+    #[display("http")]
+    Http1,
+    /// HTTP/2, without an upgrade from HTTP/1.1
+    #[display("h2")]
+    Http2,
+}
+
+impl PartialEq for HttpVersion {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl std::hash::Hash for HttpVersion {
+    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
 }
 
 /// An invalid endpoint.
@@ -33,11 +56,11 @@ pub enum Endpoint {
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum EndpointError {
     /// Unknown scheme.
-    #[error("'{text}' has an unknown scheme; use http, https, tcp, ssl or unix")]
+    #[error("'{text}' has an unknown scheme; use http, https, tcp, ssl, h2, h2s or unix")]
     Scheme { text: String },
-    /// A scheme that asks for HTTP/2 or VelocyStream.
-    #[error("'{text}' asks for {protocol}, but only HTTP/1.1 is supported; use http, https, tcp, ssl or unix")]
-    Protocol { text: String, protocol: &'static str },
+    /// A scheme that asks for VelocyStream.
+    #[error("'{text}' asks for VelocyStream, which is not supported; use http, https, tcp, ssl, h2, h2s or unix")]
+    Protocol { text: String },
     /// Missing or invalid host or port.
     #[error("'{text}' has no valid host and port")]
     Address { text: String },
@@ -59,18 +82,9 @@ impl EndpointError {
     }
 }
 
-/// Returns the name of the protocol if a scheme in lower case asks for one of ArangoDB's that is not HTTP/1.1.
-fn unsupported_protocol(scheme: &str) -> Option<&'static str> {
-    match scheme.split('+').next()? {
-        "h2" | "h2s" => Some("HTTP/2"),
-        "vst" | "vsts" => Some("VelocyStream"),
-        _ => None,
-    }
-}
-
 impl Endpoint {
     /// Parses `SCHEME://HOST:PORT` or `HOST:PORT`. Schemes are `http`, `https`, `tcp`, `ssl` and `unix`, optionally
-    /// with prefix `http+`. The protocol is always HTTP/1.1, so schemes such as `h2` and `vst+tcp` are errors.
+    /// with prefix `http+`. For HTTP/2 they are `h2` or `h2+tcp`, and `h2s` or `h2+ssl`.
     ///
     /// The default port is 8529. A path after the address is the prefix of all requests; one trailing `/` is ignored.
     ///
@@ -108,14 +122,19 @@ impl Endpoint {
             None => ("tcp".to_owned(), text),
         };
 
-        if let Some(protocol) = unsupported_protocol(&scheme) {
-            let text = mask_endpoint(text);
-            return Err(EndpointError::Protocol { text, protocol });
-        }
-
+        let version = if scheme.starts_with("h2") {
+            HttpVersion::Http2
+        } else {
+            HttpVersion::Http1
+        };
         let (default_port, tls) = match scheme.strip_prefix("http+").unwrap_or(&scheme) {
-            "http" | "tcp" => (plain_port, false),
-            "https" | "ssl" => (tls_port, true),
+            "http" | "tcp" | "h2" | "h2+tcp" => (plain_port, false),
+            "https" | "ssl" | "h2s" | "h2+ssl" => (tls_port, true),
+            other if other.starts_with("vst") => {
+                return Err(EndpointError::Protocol {
+                    text: mask_endpoint(text),
+                });
+            }
             "unix" if !rest.is_empty() => return Ok(Self::Unix { path: rest.into() }),
             "unix" => {
                 return Err(EndpointError::Address {
@@ -154,11 +173,12 @@ impl Endpoint {
                 port,
                 tls,
                 prefix: prefix.to_owned(),
+                version,
             }),
         }
     }
 
-    /// Base URL of the server, such as `http://127.0.0.1:8531`.
+    /// Base URL of the server, such as `http://127.0.0.1:8531`. For HTTP/2, the scheme is `h2` or `h2s`.
     pub fn url(&self) -> String {
         match self {
             Self::Tcp {
@@ -166,9 +186,10 @@ impl Endpoint {
                 port,
                 tls,
                 prefix,
+                version,
             } => {
-                let scheme = if *tls { "https" } else { "http" };
-                format!("{scheme}://{host}:{port}{prefix}")
+                let secure = if *tls { "s" } else { "" };
+                format!("{version}{secure}://{host}:{port}{prefix}")
             }
             Self::Unix { path } => {
                 format!(
@@ -200,6 +221,17 @@ impl Endpoint {
     /// Returns whether the connection is encrypted.
     pub fn is_tls(&self) -> bool {
         matches!(self, Self::Tcp { tls: true, .. })
+    }
+
+    /// Returns whether requests use HTTP/2.
+    pub fn is_http2(&self) -> bool {
+        matches!(
+            self,
+            Self::Tcp {
+                version: HttpVersion::Http2,
+                ..
+            }
+        )
     }
 
     /// Returns whether a URL leads to this server. Behind a proxy, its path has to stay below the prefix.
@@ -258,6 +290,8 @@ mod tests {
             ("HTTP://Agent.Example:1", "http://agent.example:1"),
             ("ssl://h:2", "https://h:2"),
             ("http+ssl://h:2", "https://h:2"),
+            ("h2://h:1", "h2://h:1"),
+            ("H2+SSL://h:1", "h2s://h:1"),
             ("https://h", "https://h:8529"),
             ("tcp://localhost:1", "http://localhost:1"),
             ("ssl://u:p@H:1/Graphs/db:8529/", "https://h:1/Graphs/db:8529"),
@@ -286,21 +320,6 @@ mod tests {
     }
 
     #[test]
-    fn other_protocols_are_rejected_by_name() {
-        for (text, protocol) in [
-            ("h2://h:1", "HTTP/2"),
-            ("h2s://h:1", "HTTP/2"),
-            ("H2+SSL://h:1", "HTTP/2"),
-            ("h2+unix:///socket", "HTTP/2"),
-            ("vst://h:1", "VelocyStream"),
-            ("vst+tcp://h:1", "VelocyStream"),
-        ] {
-            let error = Endpoint::parse(text).unwrap_err().to_string();
-            assert!(error.contains(protocol), "{error}");
-        }
-    }
-
-    #[test]
     fn invalid_endpoints_are_rejected() {
         for text in [
             "",
@@ -318,6 +337,8 @@ mod tests {
             "h:1/a?b",
             "h:1/@other",
             "h2+http+tcp://h:1",
+            "h2+unix:///socket",
+            "vst+tcp://h:1",
             "unix://",
         ] {
             assert!(Endpoint::parse(text).is_err(), "{text}");

@@ -2,8 +2,8 @@
 //!
 //! [`HttpClient::send`] sends one [`Request`] over a pool of kept-alive connections and returns the [`Response`],
 //! whatever its status. Every wait checks the run's [`RunControl`](agencysh_control::RunControl) every few
-//! milliseconds. The protocol is ureq's; the sockets are ours (`transport`), so that a request costs one write and one
-//! read.
+//! milliseconds. HTTP/1.1 is ureq's and HTTP/2 is hyper's; the sockets are ours (`transport`), so that a request costs
+//! one write and one read.
 
 mod client;
 mod connect;
@@ -11,6 +11,7 @@ mod current_request;
 mod endpoint;
 mod error;
 mod hosts;
+mod http2;
 mod message;
 mod options;
 mod pem;
@@ -23,7 +24,7 @@ use pem::PemError;
 use transport::{PollingTransport, to_ureq_error};
 
 pub use client::HttpClient;
-pub use endpoint::{Endpoint, EndpointError};
+pub use endpoint::{Endpoint, EndpointError, HttpVersion};
 pub use error::{HttpError, HttpPhase};
 pub use hosts::{AllowedHosts, HostPattern, HostPatternError};
 pub use message::{Auth, MAX_BODY_BYTES, Request, Response};

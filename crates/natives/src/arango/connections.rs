@@ -234,7 +234,7 @@ pub mod natives {
         Ok(details(run)?.mode)
     }
 
-    /// Returns the protocol of the connections: `http`, with or without TLS.
+    /// Returns the protocol of the current connection, with or without TLS: `http`, or `http2` for an endpoint `h2://`.
     ///
     /// `arango::protocol() -> string`
     ///
@@ -243,8 +243,9 @@ pub mod natives {
     /// ```rhai
     /// assert::equal(arango::protocol(), "http");
     /// ```
-    fn protocol() -> String {
-        "http".to_owned()
+    fn protocol(run: &Run) -> Result<String> {
+        let is_http2 = target(run).has_server() && connection(run)?.endpoint().is_http2();
+        Ok(if is_http2 { "http2" } else { "http" }.to_owned())
     }
 
     /// Returns the request timeout in seconds, which includes authentication.
@@ -313,11 +314,24 @@ pub mod natives {
         Ok(())
     }
 
+    /// Returns whether the connections of the run request compressed responses.
+    ///
+    /// `arango::is_compressed() -> boolean`
+    ///
+    /// arangosh equivalent: `arango.compressTransfer()`.
+    ///
+    /// ```rhai
+    /// assert(!arango::is_compressed());
+    /// ```
+    fn is_compressed(run: &Run) -> Result<bool> {
+        Ok(target(run).connections.settings().compress == Some(true))
+    }
+
     /// Sets whether all connections of the run request compressed responses; off by default.
     ///
     /// `arango::set_compress(on: boolean) -> ()`
     ///
-    /// Responses are decompressed before scripts see them.
+    /// Responses are decompressed before scripts see them. False also suspends `--compress-request-threshold`.
     /// arangosh equivalent: `arango.compressTransfer(on)`.
     ///
     /// ```rhai
@@ -327,7 +341,7 @@ pub mod natives {
     fn set_compress(run: &Run, on: bool) -> Result<()> {
         target(run)
             .connections
-            .change_settings(|settings| settings.compress = on);
+            .change_settings(|settings| settings.compress = Some(on));
         Ok(())
     }
 

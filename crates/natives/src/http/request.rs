@@ -162,12 +162,8 @@ fn parse_url(run: &Run, url: &str) -> Result<(String, Option<Auth>)> {
     let scheme = match scheme.to_ascii_lowercase().as_str() {
         "http" => "http",
         "https" => "https",
-        "h2" | "h2s" => {
-            return Err(bad_url(
-                url,
-                "asks for HTTP/2, which is not supported; use http or https",
-            ));
-        }
+        "h2" => "h2",
+        "h2s" => "h2s",
         _ => {
             return Err(bad_url(
                 url,

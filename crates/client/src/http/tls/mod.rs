@@ -16,7 +16,7 @@ use rustls::{AlertDescription, CertificateError, ClientConfig};
 
 use super::{HttpError, Result};
 pub use key_file::{KeyFileError, read_certified_key};
-pub(super) use transport::TlsConnector;
+pub(super) use transport::{TlsConnector, handshake};
 use verifier::ServerVerifier;
 
 /// First byte of a TLS alert, the response of a TLS server to plain HTTP.

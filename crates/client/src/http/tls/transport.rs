@@ -20,23 +20,33 @@ impl Connector<PollingTransport> for TlsConnector {
     type Out = Box<dyn Transport>;
 
     fn connect(&self, details: &ConnectionDetails, plain: Option<PollingTransport>) -> UreqResult<Option<Self::Out>> {
-        let mut socket = match plain {
-            Some(plain) if details.needs_tls() => TransportAdapter::new(plain, Arc::clone(&details.current_time)),
-            plain => return Ok(plain.map(Transport::boxed)),
-        };
-
-        let host = details.uri.host().unwrap_or_default().trim_matches(['[', ']']);
-        let name = ServerName::try_from(host.to_owned()).map_err(|_| ureq::Error::Tls("invalid host name"))?;
-        let mut session = ClientConnection::new(Arc::clone(&self.0), name)?;
-        session.complete_io(&mut socket)?;
-
-        let plaintext = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);
-        Ok(Some(Box::new(TlsTransport {
-            session,
-            socket,
-            plaintext,
-        })))
+        match plain {
+            Some(plain) if details.needs_tls() => {
+                let socket = TransportAdapter::new(plain, Arc::clone(&details.current_time));
+                handshake(&self.0, details.uri, socket).map(Some)
+            }
+            plain => Ok(plain.map(Transport::boxed)),
+        }
     }
+}
+
+/// Encrypts a new connection to the server of `uri`.
+pub(in crate::http) fn handshake(
+    config: &Arc<ClientConfig>,
+    uri: &ureq::http::Uri,
+    mut socket: TransportAdapter<PollingTransport>,
+) -> UreqResult<Box<dyn Transport>> {
+    let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+    let name = ServerName::try_from(host.to_owned()).map_err(|_| ureq::Error::Tls("invalid host name"))?;
+    let mut session = ClientConnection::new(Arc::clone(config), name)?;
+    session.complete_io(&mut socket)?;
+
+    let plaintext = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);
+    Ok(Box::new(TlsTransport {
+        session,
+        socket,
+        plaintext,
+    }))
 }
 
 /// An encrypted connection; the socket below it watches the timeouts.

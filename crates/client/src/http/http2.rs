@@ -1,0 +1,280 @@
+//! HTTP/2 by hyper, on the same connections as HTTP/1.1.
+//!
+//! There is no asynchronous runtime. The thread that sends a request polls hyper, which reads and writes two buffers in
+//! memory. When hyper has to wait, the thread blocks on the transport, which watches timeouts and interrupts.
+
+use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::io::{self, ErrorKind, Read, Write};
+use std::pin::{Pin, pin};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Wake, Waker};
+
+use agencysh_os::lock;
+use http_body_util::Full;
+use hyper::body::{Body, Buf, Bytes, Incoming};
+use hyper::client::conn::http2::{Builder, SendRequest};
+use rustls::ClientConfig;
+use ureq::http;
+use ureq::unversioned::transport::{Transport, TransportAdapter, time};
+
+use super::transport::INPUT_BYTES;
+use super::{Endpoint, HttpError, UreqResult, connect, current_request, tls, to_ureq_error};
+
+/// How much the server may send before it waits for us.
+const WINDOW_BYTES: u32 = 4 << 20;
+
+/// The idle connections of a client. Each connection carries one request at a time.
+#[derive(derive_more::Debug)]
+#[debug("Pool")]
+pub(super) struct Pool {
+    tls: Arc<ClientConfig>,
+    idle: Mutex<Vec<Connection>>,
+    max_idle: usize,
+}
+
+impl Pool {
+    pub(super) fn new(mut tls: ClientConfig, max_idle: usize) -> Self {
+        tls.alpn_protocols = vec![b"h2".to_vec()];
+        Self {
+            tls: tls.into(),
+            idle: Mutex::default(),
+            max_idle,
+        }
+    }
+
+    /// Sends a request to the server of the current request. The body of the response is not read yet.
+    pub(super) fn send(
+        self: &Arc<Self>,
+        endpoint: &Endpoint,
+        request: http::Request<Vec<u8>>,
+    ) -> UreqResult<http::Response<ureq::Body>> {
+        let mut connection = match self.take_idle(endpoint) {
+            Some(connection) => connection,
+            None => Connection::open(endpoint, request.uri(), &self.tls)?,
+        };
+
+        let response = connection.sender.send_request(request.map(Full::from));
+        let response = connection.driver.run(response)?;
+        Ok(response.map(|body| {
+            ureq::Body::builder().reader(BodyReader {
+                body,
+                chunk: Bytes::new(),
+                connection: Mutex::new(Some(connection)),
+                pool: Arc::clone(self),
+            })
+        }))
+    }
+
+    fn take_idle(&self, endpoint: &Endpoint) -> Option<Connection> {
+        let mut idle = lock(&self.idle);
+        while let Some(position) = idle.iter().rposition(|connection| connection.endpoint == *endpoint) {
+            let mut connection = idle.remove(position);
+            if connection.is_open() {
+                return Some(connection);
+            }
+        }
+        None
+    }
+
+    fn put_back(&self, mut connection: Connection) {
+        let mut idle = lock(&self.idle);
+        if connection.is_open() && idle.len() < self.max_idle {
+            idle.push(connection);
+        }
+    }
+}
+
+struct Connection {
+    endpoint: Endpoint,
+    sender: SendRequest<Full<Bytes>>,
+    driver: Driver,
+}
+
+impl Connection {
+    fn open(endpoint: &Endpoint, uri: &http::Uri, config: &Arc<ClientConfig>) -> UreqResult<Self> {
+        let clock = Arc::new(time::Instant::now);
+        let plain = connect::transport()?;
+        let transport = if endpoint.is_tls() {
+            tls::handshake(config, uri, TransportAdapter::new(plain, clock.clone()))?
+        } else {
+            plain.boxed()
+        };
+
+        let mut driver = Driver {
+            transport: TransportAdapter::new(transport, clock),
+            shared: Shared::default(),
+        };
+        let handshake = Builder::new(driver.shared.clone())
+            .initial_stream_window_size(WINDOW_BYTES)
+            .initial_connection_window_size(WINDOW_BYTES)
+            .max_header_list_size(INPUT_BYTES as u32)
+            .handshake(driver.shared.clone());
+        let (sender, task) = driver.run(handshake)?;
+
+        // An error of the connection also reaches its request.
+        hyper::rt::Executor::execute(&driver.shared, async move { drop(task.await) });
+        Ok(Self {
+            endpoint: endpoint.clone(),
+            sender,
+            driver,
+        })
+    }
+
+    fn is_open(&mut self) -> bool {
+        !self.sender.is_closed() && self.driver.transport.get_mut().is_open()
+    }
+}
+
+/// Polls the tasks of one connection, and moves their bytes.
+struct Driver {
+    transport: TransportAdapter,
+    shared: Shared,
+}
+
+impl Driver {
+    /// Blocks until an operation of hyper is complete.
+    fn run<T>(&mut self, operation: impl Future<Output = hyper::Result<T>>) -> UreqResult<T> {
+        let mut operation = pin!(operation);
+        let waker = Waker::from(Arc::clone(&self.shared.0));
+        let mut context = Context::from_waker(&waker);
+        loop {
+            self.shared.0.is_woken.store(false, Ordering::Relaxed);
+            let mut tasks = std::mem::take(&mut *lock(&self.shared.0.tasks));
+            tasks.retain_mut(|task| task.as_mut().poll(&mut context).is_pending());
+            lock(&self.shared.0.tasks).append(&mut tasks);
+
+            if let Poll::Ready(result) = operation.as_mut().poll(&mut context) {
+                return result.map_err(|error| self.convert(&error));
+            }
+            if !self.shared.0.is_woken.load(Ordering::Relaxed) {
+                self.exchange_bytes()?;
+            }
+        }
+    }
+
+    /// Sends what hyper has written, and waits for input.
+    fn exchange_bytes(&mut self) -> io::Result<()> {
+        let shared = &self.shared.0;
+        if shared.has_ended.load(Ordering::Relaxed) {
+            return Err(ErrorKind::UnexpectedEof.into());
+        }
+        self.transport.write_all(&std::mem::take(&mut *lock(&shared.output)))?;
+
+        let mut buffer = [0; 16 * 1024];
+        let length = self.transport.read(&mut buffer)?;
+        lock(&shared.input).extend(&buffer[..length]);
+        shared.has_ended.store(length == 0, Ordering::Relaxed);
+        Ok(())
+    }
+
+    fn convert(&self, error: &hyper::Error) -> ureq::Error {
+        let endpoint = current_request::endpoint_name();
+        if current_request::is_tls_only() {
+            return to_ureq_error(HttpError::TlsOnly { endpoint });
+        }
+        if self.shared.0.has_ended.load(Ordering::Relaxed) {
+            return io::Error::from(ErrorKind::UnexpectedEof).into();
+        }
+
+        let cause = std::error::Error::source(error).unwrap_or(error);
+        let reason = format!("HTTP/2: {cause}");
+        to_ureq_error(HttpError::Protocol { endpoint, reason })
+    }
+}
+
+impl Drop for Driver {
+    fn drop(&mut self) {
+        // The tasks refer to the state that holds them.
+        let tasks = std::mem::take(&mut *lock(&self.shared.0.tasks));
+        drop(tasks);
+    }
+}
+
+/// The socket, the executor and the waker that hyper sees.
+#[derive(Clone, Default)]
+struct Shared(Arc<SharedState>);
+
+#[derive(Default)]
+struct SharedState {
+    input: Mutex<VecDeque<u8>>,
+    output: Mutex<Vec<u8>>,
+    /// Whether the server has closed the connection.
+    has_ended: AtomicBool,
+    tasks: Mutex<Vec<Pin<Box<dyn Future<Output = ()> + Send>>>>,
+    /// Whether a task can go on without further input.
+    is_woken: AtomicBool,
+}
+
+impl Wake for SharedState {
+    fn wake(self: Arc<Self>) {
+        self.is_woken.store(true, Ordering::Relaxed);
+    }
+}
+
+impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for Shared {
+    fn execute(&self, task: F) {
+        lock(&self.0.tasks).push(Box::pin(task));
+        self.0.wake_by_ref();
+    }
+}
+
+impl hyper::rt::Read for Shared {
+    /// Needs no waker, because the driver polls all tasks after each input.
+    fn poll_read(
+        self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+        mut buffer: hyper::rt::ReadBufCursor<'_>,
+    ) -> Poll<io::Result<()>> {
+        let mut input = lock(&self.0.input);
+        if input.is_empty() && !self.0.has_ended.load(Ordering::Relaxed) {
+            return Poll::Pending;
+        }
+
+        let length = input.len().min(buffer.remaining());
+        buffer.put_slice(&input.make_contiguous()[..length]);
+        input.drain(..length);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl hyper::rt::Write for Shared {
+    fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Poll::Ready(lock(&self.0.output).write(bytes))
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+}
+
+/// Reads the body of a response. At its end, the connection goes back to the pool.
+struct BodyReader {
+    body: Incoming,
+    chunk: Bytes,
+    /// The mutex is there only because ureq requires `Sync`.
+    connection: Mutex<Option<Connection>>,
+    pool: Arc<Pool>,
+}
+
+impl Read for BodyReader {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let mut held = lock(&self.connection);
+        while let Some(connection) = held.as_mut().filter(|_| self.chunk.is_empty()) {
+            let frame = poll_fn(|context| Pin::new(&mut self.body).poll_frame(context).map(Option::transpose));
+            match connection.driver.run(frame).map_err(ureq::Error::into_io)? {
+                Some(frame) => self.chunk = frame.into_data().unwrap_or_default(),
+                None => held
+                    .take()
+                    .into_iter()
+                    .for_each(|connection| self.pool.put_back(connection)),
+            }
+        }
+        (&mut self.chunk).reader().read(buffer)
+    }
+}
