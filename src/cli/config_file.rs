@@ -1,5 +1,6 @@
 //! Configuration files of arangod and arangosh, and the placeholders `@NAME@` in their options.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -18,6 +19,7 @@ pub(super) struct ConfigFiles {
     /// The files that are read because no option names one. An option in one replaces that of the files before it.
     pub(super) defaults: Vec<PathBuf>,
     definitions: BTreeMap<String, String>,
+    edition: OnceCell<&'static str>,
 }
 
 /// A configuration file that cannot be used.
@@ -93,9 +95,10 @@ impl ConfigFiles {
                 continue;
             }
             if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
-                // agencysh stands in for the Community Edition, which skips a section such as `[audit:enterprise]`.
-                section = name.trim().trim_end_matches(":community");
-                is_other_edition = section.ends_with(":enterprise");
+                // A section such as `[audit:enterprise]` applies to one edition.
+                let edition;
+                (section, edition) = name.trim().split_once(':').unwrap_or((name.trim(), ""));
+                is_other_edition = !edition.is_empty() && edition != *self.edition.get_or_init(edition_beside_us);
                 continue;
             }
             if let Some(file) = line.strip_prefix("@include") {
@@ -152,6 +155,16 @@ impl ConfigFiles {
             return Some("@".to_owned());
         }
         self.definitions.get(name).cloned().or_else(|| std::env::var(name).ok())
+    }
+}
+
+/// The edition of the `arangod` in the directory of this program, which stands in for the shell of the same build.
+fn edition_beside_us() -> &'static str {
+    let server = std::env::current_exe().unwrap_or_default().with_file_name("arangod");
+    if agencysh_cluster::processes::is_enterprise(&server) {
+        "enterprise"
+    } else {
+        "community"
     }
 }
 

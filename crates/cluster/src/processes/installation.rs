@@ -42,6 +42,15 @@ impl Default for Installation {
     }
 }
 
+/// Returns whether a program exists and says that it is of the Enterprise Edition.
+pub fn is_enterprise(program: &Path) -> bool {
+    let mut command = Command::new(program);
+    command.envs(layout::data_variables(program));
+    program.is_file()
+        && version_output(program, command, &|| false)
+            .is_ok_and(|output| detail(&output, "license") == Some("enterprise"))
+}
+
 impl Installation {
     /// Asks `program`, an absolute path, for its version, and finds its directories.
     pub(super) fn inspect(program: &Path, launch: &LaunchOptions, interrupted: &dyn Fn() -> bool) -> Result<Self> {

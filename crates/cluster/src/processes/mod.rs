@@ -38,7 +38,7 @@ use crate::{Exit, LaunchOptions, Role, State};
 
 pub(crate) use backend::Processes;
 pub use control::{ControlRequest, ServerStatus, WatchedCluster, send_request};
-pub use installation::Installation;
+pub use installation::{Installation, is_enterprise};
 pub(crate) use options::replace_options;
 pub use options::{ClusterOptions, ServerSettings, server_arguments};
 pub use process_cluster::ProcessCluster;
