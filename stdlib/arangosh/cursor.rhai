@@ -16,6 +16,7 @@ export const _cached = ();
 export const _stream = ();
 
 const PAGE_ROWS = 10;
+const MAX_ATTEMPTS = 3;
 
 /// Returns the rows that have not been read yet.
 ///
@@ -51,8 +52,12 @@ fn next() {
     if !this.hasNext() {
         throw "No more results";
     }
+    let row = this.data.result[this._position];
     this._position += 1;
-    this.data.result[this._position - 1]
+
+    // As in arangosh, the last row of a batch requests the next batch.
+    this.hasNext();
+    row
 }
 
 /// Returns the number of all rows; undefined without the option `count`.
@@ -111,7 +116,27 @@ fn toString() {
 /// If there are further rows, the cursor becomes the global variable `more`.
 fn _PRINT(context) { context.output += next_page(this); }
 
-private fn next_batch(cursor) { api::send(cursor, "POST /_api/cursor/{_id}") }
+/// Requests the next batch. With `allowRetry`, the server keeps it until the one after it is requested.
+private fn next_batch(cursor) {
+    let target = #{ _id: cursor._id, _dbName: cursor._dbName, batch: cursor.data.nextBatchId };
+    if target.batch == () {
+        return api::send(target, "POST /_api/cursor/{_id}");
+    }
+
+    let attempts = if cursor._retriable { global::MAX_ATTEMPTS } else { 1 };
+    loop {
+        attempts -= 1;
+        try {
+            let batch = api::send(target, "POST /_api/cursor/{_id}/{batch}");
+            return if cursor._retriable { js::assign(batch, #{ id: cursor._id }) } else { batch };
+        } catch (error) {
+            let lasting = [errors::QUERY_KILLED, errors::CURSOR_NOT_FOUND, errors::CURSOR_BUSY];
+            if attempts == 0 || js::caught(error).errorNum in lasting {
+                throw error;
+            }
+        }
+    }
+}
 
 private fn next_page(cursor) {
     let start = max(cursor._printed ?? 0, cursor._position);

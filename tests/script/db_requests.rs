@@ -451,3 +451,24 @@ fn helpers_of_tests() {
         [22, 1200].map(|number| js::require("arangosh/test_helper").transactionFailure(spec, number))"#;
     assert_eq!(run(&network, &server, script), value!([0, 1]));
 }
+
+/// `queries/aql-queries/#read-a-batch-from-the-cursor-again`
+#[test]
+fn a_cursor_with_allow_retry_asks_for_a_lost_batch_again() {
+    let network = MockNetwork::new();
+    let attempts = std::sync::atomic::AtomicUsize::new(0);
+    let server = serve(&network, move |request| match request.target.as_str() {
+        "/_db/shop/_api/cursor" => json(201, r#"{"id": "7", "result": [1], "hasMore": true, "nextBatchId": 2}"#),
+        "/_db/shop/_api/cursor/7/2" if attempts.fetch_add(1, std::sync::atomic::Ordering::SeqCst) % 2 == 1 => {
+            json(200, r#"{"result": [2], "hasMore": false}"#)
+        }
+        _ => json(500, r#"{"error": true, "errorNum": 22, "code": 500}"#),
+    });
+
+    let rows = |retries| format!(r#"db._query("RETURN 1", #{{}}, #{{ allowRetry: {retries} }}).toArray()"#);
+    assert_eq!(run(&network, &server, &rows(true)), value!([1, 2]));
+    assert_eq!(
+        run(&network, &server, &format!("error_num(|| {})", rows(false))),
+        value!(22)
+    );
+}
