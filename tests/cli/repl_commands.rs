@@ -139,7 +139,7 @@ fn time_type_and_vars_show_values() {
 fn the_habits_of_other_shells_work_or_name_the_command() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     for (entry, expected) in [
-        ("help()", "Enter Rhai code"),
+        ("help()", "Enter code"),
         ("help(\"vpack\")", "vpack::decode("),
         ("db._help();", "_createDatabase("),
         ("db.orders.help()", "ensureIndex("),

@@ -69,7 +69,7 @@ struct States {
 /// # Errors
 /// The query of a cursor fails, or the user interrupts the requests.
 pub(super) fn last_value(session: &mut ReplSession) -> Result<ShownValue, HostError> {
-    let value = session.variable("_").unwrap_or_default();
+    let value = session.variable("_last").unwrap_or_default();
 
     if let Some(kind) = kind_of(session, &value) {
         if let Some(cursor) = ask(session, "cursor", &kind, "_")? {
