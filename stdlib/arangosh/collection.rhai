@@ -19,6 +19,9 @@ import "arangosh/support/values" as values;
 
 export const isArangoCollection = true;
 
+const INSTALLED_FILE = "@arangodb/arango-collection-common";
+const INSTALLED_METHODS = js::object();
+
 // A placeholder: each handle has its own value.
 export const _id = ();
 export const _name = ();
@@ -440,6 +443,51 @@ fn dropIndex(index) {
     true
 }
 
+/// Returns the installation's simple query for a half-open range of an attribute; only a server with V8 runs it.
+///
+/// `collection.range(rest: List) -> Object`
+fn range(rest) { simple_query(this, "range", rest) }
+
+/// Returns the installation's simple query for a closed range of an attribute; only a server with V8 runs it.
+///
+/// `collection.closedRange(rest: List) -> Object`
+fn closedRange(rest) { simple_query(this, "closedRange", rest) }
+
+/// Returns the installation's simple query on a fulltext index; only a server with V8 runs it.
+///
+/// `collection.fulltext(rest: List) -> Object`
+fn fulltext(rest) { simple_query(this, "fulltext", rest) }
+
+/// Returns the installation's simple query on a geo index; only a server with V8 runs it.
+///
+/// `collection.geo(rest: List) -> Object`
+fn geo(rest) { simple_query(this, "geo", rest) }
+
+/// Returns the installation's simple query for the documents near a point; only a server with V8 runs it.
+///
+/// `collection.near(rest: List) -> Object`
+fn near(rest) { simple_query(this, "near", rest) }
+
+/// Returns the installation's simple query for the documents in a circle; only a server with V8 runs it.
+///
+/// `collection.within(rest: List) -> Object`
+fn within(rest) { simple_query(this, "within", rest) }
+
+/// Returns the installation's simple query for the documents in a rectangle; only a server with V8 runs it.
+///
+/// `collection.withinRectangle(rest: List) -> Object`
+fn withinRectangle(rest) { simple_query(this, "withinRectangle", rest) }
+
+/// Same as `documents`.
+///
+/// `collection.lookupByKeys(keys: List) -> Object`
+fn lookupByKeys(keys) { js::apply_method(this, "documents", [keys]) }
+
+/// Returns `db`.
+///
+/// `collection.get__database() -> Object`
+fn get__database() { js::require("arangosh/db") }
+
 /// Returns the stored revision tree, one that is computed from the documents, and whether they are `equal`.
 ///
 /// `collection._revisionTreeVerification() -> Object`
@@ -549,4 +597,21 @@ private fn index_target(collection, index) {
     }
 
     #{ _dbName: collection._dbName, _name: collection._name, index: segments[-1] }
+}
+
+/// Calls one of the methods that ArangoDB's file adds to collections. That file also replaces ours, which is undone.
+private fn simple_query(collection, name, arguments) {
+    let installed = js::handle(global::INSTALLED_METHODS);
+    if js::is_empty(installed) {
+        let prototype = js::require("arangosh/collection");
+        let ours = js::pick_by(prototype, |member| js::is_function(member));
+        js::finally(
+            || {
+                js::require(global::INSTALLED_FILE);
+                js::assign(installed, js::pick(prototype, js::keys(ours)));
+            },
+            || js::assign(prototype, ours),
+        );
+    }
+    js::apply(installed[name], collection, arguments)
 }

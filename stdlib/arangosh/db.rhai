@@ -159,7 +159,7 @@ fn _create(name, properties, type, options) {
     // The server decides what is valid, so it also gets properties that are not an object.
     let identity = #{ name: js::text(name), type: type_number(type) };
     let is_valid = js::is_nil(properties) || js::is_object(properties) && !js::is_list(properties);
-    let body = if is_valid { js::assign(js::object(), properties, identity) } else { js::stringify(properties) };
+    let body = if is_valid { js::assign(js::object(), properties, identity) } else { js::serialize(properties) };
 
     let flags = values::options(options, global::CREATE_OPTIONS);
     for flag in flags.keys() {

@@ -67,7 +67,7 @@ fn at(index) { get(this, "/entry/" + values::encoded(index), #{}) }
 ///
 /// `replicated_log.insert(payload: any, options?: Object) -> Object`
 fn insert(payload) { this.insert(payload, ()) }
-fn insert(payload, options) { post(this, "/insert" + insert_query(options), js::stringify(payload)) }
+fn insert(payload, options) { post(this, "/insert" + insert_query(options), js::serialize(payload)) }
 
 /// Appends several entries; options as for `insert`.
 ///

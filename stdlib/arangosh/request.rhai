@@ -113,7 +113,7 @@ private fn url_of(options) {
 /// The body, and the header with its type.
 private fn content_of(options) {
     if js::truthy(options.json) {
-        return typed_body("application/json", if "body" in options { js::stringify(options.body) } else { "" });
+        return typed_body("application/json", if "body" in options { js::serialize(options.body) } else { "" });
     }
 
     let body = js::plain(options.body);

@@ -461,3 +461,48 @@ fn a_collection_is_remembered_and_has_the_older_methods() {
         "{output:?}"
     );
 }
+
+#[test]
+fn a_section_for_an_edition_applies_if_the_server_beside_the_shell_has_it() {
+    let folder = Folder::new();
+    let shell = folder.path().join("arangosh");
+    std::fs::hard_link(AGENCYSH, &shell)
+        .or_else(|_| std::fs::copy(AGENCYSH, &shell).map(drop))
+        .unwrap();
+    let sections =
+        ["enterprise", "community"].map(|name| format!("[javascript:{name}]\nexecute-string = print('{name}')\n"));
+    let settings = folder.file("shell.conf", format!("server.endpoint = none\n{}", sections.concat()));
+
+    for edition in ["enterprise", "community"] {
+        executable(&folder, "arangod", &format!("#!/bin/sh\necho 'license: {edition}'\n"));
+        assert_eq!(
+            Command::new(&shell)
+                .args(["-c", &settings])
+                .output()
+                .unwrap()
+                .stdout
+                .trim_ascii(),
+            edition.as_bytes()
+        );
+    }
+}
+
+#[test]
+fn javascript_has_arangoshs_tolerance_and_numbers() {
+    let folder = Folder::new();
+    let script = r#"db._create('c');
+        print(Array.isArray([], 'surplus'), db._collection('c', 'surplus').name(), internal.none, db.c.none);
+        try { fs.none(); } catch (error) { print(error.name); }
+        arango.POST('/_api/document/c', '{"_key": "a", "serial": 2305843009213693953}');
+        const { serial } = db.c.document('a');
+        print(serial, serial === 2305843009213693952, JSON.stringify([serial]), `${serial}`);
+        try { db._help(); } catch (error) { print('caught'); }"#;
+    folder.file("a.js", script);
+    let output = agencysh_in(&folder, &["run", "--simulated=1,1,1", "a.js"]);
+    let serial = "2305843009213694000";
+    assert_eq!(
+        output.stdout,
+        format!("true c undefined undefined\nTypeError\n{serial} true [{serial}] {serial}\n")
+    );
+    assert_contains(&output.stderr, "db._help has no translation");
+}

@@ -223,7 +223,7 @@ fn a_run_that_is_certain_to_stop_does_not_start() {
     let folder = Folder::new();
     for (file, second_line, stdout) in [
         ("a.js", "var n = new Proxy({}, {}).n;", ""),
-        ("a.js", "require('fs').noSuchFunction();", ""),
+        ("a.js", "require('fs').readDecrypt();", ""),
         ("a.rhai", "fs::no_such_function();", ""),
         ("a.js", "undeclared();", "1\n"),
         (

@@ -186,7 +186,7 @@ fn a_text_cannot_pass_for_a_module_of_the_standard_library() {
 #[test]
 fn no_catch_hides_a_gap_in_a_script_that_shares_its_names() {
     for code in [
-        "shell.noSuchThing",
+        "shell.startPager",
         "lodash.debounce()",
         "lodash.find([1], () => true, {})",
         "['a', {}][0].toWellFormed()",

@@ -95,7 +95,7 @@ fn console_fills_in_placeholders() {
 
 #[test]
 fn a_method_that_a_module_of_arangosh_lacks_is_reported_at_its_call() {
-    let (result, _) = run("let fs = js::require(`arangosh/fs`);\nfs.noSuchMethod();", "");
+    let (result, _) = run("let fs = js::require(`arangosh/fs`);\nfs.readDecrypt();", "");
 
     let Err(HostError::Script(error)) = result else {
         panic!("{result:?}")

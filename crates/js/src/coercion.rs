@@ -51,6 +51,11 @@ pub(crate) fn as_number(value: &Dynamic) -> Option<f64> {
     value.as_float().ok()
 }
 
+/// Returns the value if it is an integer that JavaScript has exactly. A larger one counts as the nearest float.
+pub(crate) fn as_exact_integer(value: &Dynamic) -> Option<rhai::INT> {
+    value.as_int().ok().filter(|number| number.unsigned_abs() <= 1 << 53)
+}
+
 /// `Number(value)`
 pub(crate) fn to_number(ctx: &Call, value: &Dynamic) -> Result<f64> {
     if let Some(number) = as_number(value) {
@@ -146,7 +151,7 @@ pub(crate) fn to_string(ctx: &Call, value: &Dynamic) -> Result<ImmutableString> 
     if let Ok(text) = value.as_immutable_string_ref() {
         return Ok(text.clone());
     }
-    if let Ok(number) = value.as_int() {
+    if let Some(number) = as_exact_integer(value) {
         return Ok(number.to_string().into());
     }
     to_string_within(ctx, value, &mut Vec::new())
@@ -199,7 +204,7 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
     if is_null(value) {
         return "null".into();
     }
-    if let Some(number) = as_number(value).filter(|_| value.is_float()) {
+    if let Some(number) = as_number(value).filter(|_| as_exact_integer(value).is_none()) {
         return number_to_string(number).into();
     }
 

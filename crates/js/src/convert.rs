@@ -144,15 +144,27 @@ impl SharedData for Inner {
             return HandleContent::Text(non_array_to_string(&object));
         }
 
-        // sorted, as `print` shows maps
+        // The members of a plain object are sorted, as `print` shows maps.
         let mut keys = object.own_keys();
-        keys.sort();
+        if script_class(&object).is_none() {
+            keys.sort();
+        }
         let members = keys.into_iter().filter_map(|key| {
             let value = object.own_property(&key).filter(|value| !value.is::<Accessor>())?;
             Some((key, printable(value)))
         });
         HandleContent::Members(members.collect())
     }
+
+    fn class_name(self: Arc<Self>) -> Option<ImmutableString> {
+        script_class(&JsObject::from(self))
+    }
+}
+
+/// Returns the name of the script's class of which an object is an instance.
+fn script_class(object: &JsObject) -> Option<ImmutableString> {
+    let class = object.prototype()?.with(|content| content.class.clone())?;
+    Some(class.function()?.name())
 }
 
 /// A value that is printed as this text, without quotes.

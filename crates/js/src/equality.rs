@@ -12,10 +12,6 @@ use crate::{Call, Result};
 
 /// Strict equality, `a === b`: objects are equal only to themselves.
 pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
-    // floats cannot tell large integers apart
-    if let (Ok(a), Ok(b)) = (a.as_int(), b.as_int()) {
-        return a == b;
-    }
     if let (Some(a), Some(b)) = (as_number(a), as_number(b)) {
         return a == b;
     }

@@ -76,10 +76,34 @@ struct Writer<'a> {
     replacer: Dynamic,
     /// The arrays and objects that are being written, the outermost first.
     enclosing: Vec<JsObject>,
+    /// Whether an integer above 2^53 keeps all of its digits.
+    is_exact: bool,
     text: String,
 }
 
-impl Writer<'_> {
+impl<'a> Writer<'a> {
+    fn new(ctx: &'a Call<'a>) -> Self {
+        Self {
+            ctx,
+            indent: String::new(),
+            replacer: Dynamic::UNIT,
+            enclosing: Vec::new(),
+            is_exact: false,
+            text: String::new(),
+        }
+    }
+
+    /// Returns the JSON of a value, or `()` if it has none.
+    fn finish(mut self, value: &Dynamic) -> Result {
+        let value = self.replace(&holder_of(value), "".into(), value)?;
+        if is_function(&value) || value.is_unit() {
+            return Ok(Dynamic::UNIT);
+        }
+
+        self.write(&value)?;
+        Ok(self.text.into())
+    }
+
     /// Returns what is written for a property: the result of `toJSON` and of the replacer.
     fn replace(&self, holder: &Dynamic, key: Dynamic, value: &Dynamic) -> Result {
         let mut value = to_js(value.clone());
@@ -115,7 +139,7 @@ impl Writer<'_> {
 
     fn write(&mut self, value: &Dynamic) -> Result<()> {
         let Some(object) = JsObject::of(value) else {
-            self.text.push_str(&primitive_to_json(value));
+            self.text.push_str(&primitive_to_json(value, self.is_exact));
             return Ok(());
         };
         if self.enclosing.contains(&object) {
@@ -181,12 +205,15 @@ impl Writer<'_> {
     }
 }
 
-fn primitive_to_json(value: &Dynamic) -> String {
+fn primitive_to_json(value: &Dynamic, is_exact: bool) -> String {
     if value.is_string() {
         quote(&primitive_to_string(value))
-    } else if value.is_float() {
-        let number = as_number(value).filter(|number| number.is_finite());
-        number.map_or_else(|| "null".to_owned(), number_to_string)
+    } else if let Some(number) = as_number(value).filter(|_| value.is_float() || !is_exact) {
+        if number.is_finite() {
+            number_to_string(number)
+        } else {
+            "null".to_owned()
+        }
     } else {
         // This also handles values from other namespaces. Functions become `null`.
         to_json(value).unwrap_or_default().to_string()
@@ -205,21 +232,12 @@ pub(crate) fn stringify(ctx: &Call, value: &Dynamic, indent: &Dynamic, replacer:
     } else {
         String::new()
     };
-    let mut writer = Writer {
-        ctx,
+    let writer = Writer {
         indent,
         replacer: to_js(replacer),
-        enclosing: Vec::new(),
-        text: String::new(),
+        ..Writer::new(ctx)
     };
-
-    let value = writer.replace(&holder_of(value), "".into(), value)?;
-    if is_function(&value) || value.is_unit() {
-        return Ok(Dynamic::UNIT);
-    }
-
-    writer.write(&value)?;
-    Ok(writer.text.into())
+    writer.finish(value)
 }
 
 #[natives("js")]
@@ -278,5 +296,20 @@ pub mod natives {
     /// ```
     fn stringify(ctx: &Call, value: Dynamic, replacer: Optional, indent: Optional) -> Result {
         super::stringify(ctx, &value, &indent.unwrap_or_default(), replacer.unwrap_or_default())
+    }
+
+    /// Like `js::stringify`, for the body of a request: an integer above 2^53 keeps all of its digits.
+    ///
+    /// `js::serialize(value: any) -> any`
+    ///
+    /// ```rhai
+    /// assert::equal(js::serialize([9007199254740993]), "[9007199254740993]");
+    /// ```
+    fn serialize(ctx: &Call, value: Dynamic) -> Result {
+        Writer {
+            is_exact: true,
+            ..Writer::new(ctx)
+        }
+        .finish(&value)
     }
 }

@@ -15,6 +15,7 @@
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
 //! * `append`: `+=` that extends a string in place
+//! * `gaps`: what arangosh has and we lack
 //! * `iteration`, `generator`: values that produce their elements one at a time
 //! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
 //! * `inheritance`: the prototype of a value
@@ -52,6 +53,7 @@ pub mod error;
 pub mod function;
 mod function_members;
 mod function_object;
+pub mod gaps;
 pub mod generator;
 pub mod globals;
 mod inheritance;

@@ -344,6 +344,38 @@ pub mod natives {
         Ok(list_of_names(enumerable_keys(&holder(ctx, &value))))
     }
 
+    /// Returns those names of `js::keys_in` whose values are functions.
+    ///
+    /// `js::functions_in(value: any) -> List`
+    ///
+    /// arangosh equivalent: `_.functionsIn(value)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::functions_in(js::create(#{ size: 1, grow: || 2 })), ["grow"]);
+    /// ```
+    fn functions_in(ctx: &Call, value: Dynamic) -> Result {
+        let mut names = Vec::new();
+        for name in enumerable_keys(&holder(ctx, &value)) {
+            if crate::convert::is_function(&crate::collection::member(ctx, &value, &name.clone().into())?) {
+                names.push(name);
+            }
+        }
+        Ok(list_of_names(names))
+    }
+
+    /// Returns the pairs of name and value for `js::keys_in`.
+    ///
+    /// `js::entries_in(value: any) -> List`
+    ///
+    /// arangosh equivalent: `_.toPairsIn(value)`.
+    ///
+    /// ```rhai
+    /// assert::equal(js::entries_in(js::create(#{ size: 1 })), [["size", 1]]);
+    /// ```
+    fn entries_in(ctx: &Call, value: Dynamic) -> Result {
+        crate::collection::own_pairs(ctx, &to_plain_object(ctx, value)?)
+    }
+
     /// Copies the enumerable properties of a value, including inherited ones, to a new object.
     ///
     /// `js::to_plain_object(value: any) -> Object`

@@ -103,7 +103,7 @@ impl ArangoshModule {
         if is_function(&member) {
             return call(ctx, &member, Some(&object.clone().into()), arguments.to_vec()).map(Some);
         }
-        if !member.is_unit() || object.property(name).is_some() {
+        if !member.is_unit() || object.property(name).is_some() || !crate::gaps::may_have_member(&self.path, name) {
             return Err(error::type_error(
                 ctx,
                 &format!("{}.{name} is not a function", self.name),

@@ -7,7 +7,7 @@ use agencysh_runtime::to_plain;
 use rhai::{Dynamic, INT, ImmutableString};
 
 use crate::append::{Sum, check_not_rhai_data};
-use crate::coercion::{self, to_number, to_primitive, to_string};
+use crate::coercion::{self, as_exact_integer, to_number, to_primitive, to_string};
 use crate::convert::{from_data, from_number, to_js};
 use crate::equality::{compare, is_loosely_equal, is_strictly_equal};
 use crate::{Call, JsObject, Result, date};
@@ -42,10 +42,8 @@ pub(crate) fn to_summand(ctx: &Call, value: &Dynamic) -> Result {
 
 /// `a + b`
 pub(crate) fn add(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result {
-    if let (Ok(a), Ok(b)) = (a.as_int(), b.as_int())
-        && let Some(sum) = a.checked_add(b)
-    {
-        return Ok(sum.into());
+    if let (Some(a), Some(b)) = (as_exact_integer(a), as_exact_integer(b)) {
+        return Ok((a + b).into());
     }
 
     let (a, b) = (to_summand(ctx, a)?, to_summand(ctx, b)?);

@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use agencysh_runtime::printing::format_printed_with;
 use rhai::{Dynamic, ImmutableString};
 
-use crate::coercion::{primitive_to_string, to_string};
+use crate::coercion::{as_exact_integer, primitive_to_string, to_string};
 use crate::convert::{is_function, printable, to_js};
 use crate::function::{get_property, invoke};
 use crate::modules::ArangoshModule;
@@ -59,6 +59,7 @@ fn custom_text(ctx: &Call, value: &Dynamic, depth: usize, style: PrintStyle) -> 
     }
 
     match JsObject::of(value) {
+        None if value.is_int() && as_exact_integer(value).is_none() => to_string(ctx, value).map(Some),
         Some(object) if style == PrintStyle::Print || ArangoshModule::of(&object).is_some() => own_text(ctx, &object),
         _ => Ok(None),
     }

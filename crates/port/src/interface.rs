@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
+use agencysh_js::gaps::may_have_more_parameters;
 use agencysh_js::member_name;
 use agencysh_runtime::script::stdlib;
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
@@ -65,9 +66,11 @@ impl Function {
         self.result.split(' ').next().unwrap_or_default()
     }
 
-    /// Returns whether the function has enough parameters to use this many arguments.
-    pub(crate) fn uses(&self, arguments: usize) -> bool {
-        self.has_rest || self.counts.iter().any(|count| *count >= arguments)
+    /// Returns whether the function would ignore one of this many arguments, which arangosh may use.
+    pub(crate) fn lacks_parameter(&self, module: &Module, name: &str, arguments: usize) -> bool {
+        !self.has_rest
+            && self.counts.iter().all(|count| *count < arguments)
+            && may_have_more_parameters(&format!("{}.{name}", module.path))
     }
 }
 

@@ -140,9 +140,9 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
             "a static field that uses its class",
         ),
         ("require('missing');", "the module missing"),
-        ("require('fs').noSuchFunction();", "fs.noSuchFunction"),
-        ("require('fs').exists('a', 'b');", "argument 2 of fs.exists"),
-        ("db._create('c').noSuchMethod();", "collection.noSuchMethod"),
+        ("require('fs').readDecrypt();", "fs.readDecrypt"),
+        ("require('semver').valid('a', true);", "argument 2 of semver.valid"),
+        ("db._create('c').refresh();", "collection.refresh"),
         (
             "for (const server of instanceManager.arangods) { print(server.colour); }",
             "server.colour",

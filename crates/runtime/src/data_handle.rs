@@ -34,6 +34,11 @@ pub trait SharedData: Any + Send + Sync {
 
     /// The content as `print` shows it.
     fn printed(self: Arc<Self>) -> HandleContent;
+
+    /// The name of the script's class, which `print` shows before the members.
+    fn class_name(self: Arc<Self>) -> Option<ImmutableString> {
+        None
+    }
 }
 
 /// A script value whose copies share the same data. Two handles are equal only if they refer to the same data.
@@ -59,6 +64,10 @@ impl DataHandle {
 
     pub(crate) fn data(&self) -> HandleContent {
         Arc::clone(&self.0).data()
+    }
+
+    pub(crate) fn class_name(&self) -> Option<ImmutableString> {
+        Arc::clone(&self.0).class_name()
     }
 
     pub(crate) fn printed(&self) -> HandleContent {

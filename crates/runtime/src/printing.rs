@@ -141,7 +141,7 @@ impl<'d> Printer<'d> {
         } else if let Some(function) = value.read_lock::<FnPtr>() {
             out.push_str(&format!("[function {}]", written_name(function.fn_name())));
         } else if let Some(items) = value.read_lock::<Array>() {
-            self.list(items.iter().map(|item| (None, item)), ['[', ']'], depth, out);
+            self.list(items.iter().map(|item| (None, item)), ["[", "]"], depth, out);
         } else if let Some(bytes) = value.read_lock::<Blob>() {
             out.push_str(&format!("[blob of {} bytes]", bytes.len()));
         } else if let Some(map) = value.read_lock::<Map>() {
@@ -150,7 +150,7 @@ impl<'d> Printer<'d> {
                 return;
             }
             let items = map.iter().map(|(key, item)| (Some(key.as_str()), item));
-            self.list(items, ['{', '}'], depth, out);
+            self.list(items, ["{", "}"], depth, out);
         } else if let Some(json) = of_tree(value) {
             self.write(&top_level(&json), depth, out);
         } else if let Some(number) = value.read_lock::<LargeInteger>() {
@@ -172,20 +172,21 @@ impl<'d> Printer<'d> {
         }
 
         let content = handle.printed();
+        let open = handle.class_name().map_or("{".to_owned(), |name| format!("{{[{name}]"));
         self.open.borrow_mut().push(handle);
         match content {
             HandleContent::Elements(elements) => {
-                self.list(elements.iter().map(|element| (None, element)), ['[', ']'], depth, out);
+                self.list(elements.iter().map(|element| (None, element)), ["[", "]"], depth, out);
             }
             HandleContent::Members(members) if members.is_empty() => {
                 // arangosh breaks the line even here.
-                out.push_str("{ ");
+                out.extend([&open, " "]);
                 self.new_line(depth, out);
                 out.push('}');
             }
             HandleContent::Members(members) => {
                 let members = members.iter().map(|(name, value)| (Some(name.as_str()), value));
-                self.list(members, ['{', '}'], depth, out);
+                self.list(members, [&open, "}"], depth, out);
             }
             HandleContent::Bytes(bytes) => out.push_str(&Dynamic::from_blob(bytes).to_string()),
             HandleContent::Null => out.push_str("null"),
@@ -211,11 +212,11 @@ impl<'d> Printer<'d> {
     fn list<'a>(
         &self,
         items: impl ExactSizeIterator<Item = (Option<&'a str>, impl Borrow<Dynamic>)>,
-        [open, close]: [char; 2],
+        [open, close]: [&str; 2],
         depth: usize,
         out: &mut String,
     ) {
-        out.push(open);
+        out.push_str(open);
         out.push(' ');
 
         let is_empty = items.len() == 0;
@@ -246,7 +247,7 @@ impl<'d> Printer<'d> {
             out.push(' ');
             self.new_line(depth, out);
         }
-        out.push(close);
+        out.push_str(close);
     }
 
     fn shortened<'a>(&self, text: &'a str) -> Cow<'a, str> {

@@ -61,7 +61,7 @@ fn change(collection, method, selector, data, options) {
     let target = target_of(collection, selector);
     if method != "DELETE" {
         // `requests::raw` would treat a plain string as JSON text.
-        parts.body = js::stringify(data);
+        parts.body = js::serialize(data);
     }
     if !ignores_revisions {
         parts.headers += precondition(selector);

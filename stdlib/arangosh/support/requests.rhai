@@ -150,7 +150,7 @@ private fn encoded_body(body, media_type) {
     } else if media_type == "application/x-velocypack" {
         vpack::encode(values::data(body))
     } else {
-        js::stringify(body)
+        js::serialize(body)
     }
 }
 

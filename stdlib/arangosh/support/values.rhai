@@ -18,7 +18,7 @@ fn or_null(value) { js::value(value) ?? js::NULL }
 /// Returns the JSON form of a value as maps and arrays; undefined members are omitted.
 ///
 /// `values::data(value: any) -> any`
-fn data(value) { if js::is_nil(value) { () } else { json::parse(js::stringify(value)) } }
+fn data(value) { if js::is_nil(value) { () } else { json::parse(js::serialize(value)) } }
 
 /// Returns the members of an optional object that are neither undefined nor null.
 ///

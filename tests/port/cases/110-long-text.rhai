@@ -88,7 +88,7 @@ let watched = js::define_property(
 );
 for object in [js::create(base), watched] {
     js::append_member(object, "text", object.text, "x");
-    js::print_line(js::property(js::property(object, "text"), "length"), js::property(base.text, "length"));
+    js::print_line(js::property(object.text, "length"), js::property(base.text, "length"));
 }
 
 let log = ("ö".repeat(6000) + " s12\n").repeat(3);

@@ -20,7 +20,7 @@ globals.append = js::function(
 );
 globals.plan = js::object(#{ todo: [1], load: #{ one: 5, two: 1 } });
 let i = 0;
-while js::less(i, js::property(js::property(globals.plan, "todo"), "length")) {
+while js::less(i, js::property(globals.plan.todo, "length")) {
     if i < 2 {
         js::invoke(globals.append, js::property(globals.plan, "todo"), i);
     }
@@ -63,7 +63,7 @@ while js::less(i, js::property(globals.limits, i)) {
 globals.samePlan = globals.plan;
 js::apply_method(globals.plan.todo, "push", [js::invoke(globals.restart, globals.samePlan)]);
 js::set_member(globals.plan.todo, 0, js::invoke(globals.restart, globals.samePlan));
-js::print_line(js::property(js::property(globals.plan, "todo"), "length"));
+js::print_line(js::property(globals.plan.todo, "length"));
 print(
     js::stringify(
         js::assign(

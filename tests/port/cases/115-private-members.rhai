@@ -50,7 +50,7 @@ js::print_line(admin.check("ab"), admin.own(), js::typeof(js::property(admin, "#
 js::print_line(js::stringify(admin), js::property_names(admin).join(), js::keys(Login).length);
 js::print_line(global::Login.isLogin(admin), global::Login.isLogin(js::assign(#{}, admin)));
 try {
-    js::apply_method(js::property(admin, "own"), "call", [#{}]);
+    js::apply_method(admin.own, "call", [#{}]);
 } catch (error) {
     let error = js::caught(error);
     js::print_line(js::property(error, "name"));

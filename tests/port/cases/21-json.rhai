@@ -1,11 +1,7 @@
 const text = "{\"a\": [1, 2.5, true, null], \"b\": {\"c\": \"line\\nbreak\"}, \"d\": []}";
 let value = js::parse(text);
 
-js::print_line(
-    js::property(value.a, 1),
-    js::split(value.b.c, "\n").length,
-    js::property(js::property(value, "d"), "length")
-);
+js::print_line(js::property(value.a, 1), js::split(value.b.c, "\n").length, js::property(value.d, "length"));
 js::print_line(js::stringify(value));
 js::print_line(js::stringify(value, js::NULL, 2));
 print(js::stringify([[], #{}], js::NULL, 4));
@@ -19,8 +15,8 @@ let copy = js::parse(js::stringify(value));
 copy.a.push("more");
 copy.b.c = "changed";
 js::print_line(
-    js::property(js::property(value, "a"), "length"),
-    js::property(js::property(copy, "a"), "length"),
+    js::property(value.a, "length"),
+    js::property(copy.a, "length"),
     !js::identical(js::property(value.b, "c"), js::property(copy.b, "c"))
 );
 

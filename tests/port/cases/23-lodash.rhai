@@ -4,7 +4,7 @@ let plan = js::object(#{
 });
 
 js::each(plan, js::function(|function__, collection, name| {
-    js::print_line(name, js::property(js::property(collection, "shards"), "length"));
+    js::print_line(name, js::property(collection.shards, "length"));
 }, #{ length: 2, constructor: true }));
 for (value, i) in ["a", "b"] {
     print(i, value);

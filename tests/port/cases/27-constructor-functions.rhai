@@ -15,7 +15,7 @@ Stack.prototype.push = js::function(|function__, item| {
 }, #{ length: 1, constructor: true, global_this: true });
 
 Stack.prototype.isFull = js::function(|function__| {
-    js::at_least(js::property(js::property(this, "items"), "length"), js::property(this, "limit"))
+    js::at_least(js::property(this.items, "length"), js::property(this, "limit"))
 }, #{ constructor: true, global_this: true });
 
 Stack.prototype.each = js::function(|function__, action| {

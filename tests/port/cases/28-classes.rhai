@@ -73,7 +73,7 @@ let Manager = js::function(js::class("Manager", js::object(#{
         let server = this.find(name);
         server.stop();
         server.start();
-        js::property(js::property(server, "history"), "length")
+        js::property(server.history, "length")
     }, #{ name: "restart", length: 1 }),
 
     summary: js::function(|function__| {
@@ -115,9 +115,7 @@ for action in [
     }
 }
 js::print_line(
-    global::cluster.servers.map(
-        js::function(|function__, s| js::property(js::property(s, "history"), "length"), #{ length: 1 })
-    ),
+    global::cluster.servers.map(js::function(|function__, s| js::property(s.history, "length"), #{ length: 1 })),
     js::typeof(Server),
     js::instance_of(one, Server)
 );

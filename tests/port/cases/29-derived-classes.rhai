@@ -6,16 +6,13 @@ let Check = js::function(js::class("Check", js::object(#{
 
     "static count": js::function(|function__, checks| {
         checks.reduce(
-            js::function(
-                |function__, sum, check| js::add(sum, js::property(js::property(check, "problems"), "length")),
-                #{ length: 2 }
-            ),
+            js::function(|function__, sum, check| js::add(sum, js::property(check.problems, "length")), #{ length: 2 }),
             0
         )
     }, #{ name: "count", length: 1 }),
 
     "get good": js::function(
-        |function__| { js::identical(js::property(js::property(this, "problems"), "length"), 0) },
+        |function__| { js::identical(js::property(this.problems, "length"), 0) },
         #{ name: "good" }
     ),
 

@@ -13,7 +13,7 @@ let account = js::object(#{
         sum
     }, #{ name: "sum" }),
     "get last": js::function(|function__| {
-        js::property(this.entries, js::sub(js::property(js::property(this, "entries"), "length"), 1))
+        js::property(this.entries, js::sub(js::property(this.entries, "length"), 1))
     }, #{ name: "last" }),
     "set limit": js::function(|function__, value| {
         this.most = js::mul(value, 2);
@@ -29,10 +29,10 @@ fn makeSuite() {
     let calls = js::list();
     let note = js::function(|function__, what| { calls.push(what); }, #{ name: "note", length: 1 });
     js::object(#{
-        setUp: js::function(|function__| { js::invoke(note, "setUp"); }, #{ name: "setUp", constructor: true }),
-        testOne: js::function(|function__| { js::invoke(note, "one"); }, #{ name: "testOne", constructor: true }),
+        setUp: js::function(|function__| { js::invoke(note, "setUp"); () }, #{ name: "setUp", constructor: true }),
+        testOne: js::function(|function__| { js::invoke(note, "one"); () }, #{ name: "testOne", constructor: true }),
         tearDown: js::function(
-            |function__| { js::invoke(note, "tearDown"); },
+            |function__| { js::invoke(note, "tearDown"); () },
             #{ name: "tearDown", constructor: true }
         ),
         calls: js::function(|function__| calls.join(" "), #{ name: "calls" }),

@@ -82,7 +82,7 @@ fn check(task, line) {
     }
     task.args.forEach(js::function(|function__, a| { js::delete(a, "value"); }, #{ length: 1 }));
     line.forEach(js::function(|function__, given, i| {
-        if js::at_least(i, js::property(js::property(task, "args"), "length")) {
+        if js::at_least(i, js::property(task.args, "length")) {
             print(`too much: ${js::text(given)}`);
             return;
         }

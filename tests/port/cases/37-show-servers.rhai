@@ -76,7 +76,7 @@ exports.run = js::function(|function__, extra, args| {
     );
 }, #{ length: 2, constructor: true });
 
-if js::greater(js::property(js::property(exports, "selfTests"), "length"), 0) {
+if js::greater(js::property(exports.selfTests, "length"), 0) {
     js::print_line(js::apply_method(exports.info, "trim", []));
     exports.run(#{}, js::property(exports, "args"));
 }

@@ -67,8 +67,7 @@ globals.httpWrapper = js::function(|function__, method, url, body| {
 }, #{ name: "httpWrapper", length: 3, constructor: true });
 
 globals.remove = js::function(|function__, zombie| {
-    if js::greater(js::property(js::property(zombie, "database"), "length"), 0)
-        && js::greater(js::property(js::property(zombie, "cid"), "length"), 0) {
+    if js::greater(js::property(zombie.database, "length"), 0) && js::greater(js::property(zombie.cid, "length"), 0) {
         print(`removing ${js::text(js::property(zombie, "database"))}/${js::text(js::property(zombie, "cid"))}`);
 
         let data = js::object();
@@ -93,10 +92,7 @@ globals.remove = js::function(|function__, zombie| {
     }
 }, #{ name: "remove", length: 1, constructor: true });
 
-js::print_line(
-    js::property(js::property(globals.info, "zombies"), "length"),
-    js::property(globals.dump.arango.Plan, "Version")
-);
+js::print_line(js::property(globals.info.zombies, "length"), js::property(globals.dump.arango.Plan, "Version"));
 js::each(js::property(globals.info, "zombies"), globals.remove);
 js::each(globals.info.zombies.slice(0, 1), globals.remove);
 js::invoke(globals.remove, #{ cid: "", data: #{}, database: "shop" });

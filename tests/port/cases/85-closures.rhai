@@ -76,6 +76,7 @@ handlers.push(js::function(|function__, event| {
     if event == "a" {
         emit("b");
     }
+    ()
 }, #{ length: 1 }));
 emit("a");
 

@@ -32,23 +32,20 @@ for n in [1, 2, 3] {
     let n = n;
     check(`${n} above`, js::function(|function__| chai::expect(n).to.be.above(2), #{}));
     check(`${n} below`, js::function(|function__| chai::expect(n).to.be.lessThan(2), #{}));
-    check(`${n} least`, js::function(|function__| chai::expect(n).to.be.at.least(2), #{}));
-    check(`${n} most`, js::function(|function__| chai::expect(n).to.be.at.most(2), #{}));
+    check(`${n} least`, js::function(|function__| js::property(chai::expect(n).to.be, "at").least(2), #{}));
+    check(`${n} most`, js::function(|function__| js::property(chai::expect(n).to.be, "at").most(2), #{}));
     check(`${n} within`, js::function(|function__| chai::expect(n).to.be.within(2, 3), #{}));
     check(`${n} oneOf`, js::function(|function__| chai::expect(n).to.be.oneOf([1, 3]), #{}));
     check(
         `${n} length.of`,
-        js::function(
-            |function__| js::property(js::property(chai::expect(shard.followers).to, "have"), "length").of(n),
-            #{}
-        )
+        js::function(|function__| js::property(chai::expect(shard.followers).to.have, "length").of(n), #{})
     );
-    check(`${n} length`, js::function(|function__| js::property(chai::expect("ab").to, "have").length(n), #{}));
+    check(`${n} length`, js::function(|function__| chai::expect("ab").to.have.length(n), #{}));
     check(`${n} not lengthOf`, js::function(|function__| chai::expect(shard.followers).not.to.have.lengthOf(n), #{}));
     check(
         `${n} length least`,
         js::function(
-            |function__| js::property(js::property(chai::expect(shard.followers).to, "have"), "length").of.at.least(n),
+            |function__| js::property(js::property(chai::expect(shard.followers).to.have, "length").of, "at").least(n),
             #{}
         )
     );

@@ -45,7 +45,7 @@ impl<'a> Emitter<'a> {
             .binding_of(callee)
             .and_then(|id| self.scopes.initial_path(id))
             && let Some(Member::Function(function)) = module.member(&name)
-            && !function.uses(args.len())
+            && function.lacks_parameter(&module, &name, args.len())
         {
             return self.surplus_arguments(call.span, &module, &name, function);
         }

@@ -18,10 +18,11 @@ impl<'a> Emitter<'a> {
     ) -> Option<rhai::Expr> {
         let module = self.types.handle_without_own(object, name)?;
         match module.member(name) {
-            Some(Member::Function(function)) if !function.uses(arguments) => {
+            Some(Member::Function(function)) if function.lacks_parameter(&module, name, arguments) => {
                 Some(self.surplus_arguments(call.span, &module, name, function))
             }
             Some(_) => None,
+            None if self.is_found_when_run(&module, name) => None,
             None => Some(self.missing_member(call.span, &module, name)),
         }
     }
@@ -33,7 +34,9 @@ impl<'a> Emitter<'a> {
         }
 
         let module = self.types.handle_without_own(object, name)?;
-        let is_missing = module.member(name).is_none() && module.interface.other_members.is_none();
+        let is_missing = module.member(name).is_none()
+            && module.interface.other_members.is_none()
+            && !self.is_found_when_run(&module, name);
         (is_missing && !self.is_added_to_chai(name)).then(|| self.missing_member(member.span, &module, name))
     }
 

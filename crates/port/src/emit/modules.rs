@@ -4,8 +4,8 @@
 //! do uses the same module as an object, obtained with `js::require(path)`. So does all code that runs together with
 //! JavaScript that the translator has not seen, because that may replace any member.
 
+use agencysh_js::gaps::{may_have_member, may_have_more_parameters};
 use agencysh_js::{Builtin, builtin};
-
 use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, comes_with_arangosh, installed_name};
 
 use super::Emitter;
@@ -122,7 +122,11 @@ impl<'a> Emitter<'a> {
                 body: Box::new(js("require", [rhai::Expr::name("path")])),
             },
             Path::Module(module) => object_of(module),
-            Path::Member(module, name) if self.is_installed(module, name) => object_of(module).member(name),
+            Path::Member(module, name)
+                if self.is_found_when_run(module, name) && module.interface.other_members.is_none() =>
+            {
+                object_of(module).member(name)
+            }
             Path::Member(module, name) if self.scopes.is_bound_late(module) => {
                 let value = object_of(module).member(name);
                 if path.is_missing() {
@@ -155,9 +159,12 @@ impl<'a> Emitter<'a> {
         }
     }
 
-    /// Returns whether a member that our module lacks is left to the installation.
-    fn is_installed(&self, module: &Module, name: &str) -> bool {
-        self.scopes.has_installation && module.member(name).is_none() && installed_name(&module.path).is_some()
+    /// Returns whether our module lacks a member, but the installation may supply it, or arangosh lacks it too.
+    pub(super) fn is_found_when_run(&self, module: &Module, name: &str) -> bool {
+        let is_installed = self.scopes.has_installation && installed_name(&module.path).is_some();
+        module.member(name).is_none()
+            && module.interface.is_library
+            && (is_installed || !may_have_member(&module.path, name))
     }
 
     /// Reports what an installation of ArangoDB may supply. The error at run time names the option, too.
@@ -197,7 +204,7 @@ impl<'a> Emitter<'a> {
             },
             Path::Member(module, name) => match module.member(name) {
                 Some(Member::Function(function)) => (module, name, function),
-                None if self.is_installed(module, name) => {
+                None if self.is_found_when_run(module, name) => {
                     let arguments = self.argument_list(call, args);
                     return js("apply", [object_of(module).member(name), object_of(module), arguments]);
                 }
@@ -230,7 +237,7 @@ impl<'a> Emitter<'a> {
         args: &'a [Expr],
     ) -> rhai::Expr {
         let spreads = args.iter().any(Expr::is_spread);
-        if module.interface.is_library && !spreads && !function.uses(args.len()) {
+        if module.interface.is_library && !spreads && function.lacks_parameter(module, name, args.len()) {
             return self.surplus_arguments(call.span, module, name, function);
         }
 
@@ -297,13 +304,10 @@ impl<'a> Emitter<'a> {
                 self.invoke(js("builtin", [rhai::Expr::string(path)]), call, args)
             }
             Some(Builtin::Class) => self.construct_builtin(call, path, args),
-            // Assertions, `parseFloat` and `Math` ignore extra arguments. Others may have parameters that ours lack.
             Some(Builtin::Function { arguments, .. })
                 if args.len() > *arguments.end()
                     && *arguments.end() < MAX_ARGUMENTS
-                    && !path.starts_with("assertions.")
-                    && !path.ends_with("parseFloat")
-                    && !path.starts_with("Math.") =>
+                    && may_have_more_parameters(path) =>
             {
                 let construct = format!("argument {} of {path}", arguments.end() + 1);
                 self.unsupported(

@@ -16,7 +16,7 @@ export const Stack = js::function(js::class("Stack", js::object(#{
     constructor: js::function(|function__| { this.items = []; }, #{ name: "new Stack" }),
     add: js::function(|function__, item| { this.items.push(item); () }, #{ name: "add", length: 1 }),
     includes: js::function(
-        |function__, item| { js::add(js::property(js::property(this, "items"), "length"), 100) },
+        |function__, item| { js::add(js::property(this.items, "length"), 100) },
         #{ name: "includes", length: 1 }
     ),
     join: js::function(|function__, other| { js::list([other]) }, #{ name: "join", length: 1 }),

@@ -32,6 +32,7 @@ const SIGNATURES = [
   ['pairs', 'fromPairs'],
 
   ['collection', 'entries keys keysIn sample shuffle size toArray toPairs toPlainObject values'],
+  ['object', 'functionsIn toPairsIn'],
   ['collection count?', 'sampleSize'],
   ['collection callback', 'each forEach forOwn'],
   ['collection iteratee?', 'countBy every filter findKey flatMap groupBy keyBy map mapKeys mapValues omitBy'],
