@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use super::{ScriptFileError, read_script_bytes, stdlib, strip_bom_and_shebang};
 use crate::{NativeError, with_causes};
 
-/// The beginnings of our modules that are only fallbacks: ArangoDB's test support, and the graphs with their algorithms.
+/// The beginnings of our modules that are only fallbacks: ArangoDB's test support, and its graphs.
 const FALLBACKS: [&str; 4] = [
     "arangosh/general_graph",
     "arangosh/replication_common",
