@@ -296,7 +296,6 @@ fn memory_counts_wherever_it_is_held() {
         "let l = js::list([]); for i in 0..400 { l.push(s + i); }",
         "let f = || 0; for i in 0..400 { let g = f; let t = s + i; f = || [g, t]; }",
         "let l = js::list([]); for i in 0..400 { try { l.push(s + i); } catch {} }",
-        "[s].query(\"[range(400) as $i | .[0] + ($i | tostring)] | length\");",
         "dump::open(\"bomb.json.gz\");",
         "fs::read_gzip(\"bomb.json.gz\");",
         "blob(400000000, 1);",

@@ -186,7 +186,6 @@ fn calls_with_large_values() {
         "crypto::hmac(b, \"m\")",
         "crypto::hex_encode(b)",
         "crypto::base64_encode(b)",
-        "json::query(json::parse(\"null\"), `(\"ab\" * 1000000) | [match(\"a\"; \"g\")] | length`)",
     ] {
         assert_stops(call, &format!("{large} loop {{ {call}; }}"));
     }

@@ -738,11 +738,6 @@ fn values_have_a_maximal_size() {
         "let a = []; a.pad(1001, 1)",
         "blob(1001)",
         "let s = \"\"; s.pad(999, ' '); (s + s).split(' ')",
-        "json::query((), \"[range(infinite)]\")",
-        "json::query((), \"range(infinite)\")",
-        "json::query((), \"[limit(600; repeat(1))] | . + .\")",
-        "json::query((), \"\\\"x\\\" * 1001\")",
-        "json::query((), \"reduce range(infinite) as $i ({}; .[$i | tostring] = 1)\")",
         "json::parse(\"[\" + term::capture(|| for i in 0..400 { term::write(\"1,\") }) + \"1]\").map(|x| [x, x])",
     ] {
         let builder = limited(|limits| {
@@ -752,13 +747,6 @@ fn values_have_a_maximal_size() {
         });
         assert_eq!(failure(builder, script).kind, "limit.size", "{script}");
     }
-}
-
-#[test]
-fn operations_of_queries_are_counted() {
-    let builder = limited(|limits| limits.operations = Some(10_000));
-    let error = failure(builder, "json::query((), \"last(range(infinite))\")");
-    assert_eq!(error.kind, "limit.operations", "{error}");
 }
 
 /// Each of these single calls would take minutes.
@@ -771,7 +759,6 @@ fn a_single_call_ends_with_the_run() {
          s.replace(\"x\", \"yyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyyy\"); s.split(\"\")",
         "let a = []; for i in 0..1000 { a.push(i * 7919 % 1000) } for i in 0..15 { a += a } a.sort(); a",
         "crypto::pbkdf2(\"salt\", \"password\", 100000000, 20)",
-        "json::query((), \"last(range(infinite))\")",
     ] {
         // the shortest time counts, as other load on the machine only adds time
         let ends_soon = (0..5).any(|_| {

@@ -40,7 +40,6 @@ fn reading_gives_what_it_gives_for_maps_and_arrays() {
         "t.a.filter(|key, value| value != ())",
         "let all = [0] + t.a.list + t.rows; all.append(t.rows); [all, t.rows + t.rows, t.rows[0] + #{ m: 1 }]",
         "[t.a.name.len(), t.a.name.to_upper(), t.rows[0].keys(), t.a.name.split()]",
-        r#"[t.query(".rows | map(.n) | add"), t.rows.query(".[1]"), json::query(t, ".a.list")]"#,
         r#"[json::stringify(t), json::stringify(#{ inner: t.rows }, 2), t.to_json(), json::to_yaml(t)]"#,
         r#"[json::get(t, "rows/1/n"), json::set(t, "rows/0/n", 5), json::equal(t, t)]"#,
         "term::table(t.rows)",

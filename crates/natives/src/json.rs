@@ -178,22 +178,6 @@ pub(super) mod natives {
         parse_text(run, &utf16_to_utf8(fs::read_blob(run, path)?))
     }
 
-    /// Returns all results of a jq program on a value.
-    ///
-    /// `json::query(value: any, program: string) -> array`
-    ///
-    /// Also a method of arrays and maps: `value.query(program)`. `program` has at most 8192 bytes; `input`, `env` and
-    /// modules are not available.
-    /// Errors: `query.syntax` for an invalid program; `query.failed` for an error that the program does not catch;
-    /// `argument.invalid` for functions and other values that JSON cannot represent (all number 10).
-    ///
-    /// ```rhai
-    /// assert::equal(json::query(#{ a: [1, 2, 3] }, ".a | map(. * 2) | add"), [12]);
-    /// ```
-    fn query(run: &Run, value: Dynamic, program: &str) -> Result<Array> {
-        crate::query::query(run, &value, program)
-    }
-
     /// Serializes a value as JSON.
     ///
     /// `json::stringify(value: any, indent?: integer) -> string`

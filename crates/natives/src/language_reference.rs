@@ -76,7 +76,6 @@ fn standard_engine() -> Engine {
     let mut engine = Engine::new_raw();
     engine.register_global_module(StandardPackage::new().as_shared_module());
     engine.register_global_module(standard_functions::module().into());
-    engine.register_global_module(crate::query::methods::module().into());
     engine
 }
 

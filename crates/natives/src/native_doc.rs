@@ -93,7 +93,7 @@ impl NativeDoc {
             ("--max-string", returns(&["string", "any"])),
             ("--max-array", returns(&["array", "blob", "any"])),
             ("--max-map", returns(&["map", "any"])),
-            ("--max-operations", takes_function || self.name == "query"),
+            ("--max-operations", takes_function),
             ("--max-output", prints && result.contains("()")),
         ];
         limits

@@ -3,7 +3,7 @@
 use agencysh::{Host, LaunchOptions};
 
 /// Operations on `v`, a map as [`TREE`].
-const OPERATIONS: [&str; 41] = [
+const OPERATIONS: [&str; 40] = [
     "type_of(v)",
     "v.len()",
     "v.is_empty()",
@@ -43,7 +43,6 @@ const OPERATIONS: [&str; 41] = [
     "v.remove(\"list\"); v.len()",
     "json::stringify(v.shards)",
     "`${v.shards} ${v.list}`",
-    "v.query(\".shards | to_entries[] | select(.value[0] == \\\"B\\\").key\")",
     "json::parse(json::stringify(v)) == v",
 ];
 

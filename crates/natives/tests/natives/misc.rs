@@ -131,7 +131,6 @@ fn vp1_integers_of_64_bits_are_exact() {
             "json::stringify(n) == text && n.to_json() == text",
             "`${n.b}` == `18446744073709551615`",
             "n.a < n.b && n.a != n.b && n.a == n.a && n.a > 0 && 1.5 < n.a && n.a.to_float() > 1.8e19",
-            "json::query(n, `.[] | select(. > 18446744073709551614)`) == [n.b]",
             "[n.b, 1, n.a].order_by(|a, b| if a < b { -1 } else { 1 }) == [1, n.a, n.b]",
         ] {
             let text = r#"{"a":18446744073709551614,"b":18446744073709551615}"#;
