@@ -55,10 +55,11 @@ fn javascript_is_translated_and_shares_its_variables_with_rhai() {
                 "help: it is built into JavaScript; rewrite the code without it",
             ),
             ("base", "2000\n"),
-            ("_ === 2000 ? 4007 : 0", "4007\n"),
             ("var _ = require('lodash')", "help: Rhai does not accept this name"),
             ("bsae", "unknown variable 'bsae'"),
             (&format!(":save {}", saved.display()), "saved"),
+            ("base", "2000\n"),
+            ("_ === 2000 ? 4007 : 0", "4007\n"),
         ],
     );
 

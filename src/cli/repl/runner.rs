@@ -235,19 +235,18 @@ impl<'o> EntryRunner<'o> {
                 format!("let {name} = js::property(js::globals(), \"{name}\");")
             };
             // This fails for a name such as `match`, which Rhai reserves.
-            let result = session.eval_aside(&code);
-            if result.is_ok() {
-                self.transcript.add_code(&code, None, &result);
+            if session.eval_aside(&code).is_ok() {
+                self.transcript.add_code(&code, true);
             }
         }
     }
 
     /// Runs `:save`; fails if the file exists.
     fn save(&self, path: &Path) -> std::io::Result<()> {
-        let script = self.transcript.script(path);
+        let script = self.transcript.script();
         atomic_file::create(path, &script, atomic_file::OWNER_ONLY)?;
 
-        let count = self.transcript.entry_count();
+        let count = self.transcript.entry_count;
         output::eprintln(&format!("saved {count} entries to '{}'", path.display()));
         self.transcript
             .warnings
@@ -268,9 +267,8 @@ impl<'o> EntryRunner<'o> {
         let compiles = session.parse_error(&text).is_none() && session.missing_declarations(&text).is_empty();
 
         let result = session.run_file(file, &text);
-        // The location of an error in JavaScript does not say how much of the translation has run.
-        if result.is_ok() || (compiles && !is_javascript(file)) {
-            self.transcript.add_code(&text, Some(file), &result);
+        if result.is_ok() || compiles {
+            self.transcript.add_code(&text, result.is_ok());
         }
         result
     }
@@ -399,13 +397,13 @@ impl<'o> EntryRunner<'o> {
             if result.is_err() {
                 return self.finish(result, show);
             }
-            self.transcript.add_code(&declaration, None, &result);
+            self.transcript.add_code(&declaration, true);
         }
 
         let compiles = self.session.borrow().parse_error(code).is_none();
         let mut result = self.session.borrow_mut().eval(code);
         if result.is_ok() || compiles {
-            self.transcript.add_code(code, None, &result);
+            self.transcript.add_code(code, result.is_ok());
         }
 
         if let Err(HostError::Script(error)) = &mut result
