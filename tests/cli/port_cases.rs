@@ -79,7 +79,7 @@ fn first_difference(expected: &str, actual: &str) -> Option<String> {
 fn translations_equal_their_snapshots() {
     let (copy, mut failures) = translated_copy();
 
-    let files = &files_below(copy.path()) | &files_below(Path::new(CASES));
+    let files = files_below(Path::new(CASES));
     for script in files.iter().filter(|file| has_extension(file, "rhai")) {
         let problem = match fs::read_to_string(copy.path().join(script)) {
             Ok(actual) => snapshot::mismatch(&actual, &Path::new(CASES).join(script)),

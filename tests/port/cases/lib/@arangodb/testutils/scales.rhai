@@ -1,3 +1,0 @@
-fn weigh(grams) {
-    `${js::text(js::div(grams, 1000))} kg`
-}

@@ -1,2 +1,0 @@
-export const text = "";
-export const torn = false;

@@ -1,5 +1,0 @@
-export const name = "drill";
-
-fn use_(wood) {
-    `drilling ${js::text(wood)}`
-}

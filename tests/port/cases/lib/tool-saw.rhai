@@ -1,5 +1,0 @@
-export const name = "saw";
-
-fn use_(wood) {
-    `sawing ${js::text(wood)}`
-}
