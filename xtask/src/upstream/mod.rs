@@ -63,6 +63,8 @@ enum Part {
     Framework,
     /// The list of the members of the client's modules that scripts cannot reach
     Members,
+    /// The table of ArangoDB's CI jobs in docs/guides/replace_arangosh.md, which is renewed
+    Jobs,
 }
 
 pub(crate) fn run(options: &Options) -> Result<()> {
@@ -97,6 +99,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
                 )
                 .run()?;
             }
+            Part::Jobs => renew_jobs(&sh, &program, &options.checkout)?,
             Part::Framework => framework::run(&sh, &program, options.arangod.as_deref(), &mut unittest)?,
         }
     }
@@ -111,10 +114,26 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         sh.current_dir().join("logs").display()
     );
     ensure!(
-        ported.passed + unittest.passed > 0 || matches!(parts, [Part::Members]),
+        ported.passed + unittest.passed > 0 || parts.iter().all(|part| matches!(part, Part::Members | Part::Jobs)),
         "no test has passed; check the parts and --filter"
     );
     Ok(())
+}
+
+/// Replaces the last table of the guide by the output of `jobs.js`.
+fn renew_jobs(sh: &Shell, program: &Path, checkout: &Path) -> Result<()> {
+    let script = workspace::root().join("xtask/src/upstream/jobs.js");
+    let definitions = checkout.join("tests/test-definitions.yml");
+    let table = cmd!(
+        sh,
+        "{program} --server.endpoint none --javascript.startup-directory js {script} {definitions} {program}"
+    )
+    .read()?;
+
+    let guide = workspace::root().join("docs/guides/replace_arangosh.md");
+    let text = sh.read_file(&guide)?;
+    let (before, _) = text.split_once("| Job |").context("the guide has no table of jobs")?;
+    Ok(sh.write_file(guide, format!("{before}{table}\n"))?)
 }
 
 /// Makes a new copy of the checkout, which becomes the directory of the shell.
