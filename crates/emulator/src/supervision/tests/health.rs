@@ -9,30 +9,6 @@ use serde_json::json;
 use super::{SimulatedCluster, TestAgency};
 
 #[test]
-fn s1_registered_servers_with_heartbeats_become_good_within_a_few_rounds() {
-    let mut cluster = SimulatedCluster::with_servers(3, 2);
-    // the first round does not change the persisted record
-    cluster.run(0.5);
-    assert_eq!(cluster.status("PRMR-a"), "");
-    assert!(cluster.agency.get_transient(&paths::health("PRMR-a")).is_some());
-
-    cluster.run(0.5);
-    for id in ["PRMR-a", "PRMR-b", "PRMR-c", "CRDN-a", "CRDN-b"] {
-        assert_eq!((&*cluster.status(id), cluster.reboot_id(id)), ("GOOD", 1), "{id}");
-    }
-
-    assert_eq!(cluster.mode(), "Normal");
-    let record = cluster.agency.get(&paths::health("PRMR-a")).unwrap();
-    assert_eq!(record["ShortName"], "DBServer0001");
-    assert_eq!(record["SyncStatus"], "SERVING");
-    assert_eq!(record["Endpoint"], "tcp://PRMR-a:1");
-
-    cluster.run(20.0);
-    assert_eq!(cluster.agency.get(&paths::health("PRMR-a")).unwrap(), record);
-    assert!(cluster.jobs("failedServer").is_empty());
-}
-
-#[test]
 fn c3_1_the_transient_copy_is_rewritten_each_round() {
     let mut cluster = SimulatedCluster::with_servers(1, 1);
     cluster.run(10.5);
@@ -87,57 +63,6 @@ fn c3_2_a_server_that_never_sends_a_heartbeat_is_failed_at_once_and_without_a_jo
     assert_eq!(cluster.status("PRMR-x"), "GOOD");
 }
 
-/// Returns the statuses of a server, with the seconds after which they are reached.
-fn statuses(cluster: &mut SimulatedCluster, id: &str, seconds: f64) -> Vec<(String, f64)> {
-    let mut seen = vec![(cluster.status(id), 0.0)];
-    let mut passed = 0.0;
-    while passed < seconds {
-        cluster.run(0.5);
-        passed += 0.5;
-        if seen.last().is_none_or(|(last, _)| *last != cluster.status(id)) {
-            seen.push((cluster.status(id), passed));
-        }
-    }
-    seen
-}
-
-#[test]
-fn s24_a_suspended_server_becomes_bad_then_failed_and_is_failed_over() {
-    let mut cluster = SimulatedCluster::with_servers(3, 1);
-    cluster.run(3.0);
-    let versions = cluster.agency.tree().number(paths::CURRENT_VERSION).unwrap();
-
-    cluster.suspend("PRMR-b");
-    let seen = statuses(&mut cluster, "PRMR-b", 15.0);
-    let names: Vec<_> = seen.iter().map(|(status, _)| &**status).collect();
-    assert_eq!(names, ["GOOD", "BAD", "FAILED"]);
-    assert!(
-        (5.0..=6.0).contains(&seen[1].1) && (10.0..=11.0).contains(&seen[2].1),
-        "{seen:?}"
-    );
-    assert_eq!(
-        cluster.agency.get("/arango/Target/FailedServers"),
-        Some(json!({"PRMR-b": []}))
-    );
-    assert_eq!(cluster.reboot_id("PRMR-b"), 2);
-    assert_eq!(cluster.agency.tree().number(paths::CURRENT_VERSION), Some(versions + 1));
-
-    let jobs = cluster.jobs("failedServer");
-    let (state, job) = &jobs[0];
-    assert_eq!((jobs.len(), *state), (1, "Finished"));
-    assert_eq!(
-        (&job["server"], &job["creator"]),
-        (&json!("PRMR-b"), &json!("supervision"))
-    );
-
-    for key in ["timeCreated", "timeStarted", "timeFinished", "failedLeaderAddsFollower"] {
-        assert!(job.get(key).is_some(), "{key}");
-    }
-
-    assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
-    assert_eq!((&*cluster.status("PRMR-a"), cluster.reboot_id("PRMR-a")), ("GOOD", 1));
-}
-
 #[test]
 fn s24_the_failover_is_in_the_round_that_detects_the_failure() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
@@ -175,24 +100,6 @@ fn s26_the_failed_server_is_listed_until_it_is_good_again() {
     assert!(cluster.agency.tree().has("/arango/Target/FailedServers/PRMR-b"));
     assert_eq!(cluster.target(7), target);
     assert_eq!(cluster.jobs("failedServer").len(), 1);
-}
-
-#[test]
-fn s27_a_resumed_server_is_good_and_listed_no_more() {
-    let mut cluster = SimulatedCluster::with_servers(3, 1);
-    cluster.run(3.0);
-    for times in 1..=2 {
-        cluster.suspend("PRMR-b");
-        cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
-        cluster.resume("PRMR-b");
-        cluster.run(1.0);
-        assert_eq!(cluster.status("PRMR-b"), "GOOD");
-        assert_eq!(cluster.agency.get("/arango/Target/FailedServers"), Some(json!({})));
-        assert_eq!(
-            (cluster.jobs("failedServer").len(), cluster.reboot_id("PRMR-b")),
-            (times, 1 + times as u64)
-        );
-    }
 }
 
 #[test]

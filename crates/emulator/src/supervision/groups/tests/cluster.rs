@@ -204,13 +204,6 @@ impl Cluster {
             "/arango/Current/CollectionGroups/shop/{group}/supervision/targetVersion"
         ))
     }
-
-    /// Returns the shards of a collection in their order.
-    pub(super) fn shards(&self, collection: &str) -> Vec<String> {
-        let plan = self.get(&format!("/arango/Plan/Collections/shop/{collection}"));
-        let shards = plan["shardsR2"].as_array().cloned().unwrap_or_default();
-        shards.iter().map(|shard| shard.as_str().unwrap().to_owned()).collect()
-    }
 }
 
 /// The term of a log with a healthy leader: the requested one, or else the current one, or else any participant.

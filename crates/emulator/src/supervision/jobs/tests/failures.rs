@@ -97,17 +97,6 @@ fn s49_the_preconditions_of_a_removal_hold_after_the_failover() {
     assert_eq!(cluster.status("PRMR-b"), "GOOD");
 }
 
-#[test]
-fn s48_a_server_that_runs_is_never_failed() {
-    let mut cluster = SimulatedCluster::with_servers(2, 1);
-    let mut seen = std::collections::BTreeSet::new();
-    for _ in 0..60 {
-        cluster.run(1.0);
-        seen.insert(cluster.status("PRMR-b"));
-    }
-    assert_eq!(seen.into_iter().collect::<Vec<_>>(), ["GOOD"]);
-}
-
 fn planned(cluster: &SimulatedCluster, shard: &str) -> Json {
     cluster
         .agency

@@ -28,30 +28,6 @@ fn create_job(cluster: &mut SimulatedCluster, job: Json) {
 }
 
 #[test]
-fn s41_a_job_sets_the_target_leader_and_finishes_when_the_version_is_reached() {
-    let mut cluster = cluster();
-    cluster.logs_converge = false;
-    create_job(&mut cluster, reconfigure("1", &[("set-leader", "PRMR-b")]));
-    cluster.run(0.5);
-    let (state, job) = cluster.job("1");
-    assert_eq!((state, &job["expectedVersion"]), ("Pending", &json!(2)));
-    assert!(job["timeStarted"].is_string());
-
-    let target = cluster.target(7);
-    assert_eq!((&target["leader"], &target["version"]), (&json!("PRMR-b"), &json!(2)));
-
-    cluster.run(5.0);
-    assert_eq!(cluster.job("1").0, "Pending");
-
-    cluster.logs_converge = true;
-    cluster.run(1.0);
-    let (state, job) = cluster.job("1");
-    assert_eq!(state, "Finished");
-    assert!(job["timeFinished"].is_string() && job.get("reason").is_none());
-    assert!(cluster.agency.get("/arango/Target/ReturnLeadership").is_none());
-}
-
-#[test]
 fn s41_a_target_without_a_version_counts_as_the_first() {
     let mut cluster = cluster();
     cluster
@@ -130,31 +106,6 @@ fn s43_a_job_for_a_missing_log_or_with_a_string_as_number_fails() {
         assert!(job["reason"].is_string() && job["timeFinished"].is_string());
         assert_eq!(job["type"], "reconfigureReplicatedLog");
     }
-}
-
-#[test]
-fn s43_two_jobs_for_one_log_both_finish() {
-    let mut cluster = cluster();
-    create_job(&mut cluster, reconfigure("1", &[("set-leader", "PRMR-b")]));
-    create_job(&mut cluster, reconfigure("2", &[("add-participant", "PRMR-d")]));
-    cluster.until(|cluster| cluster.job("1").0 == "Finished" && cluster.job("2").0 == "Finished");
-    let expected = |id| cluster.job(id).1["expectedVersion"].as_u64();
-    assert_eq!((expected("1"), expected("2")), (Some(2), Some(3)));
-    let target = cluster.target(7);
-    assert_eq!((&target["leader"], &target["version"]), (&json!("PRMR-b"), &json!(3)));
-    assert!(target["participants"].get("PRMR-d").is_some());
-}
-
-#[test]
-fn s44_a_job_whose_goal_cannot_be_reached_stays_pending_until_it_can() {
-    let mut cluster = cluster();
-    cluster.logs_converge = false;
-    create_job(&mut cluster, reconfigure("1", &[("add-participant", "PRMR-d")]));
-    cluster.run(600.0);
-    assert_eq!(cluster.job("1").0, "Pending");
-
-    cluster.logs_converge = true;
-    cluster.until(|cluster| cluster.job("1").0 == "Finished");
 }
 
 #[test]

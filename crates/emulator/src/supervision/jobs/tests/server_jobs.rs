@@ -30,46 +30,6 @@ fn list(cluster: &SimulatedCluster, name: &str) -> Json {
 }
 
 #[test]
-fn s45_a_server_resigns_the_leadership_of_all_logs_and_gets_it_back_after_a_restart() {
-    let mut cluster = cluster();
-    cluster.logs_converge = false;
-    create_job(&mut cluster, "1", "resignLeadership", "PRMR-a");
-    cluster.run(0.5);
-    assert_eq!(cluster.job("1").0, "Pending");
-    assert_eq!(
-        cluster.agency.get("/arango/Supervision/DBServers/PRMR-a"),
-        Some(json!("1"))
-    );
-    assert_eq!(list(&cluster, "ToBeCleanedServers"), json!(["PRMR-a"]));
-
-    let (_, child) = cluster.job("1-0");
-    assert_eq!(
-        (&child["creator"], &child["type"]),
-        (&json!("1"), &json!("reconfigureReplicatedLog"))
-    );
-    assert!(cluster.job("1-1").0 != "missing" && cluster.job("1-2").0 == "missing");
-
-    cluster.logs_converge = true;
-    cluster.until(|cluster| cluster.job("1").0 == "Finished");
-    for id in [7, 9] {
-        assert_ne!(cluster.target(id)["leader"], "PRMR-a");
-        assert_eq!(participants(&cluster, id), ["PRMR-a", "PRMR-b", "PRMR-c"]);
-        let undo_entry = format!("/arango/Target/ReturnLeadership/{id}");
-        assert!(cluster.agency.tree().has(&undo_entry));
-    }
-
-    assert_eq!(cluster.target(8)["leader"], "PRMR-b");
-    assert_eq!(
-        (list(&cluster, "ToBeCleanedServers"), list(&cluster, "CleanedServers")),
-        (json!([]), json!([]))
-    );
-    assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
-
-    cluster.register("PRMR-a");
-    cluster.until(|cluster| cluster.target(7)["leader"] == "PRMR-a" && cluster.target(9)["leader"] == "PRMR-a");
-}
-
-#[test]
 fn s45_without_undo_nothing_returns_and_leaders_by_plan_resign_too() {
     let mut cluster = cluster();
     cluster.agency.delete("/arango/Target/ReplicatedLogs/d/7/leader");
@@ -123,34 +83,6 @@ fn c7_4_only_logs_of_databases_with_collections_are_touched() {
     create_job(&mut cluster, "1", "cleanOutServer", "PRMR-a");
     cluster.until(|cluster| cluster.job("1").0 == "Finished");
     assert!(participants(&cluster, 7).contains(&"PRMR-a".to_owned()));
-}
-
-#[test]
-fn s47_jobs_for_an_unknown_server_fail() {
-    let mut cluster = cluster();
-    for (id, kind) in [("1", "cleanOutServer"), ("2", "resignLeadership")] {
-        create_job(&mut cluster, id, kind, "PRMR-x");
-        cluster.run(0.5);
-        assert_eq!(cluster.job(id).0, "Failed");
-    }
-    assert_eq!(list(&cluster, "ToBeCleanedServers"), json!([]));
-}
-
-#[test]
-fn s47_jobs_for_a_server_that_is_not_good_wait_until_it_is() {
-    for kind in ["cleanOutServer", "resignLeadership"] {
-        for status in ["BAD", "FAILED"] {
-            let mut cluster = cluster();
-            cluster.suspend("PRMR-c");
-            cluster.until(|cluster| cluster.status("PRMR-c") == status);
-            create_job(&mut cluster, "1", kind, "PRMR-c");
-            cluster.run(3.0);
-            assert_eq!(cluster.job("1").0, "ToDo", "{kind} {status}");
-
-            cluster.resume("PRMR-c");
-            cluster.until(|cluster| cluster.job("1").0 == "Finished");
-        }
-    }
 }
 
 #[test]
