@@ -1,8 +1,8 @@
 //! Rust, Rhai and Python agree on the operations of an agency that they share.
 //!
-//! The cases are in `python/tests/operations.json`, and `test_operations.py` there runs them in Python. Each sets the
-//! key `T` to `before` and makes a `call`, which `returns` a value or `throws` an error of a kind. Then `T` must equal
-//! `after`, or be unchanged. The result "index" stands for the log index of the write.
+//! The cases are in `bindings/python/tests/operations.json`, and `test_operations.py` there runs them in Python. Each
+//! sets the key `T` to `before` and makes a `call`, which `returns` a value or `throws` an error of a kind. Then `T`
+//! must equal `after`, or be unchanged. The result "index" stands for the log index of the write.
 //!
 //! Callbacks are given as values: the one that the callback of `update` returns, and the one that `wait_until` waits
 //! for. `watch` returns the first value. `transact` returns its last result, or 412 after a failed precondition, for
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::TIMEOUT;
 
-const CASES: &str = include_str!("../../python/tests/operations.json");
+const CASES: &str = include_str!("../../bindings/python/tests/operations.json");
 
 /// Runs all cases. `call` gets the name and the arguments, and returns the result or the kind of the error.
 fn assert_agrees(agency: &AgencyClient, call: impl Fn(&str, &[Value]) -> Result<Value, String>) {

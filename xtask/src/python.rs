@@ -8,7 +8,7 @@ use xshell::{Cmd, Shell, cmd};
 use crate::workspace::{self, Python};
 
 /// The directories that contain Python files.
-const SOURCE_FOLDERS: [&str; 3] = ["python", "benches", "tests/compatibility"];
+const SOURCE_FOLDERS: [&str; 3] = ["bindings/python", "benches", "tests/compatibility"];
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
@@ -31,7 +31,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     let environment = VirtualEnvironment::open(&sh, &options.python.interpreter, &folder)?;
     environment
         .pip(&sh)
-        .args(["install", "--requirement", "python/requirements-test.txt"])
+        .args(["install", "--requirement", "bindings/python/requirements-test.txt"])
         .run()?;
 
     // Lint before the build, which takes minutes.
@@ -46,7 +46,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
 }
 
 fn lint(sh: &Shell, python: &Path) -> Result<()> {
-    let options = ["--no-cache", "--config", "python/pyproject.toml"];
+    let options = ["--no-cache", "--config", "bindings/python/pyproject.toml"];
     cmd!(sh, "{python} -m ruff format --check {options...} {SOURCE_FOLDERS...}").run()?;
     cmd!(sh, "{python} -m ruff check {options...} {SOURCE_FOLDERS...}").run()?;
     Ok(())
@@ -56,8 +56,8 @@ fn lint(sh: &Shell, python: &Path) -> Result<()> {
 fn test(sh: &Shell, python: &Path) -> Result<()> {
     let temporary = sh.create_temp_dir()?;
     let work = temporary.path();
-    workspace::copy_contents(sh, "python/tests", &work.join("tests"))?;
-    sh.copy_file("python/pyproject.toml", work)?;
+    workspace::copy_contents(sh, "bindings/python/tests", &work.join("tests"))?;
+    sh.copy_file("bindings/python/pyproject.toml", work)?;
 
     // the examples of this page are tests
     sh.copy_file("docs/guides/embedding.md", sh.create_dir(work.join("docs/guides"))?)?;

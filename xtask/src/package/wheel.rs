@@ -34,7 +34,7 @@ fn build(packager: &Packager, tools: &VirtualEnvironment) -> Result<PathBuf> {
     let (maturin, folder) = (tools.program("maturin"), packager.work.join("wheels"));
     let mut build = cmd!(
         sh,
-        "{maturin} build --manifest-path python/Cargo.toml --profile {profile} --out {folder}"
+        "{maturin} build --manifest-path bindings/python/Cargo.toml --profile {profile} --out {folder}"
     );
 
     // Zig links against the symbols of an old glibc, whichever this machine has

@@ -74,7 +74,7 @@ fn the_programs_of_the_readme_run_and_the_first_one_with_both_libraries() {
 
 #[test]
 fn the_program_of_the_page_on_embedding_runs() {
-    let page = std::fs::read_to_string(programs().join("../../../docs/guides/embedding.md")).unwrap();
+    let page = std::fs::read_to_string(programs().join("../../../../docs/guides/embedding.md")).unwrap();
     let texts = blocks(&page);
     assert_eq!(texts.len(), 1);
     assert_prints(texts[0], Link::Shared, "x is 42\n");

@@ -1,6 +1,6 @@
 """Generates the stubs of the agency manager from the reference, and checks that those in the package are current.
 
-To renew them, install the package, and run: python python/tests/test_stubs.py > python/agencysh/_manager.pyi
+To renew them, install the package, and run in bindings/python: python tests/test_stubs.py > agencysh/_manager.pyi
 """
 
 from __future__ import annotations

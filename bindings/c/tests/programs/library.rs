@@ -36,7 +36,7 @@ fn library() -> &'static Library {
 
         let mut cargo = Command::new(env!("CARGO"));
         cargo
-            .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(".."))
+            .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."))
             .args(["build", "--locked", "--message-format=json", "--profile", profile])
             .args(["--package", "agencysh", "--package", "agencysh-c"])
             .args(["--lib", "--test", "programs"])
