@@ -96,7 +96,7 @@ fn unknown_variables_and_syntax_errors_are_found_in_each_file() {
 fn the_scripts_of_the_project_pass_without_a_warning() {
     let root = env!("CARGO_MANIFEST_DIR");
     let scripts: Vec<String> = [
-        "benches",
+        "xtask/benches",
         "scripts",
         "scripts/examples",
         "scripts/scenarios",

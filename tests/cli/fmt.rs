@@ -31,7 +31,7 @@ fn files_folders_and_stdin_are_formatted() {
 #[test]
 fn scripts_of_this_repository_are_formatted() {
     let root = env!("CARGO_MANIFEST_DIR");
-    let folders = ["stdlib", "scripts", "examples", "benches"].map(|folder| format!("{root}/{folder}"));
+    let folders = ["stdlib", "scripts", "examples", "xtask/benches"].map(|folder| format!("{root}/{folder}"));
     let result = agencysh(&["fmt", "--check", &folders[0], &folders[1], &folders[2], &folders[3]]);
     assert_eq!((result.code, &*result.stderr), (Some(0), ""));
 }

@@ -8,7 +8,7 @@ use xshell::{Cmd, Shell, cmd};
 use crate::workspace::{self, Python};
 
 /// The directories that contain Python files.
-const SOURCE_FOLDERS: [&str; 3] = ["bindings/python", "benches", "tests/compatibility"];
+const SOURCE_FOLDERS: [&str; 3] = ["bindings/python", "xtask/benches", "tests/compatibility"];
 
 #[derive(clap::Args)]
 pub(crate) struct Options {

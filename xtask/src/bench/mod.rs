@@ -1,7 +1,7 @@
 //! `cargo xtask bench`: compares agencysh with other programs, and prints the table of
 //! `docs/explanation/performance.md`.
 //!
-//! Start with [`BENCHMARKS`]. Each one returns rows of the table; the scripts that they run are in `benches/`.
+//! Start with [`BENCHMARKS`]. Each one returns rows of the table; the scripts that they run are in `xtask/benches/`.
 //!
 //! * `programs`: benchmarks that time whole processes
 //! * `agency`: throughput and failover of the agency and of etcd

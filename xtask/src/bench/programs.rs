@@ -70,7 +70,7 @@ pub(super) fn javascript(bench: &Bench) -> Result<Vec<Row>> {
             format!("create, group and sort {} documents", size.documents),
         ),
     ] {
-        let script = format!("benches/javascript/{name}.js");
+        let script = format!("xtask/benches/javascript/{name}.js");
         let own = cmd!(sh, "{program} run --endpoint none {script}").envs(inputs.clone());
         let node = bench
             .node
@@ -93,7 +93,7 @@ pub(super) fn javascript(bench: &Bench) -> Result<Vec<Row>> {
 /// The script takes the times itself, because start-up would make the ratios look better than they are.
 pub(super) fn text(bench: &Bench) -> Result<Vec<Row>> {
     let Bench { sh, program, .. } = bench;
-    let output = cmd!(sh, "{program} run --endpoint none benches/javascript/text.js")
+    let output = cmd!(sh, "{program} run --endpoint none xtask/benches/javascript/text.js")
         .env("TEXT_LINES", bench.size.text_lines.to_string())
         .read()?;
 
@@ -205,7 +205,7 @@ pub(super) fn large_cluster(bench: &Bench) -> Result<Vec<Row>> {
     let mut rows = Vec::new();
     for count in bench.cluster_sizes.iter().map(usize::to_string) {
         cmd!(sh, "time --format [%U,%S,%M] --output {usage} {program} run")
-            .args(["--simulated=3,5,1", "--seed=1", "benches/large_cluster.rhai", &count])
+            .args(["--simulated=3,5,1", "--seed=1", "xtask/benches/large_cluster.rhai", &count])
             .read()?;
         let [user, system, kibibytes]: [f64; 3] =
             serde_json::from_str(&sh.read_file(&usage)?).context("unexpected output of GNU time")?;
@@ -220,14 +220,14 @@ pub(super) fn large_cluster(bench: &Bench) -> Result<Vec<Row>> {
     Ok(rows)
 }
 
-/// Compares `benches/NAME.rhai` with `benches/NAME.py`, which must print the same.
+/// Compares `xtask/benches/NAME.rhai` with `xtask/benches/NAME.py`, which must print the same.
 fn compare_with_python(bench: &Bench, task: &str, name: &str, arguments: &[&str]) -> Result<Row> {
     let Bench { sh, program, .. } = bench;
-    let own = cmd!(sh, "{program} run benches/{name}.rhai {arguments...}");
+    let own = cmd!(sh, "{program} run xtask/benches/{name}.rhai {arguments...}");
     let python = bench
         .python
         .installed()
-        .map(|python| cmd!(sh, "{python} benches/{name}.py {arguments...}"));
+        .map(|python| cmd!(sh, "{python} xtask/benches/{name}.py {arguments...}"));
 
     if let Some(python) = &python {
         let (actual, expected) = (own.read()?, python.read()?);
