@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use agencysh_agency::TreeChange;
 use agencysh_dump::replay::{RecordedLog, ReplayError, ReplayResult};
 use agencysh_natives::{escape_control_characters, with_causes};
+use agencysh_store::TreeChange;
 use clap::Args;
 use serde_json::json;
 

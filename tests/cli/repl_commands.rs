@@ -203,7 +203,10 @@ fn save_and_run(entries: &[&str]) -> (String, String) {
 fn a_saved_script_prints_what_its_session_did() {
     for (session, expected) in [
         ("fn f() { 1 }\nfn f(a) { a }\nfn f() { 2 }\nprint(f() + f(1))", "3"),
-        ("let a = 1; f(0); fn f(x) { 6 / x }\nlet b = 3 // three\nprint(f(b))", "2"),
+        (
+            "let a = 1; f(0); fn f(x) { 6 / x }\nlet b = 3 // three\nprint(f(b))",
+            "2",
+        ),
         (":load one.rhai\n:load two.rhai\nprint(n() + initial)", "9"),
         (
             "function f() { return 1 }\nfunction f() { return 2 }\nx = f()\nprint(x)",

@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use agencysh::{Host, LaunchOptions, Permissions, RunControl, Target};
-use agencysh_agency::vpack;
 use agencysh_client::http::HttpError;
 use agencysh_client::simulation::SimulatedNetwork;
 use agencysh_control::Simulation;
+use agencysh_store::vpack;
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request, Response};
 

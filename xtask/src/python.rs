@@ -39,7 +39,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
 
     environment
         .pip(&sh)
-        .args(["install", "--force-reinstall", "--no-deps", "./python"])
+        .args(["install", "--force-reinstall", "--no-deps", "./bindings/python"])
         .env("MATURIN_PEP517_ARGS", format!("--profile {}", options.profile))
         .run()?;
     test(&sh, &environment.python())

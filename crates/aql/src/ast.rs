@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde::{Deserialize, Serialize};
 
 use crate::error::QueryError;

@@ -1,6 +1,6 @@
 //! Limits that end a query before it exhausts memory or stack, or runs for minutes.
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 
 use crate::error::{QueryError, Result};
 

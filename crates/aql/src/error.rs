@@ -1,6 +1,6 @@
 //! Errors and warnings of queries.
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 
 pub(crate) type Result<T> = std::result::Result<T, QueryError>;
 

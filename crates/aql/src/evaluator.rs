@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value};
+use agencysh_store::{Object, Value};
 
 use crate::ast::{Accessor, BinaryOperator, Expression};
 use crate::budget::{Budget, check_row_count};

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::mem;
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value};
+use agencysh_store::{Object, Value};
 
 use crate::ast::{Expression, Operation, Projection, Query, SortKey, Write, WriteKind, WriteOptions};
 use crate::budget::check_row_count;

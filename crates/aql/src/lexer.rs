@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 
 use crate::error::{QueryError, Result};
 

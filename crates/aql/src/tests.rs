@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value};
+use agencysh_store::{Object, Value};
 use serde_json::{Value as Json, json};
 
 use crate::error::Result;

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use agencysh_agency::{Object, Value, json};
+use agencysh_store::{Object, Value, json};
 
 use crate::ast::UnaryOperator;
 

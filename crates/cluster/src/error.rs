@@ -1,12 +1,12 @@
 //! Errors of clusters.
 
-use agencysh_agency::ErrorCode;
 use agencysh_client::ClientError;
 use agencysh_client::auth::{JwtSecretError, TokenError};
 use agencysh_client::http::{EndpointError, HttpError};
 use agencysh_control::Stop;
 use agencysh_dump::DumpError;
 use agencysh_os::ForkedError;
+use agencysh_store::ErrorCode;
 
 use crate::State;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::{Object, Value, json, segments, timestamp};
+use agencysh_store::{Object, Value, json, segments, timestamp};
 
 /// A recorded Raft log entry.
 #[derive(Clone, Debug, PartialEq)]

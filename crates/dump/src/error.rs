@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use agencysh_agency::LenientParseError;
 use agencysh_client::ClientError;
 use agencysh_control::Stop;
+use agencysh_store::LenientParseError;
 
 /// A dump that cannot be written or read.
 #[derive(Debug, thiserror::Error)]

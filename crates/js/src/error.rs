@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::ErrorCode;
 use agencysh_macros::natives;
 use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::link::{CurrentLine, StackFrame};
 use agencysh_runtime::script::abort;
 use agencysh_runtime::{DataHandle, to_plain};
+use agencysh_store::ErrorCode;
 use rhai::{Dynamic, EvalAltResult, ImmutableString, Map};
 
 use crate::class::constructor_of;

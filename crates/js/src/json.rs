@@ -2,9 +2,9 @@
 
 use std::collections::HashSet;
 
-use agencysh_agency::vpack;
 use agencysh_macros::natives;
 use agencysh_runtime::to_json;
+use agencysh_store::vpack;
 use rhai::Dynamic;
 use serde::de::IgnoredAny;
 use serde_json::Value;

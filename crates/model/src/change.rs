@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde::Serialize;
 use serde_json::json;
 

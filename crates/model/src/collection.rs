@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde::{Deserialize, Serialize};
 
 use super::ServerId;
@@ -214,7 +214,7 @@ pub struct ImmutableAttributes {
 
 #[cfg(test)]
 mod tests {
-    use agencysh_agency::from_value;
+    use agencysh_store::from_value;
     use serde_json::{Value as Json, json};
 
     use super::*;
@@ -263,7 +263,7 @@ mod tests {
 
 #[cfg(test)]
 mod group_tests {
-    use agencysh_agency::{DeserializeError, from_value};
+    use agencysh_store::{DeserializeError, from_value};
     use serde_json::json;
 
     use super::*;

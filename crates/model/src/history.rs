@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde::Serialize;
 
 /// The tree after one entry of the agency's log. A clone is O(1).

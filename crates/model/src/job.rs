@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::SystemTime;
 
-use agencysh_agency::{DeserializeError, Value, from_value};
+use agencysh_store::{DeserializeError, Value, from_value};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value as Json, json};
 

@@ -1,6 +1,6 @@
 //! Locks of servers and shards, which jobs hold.
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde_json::json;
 
 use super::{Node, Transaction, Tree};

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde::{Deserialize, Serialize};
 
 use super::{ServerId, Transaction, paths};
@@ -385,7 +385,7 @@ pub struct StatusReportEntry {
 
 #[cfg(test)]
 mod tests {
-    use agencysh_agency::{DeserializeError, from_value};
+    use agencysh_store::{DeserializeError, from_value};
     use serde_json::json;
 
     use super::*;

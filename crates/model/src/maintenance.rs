@@ -2,7 +2,7 @@
 
 use std::time::SystemTime;
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 
 use crate::timestamp::parse_timestamp;
 use crate::{Tree, paths};

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::rc::Rc;
 use std::time::SystemTime;
 
-use agencysh_agency::{Object, Value, absolute_path, from_value, segments};
+use agencysh_store::{Object, Value, absolute_path, from_value, segments};
 
 use crate::timestamp::parse_timestamp;
 use crate::{Read, Tree, is_valid_key, paths};

@@ -1,6 +1,6 @@
 //! The parts that the tree of every cluster has, and which of them an excerpt lacks.
 
-use agencysh_agency::{Value, segments};
+use agencysh_store::{Value, segments};
 
 /// The sections below `/arango`, each with the keys that every cluster from 3.6 to 3.12 has in it.
 pub const SECTIONS: [(&str, &[&str]); 5] = [

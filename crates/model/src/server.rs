@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::SystemTime;
 
-use agencysh_agency::{Value, from_value};
+use agencysh_store::{Value, from_value};
 use serde::{Deserialize, Serialize};
 
 use crate::{Lock, Node, Tree, child_str, paths};

@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use agencysh_agency::json;
+use agencysh_store::json;
 
 use crate::{Lock, Log, Node, Role, Transaction, Tree, is_valid_key, paths};
 

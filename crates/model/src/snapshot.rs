@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde::{Deserialize, Serialize};
 
 use crate::{Gap, Tree, paths};

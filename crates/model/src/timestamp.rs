@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::timestamp::parse_millis;
+use agencysh_store::timestamp::parse_millis;
 use time::OffsetDateTime;
 use time::macros::format_description;
 

@@ -1,6 +1,6 @@
 //! Builder for write transactions of the agency.
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};
 

@@ -6,7 +6,7 @@ use std::fmt::Display;
 use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
 use std::time::SystemTime;
 
-use agencysh_agency::{Object, OperationError, Store, Value, absolute_path, from_value, segments};
+use agencysh_store::{Object, OperationError, Store, Value, absolute_path, from_value, segments};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
@@ -403,7 +403,7 @@ impl Tree {
 #[error("{path} is unreadable: {reason}")]
 pub struct UnreadableValue {
     path: String,
-    reason: agencysh_agency::DeserializeError,
+    reason: agencysh_store::DeserializeError,
 }
 
 impl From<serde_json::Value> for Tree {

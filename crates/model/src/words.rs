@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{Value, json};
+use agencysh_store::{Value, json};
 
 use crate::{HealthStatus, Job, Role, Server, Snapshot, Tree};
 

@@ -2,12 +2,12 @@
 
 use std::cell::RefCell;
 
-use agencysh_agency::json::utf16_to_utf8;
 use agencysh_runtime::convert::AsJson;
 use agencysh_runtime::json_path::{path_segments, value_at};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::stop_error;
 use agencysh_runtime::tree::open_tree;
+use agencysh_store::json::utf16_to_utf8;
 use serde::Serialize;
 
 use super::fs;
@@ -279,6 +279,6 @@ pub(super) mod natives {
     /// assert(!json::equal([1], [2]));
     /// ```
     fn equal(a: Dynamic, b: Dynamic) -> Result<bool> {
-        Ok(agencysh_agency::equal(&to_json(&a)?.into(), &to_json(&b)?.into()))
+        Ok(agencysh_store::equal(&to_json(&a)?.into(), &to_json(&b)?.into()))
     }
 }

@@ -1,10 +1,10 @@
 //! Parses JSON into the values of scripts, for `json` and for the JSON Lines of `fs`.
 
-use agencysh_agency::LenientParseError;
-use agencysh_agency::json::parse_lenient;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{JsonParser, stop_error};
+use agencysh_store::LenientParseError;
+use agencysh_store::json::parse_lenient;
 
 /// Maximum nesting depth of JSON strings.
 const MAX_DEPTH: usize = 200;

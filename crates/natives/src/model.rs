@@ -4,7 +4,6 @@ use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use agencysh_agency::absolute_path;
 use agencysh_client::{AgencyClient, Outcome};
 use agencysh_cluster::{Cluster, State};
 use agencysh_dump::Dump;
@@ -14,6 +13,7 @@ use agencysh_model::{Agents, Change, LivenessReport, Refusal, Server, Snapshot, 
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
 use agencysh_runtime::{NativeContext, argument, resolve};
+use agencysh_store::absolute_path;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 

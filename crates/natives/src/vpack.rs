@@ -1,8 +1,8 @@
 //! `vpack`: values to VelocyPack, the binary JSON of ArangoDB, and back.
 
-use agencysh_agency::value::Value;
-use agencysh_agency::vpack;
 use agencysh_runtime::prelude::*;
+use agencysh_store::value::Value;
+use agencysh_store::vpack;
 
 #[natives("vpack")]
 pub(super) mod natives {

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::ErrorCode;
 use agencysh_client::is_temporary;
 use agencysh_control::{RunControl, Stop};
+use agencysh_store::ErrorCode;
 use rhai::{Dynamic, EvalAltResult, Map, Position};
 
 use super::NativeContext;

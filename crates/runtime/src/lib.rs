@@ -80,9 +80,9 @@ use rhai::{Dynamic, Engine, Module, Shared};
 
 use argument::type_with_article;
 
-pub use agencysh_agency::ErrorCode;
 pub use agencysh_os::lock;
 pub use agencysh_os::{causes, with_causes};
+pub use agencysh_store::ErrorCode;
 pub use bounded_functions::too_large;
 pub use context::{Invocation, NativeContext, NativeContextBuilder, OutputSink, stop_error};
 pub use convert::{from_json, to_json};

@@ -6,7 +6,7 @@ use std::any::TypeId;
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value, equal};
+use agencysh_store::{Object, Value, equal};
 use rhai::{EvalAltResult, FuncRegistration, Module, Position};
 
 use crate::call;

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use agencysh_agency::{Object, TreeChange, Value, diff_trees, equal};
 use agencysh_model::Revision;
+use agencysh_store::{Object, TreeChange, Value, diff_trees, equal};
 use serde::Serialize;
 
 use crate::report::unix_millis;

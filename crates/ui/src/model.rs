@@ -2,11 +2,11 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh_agency::Value;
 use agencysh_doctor::{Event, EventRecorder};
 use agencysh_dump::source::{Source, SourceError};
 use agencysh_model::{Agents, Gap, Revision, Snapshot};
 use agencysh_os::lock;
+use agencysh_store::Value;
 use serde::Serialize;
 
 use crate::history::History;

@@ -5,11 +5,11 @@ mod take;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use agencysh_agency::{TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
 use agencysh_client::truncated;
 use agencysh_control::Stop;
 use agencysh_dump::{Dump, DumpError, DumpLogEntry, LoggedOperation, dump_log_entries};
 use agencysh_natives::{escape_control_characters, from_json, with_causes};
+use agencysh_store::{TreeChange, Value as Tree, absolute_path, diff_trees, timestamp};
 use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 

@@ -66,7 +66,7 @@ fn write_files(pages: &[Page], folder: &Path) -> io::Result<()> {
 }
 
 fn errors() -> Page {
-    let mut page = Page::new("errors.md", "crates/agency/src/error_code.rs");
+    let mut page = Page::new("errors.md", "crates/store/src/error_code.rs");
     page.block("# Errors");
     page.block(ERROR_MAP);
 

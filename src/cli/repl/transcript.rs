@@ -26,14 +26,17 @@ impl Transcript {
     /// Records code that has run. If it failed, the session keeps its functions, so these are still recorded.
     pub(super) fn add_code(&mut self, code: &str, has_succeeded: bool) {
         // `#!` is valid only in the first line of a script.
-        let code = code.strip_prefix("#!").map_or_else(|| code.to_owned(), |rest| format!("//{rest}"));
+        let code = code
+            .strip_prefix("#!")
+            .map_or_else(|| code.to_owned(), |rest| format!("//{rest}"));
         let index = ScriptIndex::new(code);
 
         let (mut statements, mut copied) = (String::new(), 0);
         for function in index.functions() {
             let (signature, range) = (signature(&index, function), extent(&index, function));
             self.functions.retain(|(known, _)| *known != signature);
-            self.functions.push((signature, format!("{}\n", index.text[range.clone()].trim_end())));
+            self.functions
+                .push((signature, format!("{}\n", index.text[range.clone()].trim_end())));
             statements += index.text.get(copied..range.start).unwrap_or_default();
             copied = range.end;
         }
@@ -50,7 +53,9 @@ impl Transcript {
     /// Records a command on which later entries may depend.
     pub(super) fn add_command(&mut self, command: &str) {
         let command = escape_control_characters(&mask(command)).replace('\n', " ");
-        self.warnings.push(format!("scripts cannot run commands, so `{command}` is saved as a comment"));
+        self.warnings.push(format!(
+            "scripts cannot run commands, so `{command}` is saved as a comment"
+        ));
         self.add_code(&format!("// {command}"), true);
     }
 

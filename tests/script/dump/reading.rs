@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 use std::path::Path;
 
 use agencysh::ClientAuth;
-use agencysh_agency::{Value, diff_trees, json};
 use agencysh_dump::{Dump, DumpFormat, DumpOptions, dump_log_entries};
+use agencysh_store::{Value, diff_trees, json};
 use serde_json::Value as Json;
 
 use crate::dump::support::{agent, client, mock_agent, options, take};

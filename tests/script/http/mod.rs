@@ -242,7 +242,7 @@ fn h19_velocypack_is_converted_to_json() {
     let server = MockServer::start(move |request| match request.target.as_str() {
         "/empty" => velocypack_response(b""),
         "/broken" => velocypack_response(b"\x13\x04\x31"),
-        _ => velocypack_response(&agencysh_agency::vpack::encode(&value.clone().into())),
+        _ => velocypack_response(&agencysh_store::vpack::encode(&value.clone().into())),
     });
 
     let response = eval_response(&server.url, "http::get(url)");
@@ -277,7 +277,7 @@ fn h19_velocypack_is_converted_to_json() {
 fn h19_large_velocypack_is_converted_to_json() {
     let value = serde_json::Value::from(vec!["0123456789"; 200_000]);
     let expected = value.to_string();
-    let packed = agencysh_agency::vpack::encode(&value.into());
+    let packed = agencysh_store::vpack::encode(&value.into());
     let server = MockServer::start(move |_| velocypack_response(&packed));
     assert!(text(&eval_response(&server.url, "http::get(url)"), "body") == expected);
 

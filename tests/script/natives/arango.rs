@@ -52,7 +52,7 @@ fn int(map: &Map, key: &str) -> i64 {
 }
 
 fn velocypack_response(status: u16, body: &serde_json::Value) -> MockResponse {
-    let body = agencysh_agency::vpack::encode(&body.clone().into());
+    let body = agencysh_store::vpack::encode(&body.clone().into());
     let head = format!(
         "HTTP/1.1 {status} X\r\nContent-Type: application/x-velocypack\r\nContent-Length: {}\r\n\r\n",
         body.len()
@@ -80,7 +80,7 @@ fn a1_a_raw_response_has_the_parsed_and_the_original_body() {
     assert!(content_type.starts_with("application/json"), "{content_type}");
 
     let response = map(&engine, "arango::post_raw(`/packed`, ())");
-    let bytes = agencysh_agency::vpack::encode(&value.into());
+    let bytes = agencysh_store::vpack::encode(&value.into());
     assert_eq!(response["body"].clone().into_blob().unwrap(), bytes);
 
     for path in ["/json", "/packed"] {
@@ -414,7 +414,7 @@ fn a9_strings_are_sent_unchanged_and_values_as_velocypack_or_json() {
     assert_eq!(requests[1].header("accept"), Some("application/x-velocypack"));
     assert_eq!(sent(1).0, Some("application/x-velocypack"));
     assert_eq!(
-        agencysh_agency::vpack::decode(&requests[1].bytes).unwrap(),
+        agencysh_store::vpack::decode(&requests[1].bytes).unwrap(),
         json!({"a": [1]}).into()
     );
     assert_eq!(sent(2), (Some("application/json"), "{\"a\":[1]}"));

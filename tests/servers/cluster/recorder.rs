@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use agencysh::AgencyClient;
-use agencysh_agency::value::Value as Node;
 use agencysh_emulator::agent::store::Store;
+use agencysh_store::value::Value as Node;
 use serde_json::Value;
 
 /// Keeps the tree at its start, and replays the agency's log from there on demand.

@@ -1,7 +1,7 @@
 //! V: content types of requests and responses.
 
-use agencysh_agency::value::Value;
-use agencysh_agency::vpack;
+use agencysh_store::value::Value;
+use agencysh_store::vpack;
 use serde_json::json;
 
 use crate::protocol::support::{Agency, Response, send, shared, unique, wait_for};

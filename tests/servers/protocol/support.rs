@@ -33,7 +33,7 @@ impl Response {
     /// Decodes the body from JSON or VelocyPack.
     pub fn json(&self) -> Value {
         if self.header("content-type") == Some("application/x-velocypack") {
-            let value = agencysh_agency::vpack::decode(&self.body);
+            let value = agencysh_store::vpack::decode(&self.body);
             return value.unwrap_or_else(|error| panic!("{error} in {self:?}")).into();
         }
         serde_json::from_slice(&self.body).unwrap_or_else(|error| panic!("{error} in {self:?}"))

@@ -205,7 +205,12 @@ pub(super) fn large_cluster(bench: &Bench) -> Result<Vec<Row>> {
     let mut rows = Vec::new();
     for count in bench.cluster_sizes.iter().map(usize::to_string) {
         cmd!(sh, "time --format [%U,%S,%M] --output {usage} {program} run")
-            .args(["--simulated=3,5,1", "--seed=1", "xtask/benches/large_cluster.rhai", &count])
+            .args([
+                "--simulated=3,5,1",
+                "--seed=1",
+                "xtask/benches/large_cluster.rhai",
+                &count,
+            ])
             .read()?;
         let [user, system, kibibytes]: [f64; 3] =
             serde_json::from_str(&sh.read_file(&usage)?).context("unexpected output of GNU time")?;

@@ -47,7 +47,11 @@ Libs.private: -lgcc_s -lutil -lrt -lpthread -lm -ldl
 "
     );
     sh.write_file(lib.join("pkgconfig/agencysh.pc"), pkg_config)?;
-    cmd!(sh, "install -D -m 644 bindings/c/include/agencysh.h {root}/include/agencysh.h").run()?;
+    cmd!(
+        sh,
+        "install -D -m 644 bindings/c/include/agencysh.h {root}/include/agencysh.h"
+    )
+    .run()?;
     cmd!(sh, "cp bindings/c/README.md LICENSE {root}").run()?;
     licenses::write(sh, "agencysh-c", &root)?;
     Ok(root)

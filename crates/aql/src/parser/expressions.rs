@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value};
+use agencysh_store::{Object, Value};
 
 use super::Parser;
 use crate::ast::{Accessor, BinaryOperator, Expression, UnaryOperator};

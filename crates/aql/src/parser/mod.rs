@@ -12,7 +12,7 @@ mod writes;
 
 use std::collections::BTreeSet;
 
-use agencysh_agency::{Object, Value};
+use agencysh_store::{Object, Value};
 use scope::Scope;
 
 use crate::ast::Query;

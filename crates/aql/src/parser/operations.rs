@@ -1,6 +1,6 @@
 //! Parses the sequence of operations, and each read-only operation.
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 
 use super::Parser;
 use crate::ast::{Expression, Operation, Projection, SortKey, WriteKind};

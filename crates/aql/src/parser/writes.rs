@@ -1,6 +1,6 @@
 //! Operations that write, and their options.
 
-use agencysh_agency::{Object, Value};
+use agencysh_store::{Object, Value};
 
 use super::Parser;
 use crate::ast::{Expression, Operation, OverwriteMode, Write, WriteKind, WriteOptions};

@@ -7,7 +7,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use agencysh_agency::absolute_path;
+use agencysh_store::absolute_path;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_agency::absolute_path;
+use agencysh_store::absolute_path;
 
 use super::watch::WATCH_GRACE;
 use super::{AgencyClient, ClientError, MAX_POLL_TIMEOUT, Result, finish, may_have_changed};

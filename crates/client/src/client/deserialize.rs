@@ -1,6 +1,6 @@
 //! Reads of large values: the response is deserialized straight into the caller's type.
 
-use agencysh_agency::{absolute_path, json};
+use agencysh_store::{absolute_path, json};
 use serde::de::DeserializeSeed;
 
 use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};

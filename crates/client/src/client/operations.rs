@@ -2,8 +2,8 @@
 //!
 //! Paths are relative to `/arango` unless they begin with `/`.
 
-use agencysh_agency::{absolute_path, segments};
 use agencysh_model::paths;
+use agencysh_store::{absolute_path, segments};
 use serde_json::{Map, Value, json};
 
 use super::retry::MIN_ATTEMPT_TIMEOUT;

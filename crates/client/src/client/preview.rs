@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
-use agencysh_agency::store::transaction::{TransactionOutcome, apply};
-use agencysh_agency::{Store, TreeChange, Value};
 use agencysh_model::paths;
+use agencysh_store::store::transaction::{TransactionOutcome, apply};
+use agencysh_store::{Store, TreeChange, Value};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 

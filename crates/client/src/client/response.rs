@@ -2,8 +2,8 @@
 
 use std::marker::PhantomData;
 
-use agencysh_agency::json::{self, JsonComplexity, has_too_many_values};
-use agencysh_agency::{ErrorCode, Store};
+use agencysh_store::json::{self, JsonComplexity, has_too_many_values};
+use agencysh_store::{ErrorCode, Store};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -26,7 +26,7 @@ const MAX_EXCERPT_CHARS: usize = 80;
 
 impl Response {
     /// The response that an agent with this tree gives to a read of absolute paths.
-    pub(super) fn of_read(endpoint: Endpoint, tree: agencysh_agency::Value, paths: &[String]) -> Result<Self> {
+    pub(super) fn of_read(endpoint: Endpoint, tree: agencysh_store::Value, paths: &[String]) -> Result<Self> {
         let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
         let body = to_json(&[Store::from_value(tree).read(&paths)])?;
         Ok(Self {

@@ -10,9 +10,9 @@
 
 use std::time::Duration;
 
-use agencysh_agency::Value;
-use agencysh_agency::recorded::extract_tree;
 use agencysh_model::{AgentState, Agents, Gap};
+use agencysh_store::Value;
+use agencysh_store::recorded::extract_tree;
 use serde_json::Value as Json;
 
 use super::retry::{ApiCall, AttemptError, RetryBudget};

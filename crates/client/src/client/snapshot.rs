@@ -1,7 +1,7 @@
 //! Reads the leader's tree into the model.
 
-use agencysh_agency::{LenientParseError, Value, absolute_path, json};
 use agencysh_model::{Snapshot, Tree, paths};
+use agencysh_store::{LenientParseError, Value, absolute_path, json};
 
 use super::{AgencyClient, Result, WRONG_RESULT_COUNT, finish};
 use crate::http::Response;

@@ -1,6 +1,6 @@
 //! VelocyPack on the wire. The rest of the client works with JSON, so that both formats give the same results.
 
-use agencysh_agency::{json, vpack};
+use agencysh_store::{json, vpack};
 
 use crate::http::{HttpError, Request, Response};
 

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use agencysh_agency::{absolute_path, overlap};
+use agencysh_store::{absolute_path, overlap};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;

@@ -1,7 +1,7 @@
 //! Writes. Every transaction has a client id, so that the client can look up its outcome if the response is lost.
 
-use agencysh_agency::store::transaction::is_reserved_path;
-use agencysh_agency::{Object, OperationError, Store};
+use agencysh_store::store::transaction::is_reserved_path;
+use agencysh_store::{Object, OperationError, Store};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 use std::io::Write;
 use std::ops::ControlFlow;
 
-use agencysh_agency::vpack::{self, VpackError, VpackProblem};
-use agencysh_agency::{Value, json};
+use agencysh_store::vpack::{self, VpackError, VpackProblem};
+use agencysh_store::{Value, json};
 use serde_json::Value as Json;
 
 use super::ConnectionError;

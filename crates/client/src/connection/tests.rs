@@ -116,7 +116,7 @@ fn headers_of_the_caller_win_in_any_case() {
 
 #[test]
 fn a1_bodies_are_parsed_by_content_type() {
-    let packed = agencysh_agency::vpack::encode(&json!([1]).into());
+    let packed = agencysh_store::vpack::encode(&json!([1]).into());
     let text = |text: &str| ResponseContent::Text(text.to_owned());
     for (media_type, body, value, content) in [
         (

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_agency::json::MAX_VALUES;
+use agencysh_store::json::MAX_VALUES;
 
 use agencysh_control::Stop;
 

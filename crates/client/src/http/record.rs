@@ -5,9 +5,9 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::vpack;
 use agencysh_logging::LogLevel;
 use agencysh_logging::queue::LogTopic;
+use agencysh_store::vpack;
 use serde::Serialize;
 use serde_json::Value;
 

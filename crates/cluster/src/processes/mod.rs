@@ -32,7 +32,7 @@ mod topology;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 
 use crate::{Exit, LaunchOptions, Role, State};
 

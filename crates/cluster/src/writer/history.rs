@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use agencysh_agency::Value;
 use agencysh_model::words::{count, plain, shown, word};
 use agencysh_model::{Collection, Node, Shard, Snapshot, Step, Tree, is_creator_running};
+use agencysh_store::Value;
 
 use super::{Entry, IN_USE_AT_ONCE, NO_ACCESS};
 use crate::Impact::{self, Blocked, Degraded, Leftover, Note, Unavailable};

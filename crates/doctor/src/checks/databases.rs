@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_agency::Value;
 use agencysh_model::collection::system_collection_names;
 use agencysh_model::words::plain;
 use agencysh_model::{Node, Role, Server, Snapshot, Step, Tree, child_str, is_creator_running};
+use agencysh_store::Value;
 use serde_json::json;
 
 use super::collections::abandoned_creation;

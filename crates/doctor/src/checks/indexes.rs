@@ -1,9 +1,9 @@
 //! Indexes: those that a collection must have, and those that its shards report.
 
-use agencysh_agency::Value;
 use agencysh_model::collection::{EDGE_COLLECTION, index_id, indexes, is_true};
 use agencysh_model::words::plain;
 use agencysh_model::{Collection, Snapshot, Step, child_str, is_creator_running};
+use agencysh_store::Value;
 use serde_json::json;
 
 use crate::Impact::{self, Degraded, Leftover, Note};

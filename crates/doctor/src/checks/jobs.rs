@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use agencysh_agency::Value;
 use agencysh_model::words::{collection_of_job, count, duration, listed, names, plain, word};
 use agencysh_model::{Job, JobKind, JobState, Lock, Node, Role, Server, Snapshot, Step, Tree, child_str, repair};
+use agencysh_store::Value;
 
 use super::Entry;
 use crate::Impact::{self, Degraded, Leftover, Note};

@@ -1,9 +1,9 @@
 //! Single keys: those that must exist, the types of their values, and the counters for ids.
 
-use agencysh_agency::Value;
 use agencysh_model::collection::{SHARDING_STRATEGIES, index_id};
 use agencysh_model::words::{plain, shown};
 use agencysh_model::{JobState, Log, Node, Role, SECTIONS, Snapshot, Step, Tree, is_valid_key};
+use agencysh_store::Value;
 
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Note};

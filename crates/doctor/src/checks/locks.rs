@@ -2,10 +2,10 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::Value;
 use agencysh_model::repair::server::{START_FAILOVER, has_missed_failover};
 use agencysh_model::words::{bring_back, duration, listed, plain, shown, word};
 use agencysh_model::{Job, Lease, Node, Snapshot, Step, Tree, paths};
+use agencysh_store::Value;
 
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use agencysh_agency::Value;
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::words::{bring_back, collection_of_job, duration, listed, names, server_with_state, shown, word};
 use agencysh_model::{
     BOOTSTRAP_DONE_SUFFIX, HealthStatus, Job, JobKind, JobState, Node, Role, STATUS_SERVING, Server, Snapshot, Step,
     Tree, repair,
 };
+use agencysh_store::Value;
 
 use super::Entry;
 use crate::Impact::{Blocked, Degraded, Leftover, Note, Unavailable};

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use agencysh_agency::Value;
 use agencysh_model::{Collection, Log, Outage, Tree, paths, server_id};
+use agencysh_store::Value;
 
 use super::entry::{Changed, LogEntry};
 use super::harm::{Harm, LostServers};

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_agency::Value;
 use agencysh_model::words::{listed, plain};
 use agencysh_model::{Collection, Tree, child_str};
+use agencysh_store::Value;
 
 use super::EventKind;
 use super::entry::LogEntry;

@@ -3,8 +3,8 @@
 use std::cell::OnceCell;
 use std::sync::LazyLock;
 
-use agencysh_agency::{Object, Value};
 use agencysh_model::{Tree, is_valid_key};
+use agencysh_store::{Object, Value};
 
 /// A key whose value may have changed, with its value before and after.
 #[derive(Clone, Copy)]

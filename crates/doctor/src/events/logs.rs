@@ -1,9 +1,9 @@
 //! Replicated logs that a client has created: their creation, their participants, and their removal. The logs of shards
 //! are covered by the events of their collection.
 
-use agencysh_agency::Value;
 use agencysh_model::words::listed;
 use agencysh_model::{Log, ParticipantFlags};
+use agencysh_store::Value;
 
 use super::EventKind;
 use super::entry::LogEntry;

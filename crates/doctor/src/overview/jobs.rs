@@ -2,10 +2,10 @@
 
 use std::cmp::Reverse;
 
-use agencysh_agency::Value;
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::words::{collection_of_job, plain};
 use agencysh_model::{Job, JobState, Snapshot, Tree, child_str};
+use agencysh_store::Value;
 
 use super::JobSummary;
 use crate::waiting::{stopped_by, why_waiting};

@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use agencysh_agency::{Value, json};
 use agencysh_model::{Node, Tree};
+use agencysh_store::{Value, json};
 use serde::Serialize;
 
 /// A subtree that is known to grow.

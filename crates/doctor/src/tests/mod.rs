@@ -7,10 +7,10 @@ mod repairs;
 mod restart;
 mod safety;
 
-use agencysh_agency::store::transaction::{TransactionOutcome, apply};
-use agencysh_agency::{Store, Value};
 use agencysh_model::collection::system_collection_names;
 use agencysh_model::{AgentState, Agents, Snapshot, Transaction, Tree};
+use agencysh_store::store::transaction::{TransactionOutcome, apply};
+use agencysh_store::{Store, Value};
 use serde_json::{Value as Json, json};
 
 /// The present in all tests, and a time long before and one long after it.

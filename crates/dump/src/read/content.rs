@@ -3,7 +3,7 @@
 use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
-use agencysh_agency::{CancelCheck, LenientParseError, Value, json};
+use agencysh_store::{CancelCheck, LenientParseError, Value, json};
 
 use crate::{DumpError, Result};
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::path::Path;
 
-use agencysh_agency::{CancelCheck, Value};
+use agencysh_store::{CancelCheck, Value};
 use flate2::read::MultiGzDecoder;
 
 use super::content::{GZIP_MAGIC, cancelled, not_a_dump, parse, read_all};

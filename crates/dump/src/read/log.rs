@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::recorded::{MAX_WRAPPERS, is_entry};
-use agencysh_agency::{Value, absolute_path, overlap};
+use agencysh_store::recorded::{MAX_WRAPPERS, is_entry};
+use agencysh_store::{Value, absolute_path, overlap};
 use serde::Serialize;
 
 use crate::entry::{RecordedEntry, find_state};

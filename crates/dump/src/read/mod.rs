@@ -16,9 +16,9 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use agencysh_agency::recorded::extract_tree;
-use agencysh_agency::{CancelCheck, Value};
 use agencysh_model::{Gap, Tree};
+use agencysh_store::recorded::extract_tree;
+use agencysh_store::{CancelCheck, Value};
 use log::extract_log;
 pub use log::{DumpLogEntry, LoggedOperation, dump_log_entries};
 use source::DumpSource;

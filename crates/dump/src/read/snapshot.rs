@@ -2,10 +2,10 @@
 
 use std::time::SystemTime;
 
-use agencysh_agency::{CancelCheck, Value};
 use agencysh_client::client::agents_of_pool;
 use agencysh_model::timestamp::parse_timestamp;
 use agencysh_model::{AgentState, Agents, Gap, Snapshot};
+use agencysh_store::{CancelCheck, Value};
 
 use super::{Dump, DumpError, Result};
 use crate::entry::RecordedEntry;

@@ -5,7 +5,7 @@ use std::io::{self, Cursor, IsTerminal};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use agencysh_agency::{CancelCheck, LenientParseError, Value, json};
+use agencysh_store::{CancelCheck, LenientParseError, Value, json};
 use flate2::read::MultiGzDecoder;
 use zip::ZipArchive;
 use zip::result::ZipResult;

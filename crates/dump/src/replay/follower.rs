@@ -5,7 +5,7 @@
 
 use std::ops::ControlFlow;
 
-use agencysh_agency::{Object, Store, TreeChange, Value, diff_trees};
+use agencysh_store::{Object, Store, TreeChange, Value, diff_trees};
 
 use super::{RecordedLog, ReplayError};
 

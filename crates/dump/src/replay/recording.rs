@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use agencysh_agency::recorded::{MAX_WRAPPERS, is_entry};
-use agencysh_agency::{CancelCheck, Object, Value};
+use agencysh_store::recorded::{MAX_WRAPPERS, is_entry};
+use agencysh_store::{CancelCheck, Object, Value};
 
 use super::error::{ReplayError, ReplayProblem};
 use crate::entry::{RecordedEntry, find_state, has_tree, number, type_name};

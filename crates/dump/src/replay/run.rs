@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use agencysh_agency::recorded::extract_tree;
-use agencysh_agency::{OperationError, Store, TreeChange, Value, diff_trees};
+use agencysh_store::recorded::extract_tree;
+use agencysh_store::{OperationError, Store, TreeChange, Value, diff_trees};
 use serde_json::{Map, Value as Json};
 
 use super::RecordedEntry;
@@ -156,7 +156,7 @@ fn find_tree(file: &Path, recorded: &Value, is_of_leader: Option<bool>) -> Resul
 
 #[cfg(test)]
 mod tests {
-    use agencysh_agency::json;
+    use agencysh_store::json;
 
     use super::*;
 

@@ -3,11 +3,11 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::recorded::extract_tree;
-use agencysh_agency::{Store, Value};
 use agencysh_client::client::{READ_INTERVAL, Route};
 use agencysh_client::{AgencyClient, ClientError};
 use agencysh_model::{Gap, Revision, Snapshot, Tree};
+use agencysh_store::recorded::extract_tree;
+use agencysh_store::{Store, Value};
 
 use super::SourceError;
 use super::recorded::{log_gap, revision_of, visit_log};

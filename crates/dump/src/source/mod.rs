@@ -11,10 +11,10 @@ mod recorded;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use agencysh_agency::{LenientParseError, Value};
 use agencysh_client::{AgencyClient, ClientError};
 use agencysh_control::{RunControl, Stop};
 use agencysh_model::{Gap, Revision, Snapshot, Tree};
+use agencysh_store::{LenientParseError, Value};
 
 pub use moment::{LogPosition, Moment, ParseMomentError};
 pub use recorded::DumpAt;

@@ -4,10 +4,10 @@ use std::cmp::Ordering;
 use std::sync::OnceLock;
 use std::time::SystemTime;
 
-use agencysh_agency::{CancelCheck, Value};
 use agencysh_control::RunControl;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Agents, Gap, Revision, Snapshot};
+use agencysh_store::{CancelCheck, Value};
 
 use super::{LogPosition, Moment, SourceError};
 use crate::replay::{RecordedEntry, RecordedLog, ReplayError, ReplayProblem};

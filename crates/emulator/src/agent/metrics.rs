@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::json;
+use agencysh_store::json;
 
 use super::Agent;
 use crate::web::statistics::{Counter, Metric};

@@ -24,7 +24,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, UNIX_EPOCH};
 
-use agencysh_agency::{LogEntry, Value};
+use agencysh_store::{LogEntry, Value};
 use serde_json::json;
 use store::Store;
 use tokio::sync::{mpsc, watch};
@@ -45,7 +45,7 @@ use raft::{AgentNode, NodeId, PeerContacts, Raft, RaftLog, RaftTrace, StateMachi
 use rejoin::Rejoin;
 use spearhead::{PATH_TOO_DEEP, Spearhead, TransactionResult, WritesInProgress, client_id, has_too_deep_path};
 
-pub use agencysh_agency::store;
+pub use agencysh_store::store;
 
 pub use super::web::{
     JwtSecrets, LogControl, LogLevel, LogLevelError, LogMessages, ServerCertificate, ServerLimits, TopicLevels,

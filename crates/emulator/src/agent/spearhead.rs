@@ -7,8 +7,8 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, Weak};
 
-use agencysh_agency::store::transaction::{self, TransactionOutcome};
-use agencysh_agency::{LogEntry, Object, Store, Value};
+use agencysh_store::store::transaction::{self, TransactionOutcome};
+use agencysh_store::{LogEntry, Object, Store, Value};
 
 use super::{Agent, Batch, now_millis};
 use crate::lock;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_agency::Value;
-use agencysh_agency::store::transaction::{self, TransactionOutcome};
 use agencysh_model::{Transaction, Tree};
+use agencysh_store::Value;
+use agencysh_store::store::transaction::{self, TransactionOutcome};
 use serde_json::Value as Json;
 use tokio::sync::watch;
 

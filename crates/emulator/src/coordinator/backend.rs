@@ -4,9 +4,9 @@ use std::future::Future;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_client::Outcome;
 use agencysh_model::{Transaction, paths};
+use agencysh_store::{ErrorCode, Value};
 use axum::http::{Method, StatusCode};
 use serde_json::{Value as Json, json};
 use tokio::sync::Mutex;

@@ -3,8 +3,8 @@
 //! Drivers read them when they open a database. They are empty, except for the built-in analyzers and the views of a
 //! loaded dump.
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::paths;
+use agencysh_store::{ErrorCode, Value};
 use serde_json::{Value as Json, json};
 
 use super::http_json::{self, ok};

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::QueryResult;
 use agencysh_os::lock;
+use agencysh_store::{ErrorCode, Value};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::json;

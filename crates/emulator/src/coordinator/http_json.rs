@@ -2,8 +2,8 @@
 
 use std::error::Error;
 
-use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_os::with_causes;
+use agencysh_store::{ErrorCode, Value, from_value};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::{Map, Value as Json, json};

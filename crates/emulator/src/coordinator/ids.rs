@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use agencysh_agency::ErrorCode;
 use agencysh_model::{Transaction, paths};
+use agencysh_store::ErrorCode;
 
 use super::Coordinator;
 use super::http_json::bad_request;

@@ -2,9 +2,9 @@
 //!
 //! Such a name may contain a `/`, so it is looked up as a key before it becomes part of a path.
 
-use agencysh_agency::{ErrorCode, Object, Value};
 use agencysh_model::collection::is_true;
 use agencysh_model::{ServerId, Tree, child_str, paths};
+use agencysh_store::{ErrorCode, Object, Value};
 
 use super::http_json::not_found;
 use crate::web::{ApiError, ApiResult};

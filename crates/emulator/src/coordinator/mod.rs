@@ -43,9 +43,9 @@ mod tests;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use agencysh_agency::ErrorCode;
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{ServerId, Transaction, Tree};
+use agencysh_store::ErrorCode;
 use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value as Json, json};
 use tokio::task::JoinSet;

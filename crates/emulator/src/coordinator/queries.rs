@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::{Collections, PendingWrite, Progress, Query, QueryError, QueryResult};
+use agencysh_store::{ErrorCode, Value};
 use axum::http::StatusCode;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};

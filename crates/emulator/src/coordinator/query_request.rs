@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, Object, Value, from_value};
 use agencysh_aql::{MAX_WARNINGS, QueryError};
+use agencysh_store::{ErrorCode, Object, Value, from_value};
 use axum::http::StatusCode;
 
 use super::documents::not_emulated;

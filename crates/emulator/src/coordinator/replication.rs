@@ -1,7 +1,7 @@
 //! `GET /_api/replication/clusterInventory`: the planned collections of a database.
 
-use agencysh_agency::{Object, Value};
 use agencysh_model::{Tree, paths};
+use agencysh_store::{Object, Value};
 use serde_json::{Value as Json, json};
 
 use super::Coordinator;

@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_client::JwtSecret;
 use agencysh_client::auth::sign_session;
 use agencysh_model::{Transaction, Tree, paths};
+use agencysh_store::{ErrorCode, Value};
 use axum::http::{Method, StatusCode};
 use axum::response::Response;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::{ErrorCode, Value};
+use agencysh_store::{ErrorCode, Value};
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 

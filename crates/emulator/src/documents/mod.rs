@@ -21,8 +21,8 @@ mod unique;
 
 use std::sync::Arc;
 
-use agencysh_agency::Value;
 use agencysh_model::{LogName, Tree, paths, server_id};
+use agencysh_store::Value;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use error::DocumentError;

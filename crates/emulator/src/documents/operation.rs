@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value};
 use agencysh_aql::{OverwriteMode, WriteKind};
+use agencysh_store::{Object, Value};
 use serde::{Deserialize, Serialize};
 
 use super::{Change, DocumentError, KeySequence, Outcome, Replica, UniqueIndex, is_valid_key};

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 
-use agencysh_agency::{Object, Value};
+use agencysh_store::{Object, Value};
 use serde::{Deserialize, Serialize};
 
 use super::unique::UniqueEntries;

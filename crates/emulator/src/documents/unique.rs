@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value, from_value, json};
 use agencysh_model::collection::{indexes, is_true};
+use agencysh_store::{Object, Value, from_value, json};
 use serde::{Deserialize, Serialize};
 
 use super::DocumentError;

@@ -4,10 +4,10 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, json};
 use agencysh_client::http::MAX_BODY_BYTES;
 use agencysh_client::unsupported;
 use agencysh_model::{Tree, child_str, paths};
+use agencysh_store::{ErrorCode, json};
 use axum::body::{Body, Bytes};
 use axum::http::HeaderName;
 use axum::response::Response;

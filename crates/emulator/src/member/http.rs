@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, LazyLock, OnceLock};
 
-use agencysh_agency::ErrorCode;
 use agencysh_client::Outcome;
 use agencysh_model::{STATUS_SERVING, ServerId, Transaction, paths};
+use agencysh_store::ErrorCode;
 use axum::body::Body;
 use axum::http::{HeaderValue, Request, header};
 use axum::response::Response;

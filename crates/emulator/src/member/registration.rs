@@ -6,12 +6,12 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::SystemTime;
 
-use agencysh_agency::Value;
 use agencysh_model::paths::{self, CURRENT_VERSION, PLAN_VERSION, reboot_id};
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{ServerId, Transaction, Tree};
 use agencysh_os::atomic_file;
 use agencysh_os::proc_stat::physical_memory;
+use agencysh_store::Value;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 
 use super::{Member, MemberConfig, MemberError, MemberRole, Result};
 use crate::agent::Storage;

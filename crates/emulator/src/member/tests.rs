@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use agencysh_agency::Store;
-use agencysh_agency::store::transaction::{self, TransactionOutcome as Outcome};
 use agencysh_client::http::Endpoint;
 use agencysh_client::{AsyncAgencyClient, ClientOptions};
 use agencysh_model::{Transaction, Tree};
+use agencysh_store::Store;
+use agencysh_store::store::transaction::{self, TransactionOutcome as Outcome};
 use serde_json::Value as Json;
 
 use super::{AgencyView, Member, MemberAgency, MemberConfig, MemberRole, PeerClient};

@@ -6,9 +6,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_agency::{Store, Value};
 use agencysh_client::{AsyncAgencyClient, PollResult};
 use agencysh_model::Tree;
+use agencysh_store::{Store, Value};
 use tokio::sync::watch;
 
 use crate::lock;

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::Store;
-use agencysh_agency::store::transaction::{TransactionOutcome, apply};
 use agencysh_model::{Transaction, Tree};
+use agencysh_store::Store;
+use agencysh_store::store::transaction::{TransactionOutcome, apply};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 

@@ -3,10 +3,10 @@
 //! An entry under construction names its coordinator and that coordinator's reboot id. Once that instance is gone, the
 //! entry is removed. An index that all shards have is completed, whatever has become of its coordinator.
 
-use agencysh_agency::{Value, from_value};
 use agencysh_model::collection::{has_index, index_id, indexes, is_true};
 use agencysh_model::paths::PLAN_ANALYZERS;
 use agencysh_model::{ServerId, Transaction, Tree, paths};
+use agencysh_store::{Value, from_value};
 use serde::Deserialize;
 use serde_json::json;
 

@@ -6,7 +6,7 @@
 
 use std::io::{Cursor, Read};
 
-use agencysh_agency::{Value, json, vpack};
+use agencysh_store::{Value, json, vpack};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, HeaderValue, Request, header};
 use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};

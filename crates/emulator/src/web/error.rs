@@ -1,6 +1,6 @@
 //! Errors of request handlers, and the only place that turns them into HTTP responses.
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::Response;
 use serde_json::json;

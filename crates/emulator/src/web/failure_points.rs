@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 use percent_encoding::percent_decode_str;
 use serde_json::json;
 

@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
+use agencysh_store::Value;
 use axum::http::Method;
 use axum::response::Response;
 use serde_json::{Map, Value as Json, json};

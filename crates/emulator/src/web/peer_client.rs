@@ -4,9 +4,9 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_agency::{from_value, json};
 use agencysh_client::TokenSource;
 use agencysh_client::http::MAX_BODY_BYTES;
+use agencysh_store::{from_value, json};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderName, Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Limited};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::{Object, Value, json, vpack};
+use agencysh_store::{Object, Value, json, vpack};
 use axum::body::Body;
 use axum::http::{HeaderValue, Method, Request, StatusCode, header};
 use axum::response::Response;

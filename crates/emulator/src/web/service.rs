@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use agencysh_agency::path::{segments, with_single_slashes};
-use agencysh_agency::{ErrorCode, Value};
+use agencysh_store::path::{segments, with_single_slashes};
+use agencysh_store::{ErrorCode, Value};
 use axum::body::{Body, Bytes};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, Method, Request, StatusCode, header};

@@ -8,9 +8,9 @@ use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::sync::{LazyLock, Mutex};
 
-use agencysh_agency::ErrorCode;
 use agencysh_macros::natives;
 use agencysh_runtime::lock;
+use agencysh_store::ErrorCode;
 use rhai::Dynamic;
 use rhai::plugin::ModuleManifest;
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde::Serialize;
 
 use super::job::CREATOR;

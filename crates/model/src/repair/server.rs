@@ -1,6 +1,6 @@
 //! Clean-out, resignation, failover and removal of servers.
 
-use agencysh_agency::Value;
+use agencysh_store::Value;
 use serde_json::json;
 
 use super::shard::needs_failover;

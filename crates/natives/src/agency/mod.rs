@@ -10,11 +10,11 @@ pub mod reading;
 pub mod watching;
 pub mod writing;
 
-use agencysh_agency::absolute_path;
 use agencysh_client::{AgencyClient, AgencyRequest, MAX_RESPONSE_DEPTH};
 use agencysh_runtime::JsonParser;
 use agencysh_runtime::argument;
 use agencysh_runtime::prelude::*;
+use agencysh_store::absolute_path;
 use serde_json::Value;
 
 use crate::cluster::{Clusters, ServerHandle, identifier};

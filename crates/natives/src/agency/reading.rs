@@ -2,11 +2,11 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use agencysh_agency::{Value, absolute_path, segments};
 use agencysh_client::AgencyClient;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::to_tree;
+use agencysh_store::{Value, absolute_path, segments};
 
 use super::{During, response_parser, strings, within_timeout};
 

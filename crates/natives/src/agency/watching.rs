@@ -3,10 +3,10 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use agencysh_agency::absolute_path;
 use agencysh_client::{AgencyClient, PollResult};
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::prelude::*;
+use agencysh_store::absolute_path;
 
 use super::{During, call_with, to_int};
 use crate::wait::{Attempt, Wait};

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use crate::cluster::activity::{Activity, ClusterChange};
-use agencysh_agency::json::has_too_many_values;
 use agencysh_client::AgencyClient;
 use agencysh_client::http::HttpError;
 use agencysh_runtime::argument::{self, as_float};
 use agencysh_runtime::check_keys;
 use agencysh_runtime::json_path::value_at;
 use agencysh_runtime::prelude::*;
+use agencysh_store::json::has_too_many_values;
 use serde_json::{Map as JsonMap, Value, json};
 
 use super::shard::{keep_diverged, read_tree, shard_handle, shards_of, unknown_shard};

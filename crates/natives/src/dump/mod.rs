@@ -8,11 +8,11 @@ pub mod create;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use agencysh_agency::{CancelCheck, LenientParseError, diff_trees};
 use agencysh_dump::DumpError;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::tree::{script_value, to_tree};
 use agencysh_runtime::{argument, resolve, stop_error};
+use agencysh_store::{CancelCheck, LenientParseError, diff_trees};
 use rhai::serde::to_dynamic;
 
 use crate::cluster::identifier;
@@ -80,7 +80,7 @@ fn path_of(source: &Dynamic, subject: &str) -> Result<String> {
 }
 
 /// Reads the tree of a `Dump`, or of the dump at a path; `subject` names the argument in errors.
-fn tree_of(run: &Run, source: &Dynamic, subject: &str, agent: Option<&str>) -> Result<agencysh_agency::Value> {
+fn tree_of(run: &Run, source: &Dynamic, subject: &str, agent: Option<&str>) -> Result<agencysh_store::Value> {
     let dump = match source.clone().try_cast::<agencysh_dump::Dump>() {
         Some(dump) => dump,
         None => open_dump(run, &path_of(source, subject)?)?,

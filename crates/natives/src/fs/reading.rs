@@ -3,8 +3,8 @@
 use std::io::{BufReader, Read};
 use std::path::Path;
 
-use agencysh_agency::json::utf16_to_utf8;
 use agencysh_runtime::prelude::*;
+use agencysh_store::json::utf16_to_utf8;
 
 use super::files::{DeadlineFile, DeadlineReader};
 use super::{BUFFER_BYTES, fs_error, io_error, resolve};

@@ -4,9 +4,9 @@ use std::fs::File;
 use std::io::{Read, Seek, Write};
 use std::time::Duration;
 
-use agencysh_agency::vpack;
 use agencysh_client::http::{HttpError, HttpPhase, Response};
 use agencysh_control::RunControl;
+use agencysh_store::vpack;
 
 fn is_velocypack(response: &Response) -> bool {
     let media_type = response

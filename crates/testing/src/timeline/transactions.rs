@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::{Object, Store, Value, overlap, segments};
 use agencysh_client::http::RecordedBodies;
 use agencysh_logging::secrets::mask;
 use agencysh_model::Revision;
+use agencysh_store::{Object, Store, Value, overlap, segments};
 
 use super::names::ServerNames;
 use super::values::{NO_VALUE, changes_text, contrasted, differences, listed, value_text};

@@ -2,8 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use agencysh_agency::{TreeChange, Value, diff_trees};
 use agencysh_logging::secrets::{MASK, mask_json};
+use agencysh_store::{TreeChange, Value, diff_trees};
 
 use super::names::ServerNames;
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use agencysh::{Cluster, Role};
-use agencysh_agency::{Store, Value as Node};
 use agencysh_client::PollResult;
+use agencysh_store::{Store, Value as Node};
 use serde_json::{Value, json};
 
 use super::workload::{APPLIED, Acknowledged, DATABASE, LOGS, Workload, log_path, record_read};

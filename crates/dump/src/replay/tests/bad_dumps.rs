@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use agencysh_agency::json;
+use agencysh_store::json;
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 

@@ -1,6 +1,6 @@
 //! Recordings with different structures.
 
-use agencysh_agency::value::Value;
+use agencysh_store::value::Value;
 use serde_json::json;
 
 use super::{dump, entry, replayed, state, tree};

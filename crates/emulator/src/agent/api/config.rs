@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{LogEntry, Value};
+use agencysh_store::{LogEntry, Value};
 use axum::http::Method;
 use serde_json::{Map, Value as Json, json};
 use tokio::time::Instant;

@@ -12,7 +12,7 @@ mod transactions;
 
 use std::sync::{Arc, LazyLock};
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 use axum::body::Body;
 use axum::http::Request;
 use axum::response::Response;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh_agency::Value;
-use agencysh_agency::timestamp::format_utc_millis;
+use agencysh_store::Value;
+use agencysh_store::timestamp::format_utc_millis;
 use axum::http::StatusCode;
 use axum::response::Response;
 use tokio::time::Instant;

@@ -7,8 +7,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_agency::store::transaction::has_reserved_path;
-use agencysh_agency::{LogEntry, Object, OperationError, Store, Value};
+use agencysh_store::store::transaction::has_reserved_path;
+use agencysh_store::{LogEntry, Object, OperationError, Store, Value};
 use axum::http::StatusCode;
 
 use super::leadership::{leader_term, serving_term};

@@ -4,7 +4,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use agencysh_agency::{LogEntry, Object, Store, Value};
+use agencysh_store::{LogEntry, Object, Store, Value};
 use serde::{Deserialize, Serialize};
 
 use super::RaftCommand;

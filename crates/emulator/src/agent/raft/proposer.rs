@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::LogEntry;
+use agencysh_store::LogEntry;
 use tokio::sync::mpsc;
 
 use super::{Raft, RaftCommand};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::LogEntry;
+use agencysh_store::LogEntry;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::{Tree, paths};
+use agencysh_store::{ErrorCode, Value};
 use serde_json::{Map, Value as Json, json};
 
 use crate::coordinator::Coordinator;

@@ -1,8 +1,8 @@
 //! Jobs for the supervision: creation, status, cancellation (cluster-model.md §7, §8.2).
 
-use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{JobKind, JobState, Transaction, Tree, paths};
+use agencysh_store::Value;
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{MAINTENANCE, Transaction, Tree, paths};
+use agencysh_store::Value;
 use serde_json::{Value as Json, json};
 
 use crate::coordinator::Coordinator;

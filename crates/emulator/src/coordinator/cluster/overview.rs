@@ -1,8 +1,8 @@
 //! Health of all servers, coordinator endpoints, agency dump, unique ids for clients, target numbers of servers.
 
-use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Transaction, Tree, child_str, paths};
+use agencysh_store::Value;
 use serde_json::{Map, Value as Json, json};
 
 use super::remove_server::is_responsible;

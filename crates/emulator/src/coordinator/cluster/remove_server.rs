@@ -1,8 +1,8 @@
 //! Removes a failed server from the cluster: `/_admin/cluster/removeServer` (cluster-model.md §8.1).
 
-use agencysh_agency::{Object, Value};
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{Transaction, Tree, child_str, paths};
+use agencysh_store::{Object, Value};
 use axum::body::Body;
 use axum::response::Response;
 

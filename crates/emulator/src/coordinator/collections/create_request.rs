@@ -1,7 +1,7 @@
 //! Validated body of `POST /_api/collection`, and the collections that it creates.
 
-use agencysh_agency::{ErrorCode, Object, Value};
 use agencysh_model::collection::SHARDING_STRATEGIES;
+use agencysh_store::{ErrorCode, Object, Value};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 

@@ -1,7 +1,7 @@
 //! Finds collections in the Plan, lists them and shows their properties: `GET /_api/collection`.
 
-use agencysh_agency::{ErrorCode, Object, Value, from_value};
 use agencysh_model::{ServerId, Shard, Tree, child_str, paths};
+use agencysh_store::{ErrorCode, Object, Value, from_value};
 use serde_json::{Map, Value as Json, json};
 
 use super::replication2::Group;

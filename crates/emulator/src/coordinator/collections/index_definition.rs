@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_agency::{ErrorCode, Value};
+use agencysh_store::{ErrorCode, Value};
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 

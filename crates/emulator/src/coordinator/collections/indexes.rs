@@ -1,7 +1,7 @@
 //! Indexes of collections: `/_api/index`. Queries do not use indexes; only unique indexes have an effect.
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::{Transaction, Tree, paths};
+use agencysh_store::{ErrorCode, Value};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 

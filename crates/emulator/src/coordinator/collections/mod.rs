@@ -25,7 +25,7 @@ pub(super) use find::{
     server_ids,
 };
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 use axum::http::{HeaderValue, StatusCode};
 
 use super::{Coordinator, documents_not_supported};

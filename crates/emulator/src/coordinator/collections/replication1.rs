@@ -1,9 +1,9 @@
 //! Collections with replication version 1: entries in `Plan/Collections`, one list of servers for
 //! each shard, the leader first.
 
-use agencysh_agency::Value;
 use agencysh_model::collection::distribute;
 use agencysh_model::{ServerId, Transaction, paths};
+use agencysh_store::Value;
 use serde_json::{Map, Value as Json, json};
 
 use super::create_request::{CreateCollection, NewCollection, ReplicationFactor};

@@ -1,7 +1,7 @@
 //! Collections with replication version 2: the Target entries for collections, their names and their groups.
 
-use agencysh_agency::{Value, from_value};
 use agencysh_model::{Transaction, Tree, paths};
+use agencysh_store::{Value, from_value};
 use serde_json::{Map, Value as Json, json};
 
 use super::create_request::{CreateCollection, NewCollection};

@@ -1,7 +1,7 @@
 //! Changes and drops collections: `PUT /_api/collection/<name>/properties`, `DELETE /_api/collection/<name>`.
 
-use agencysh_agency::ErrorCode;
 use agencysh_model::{Transaction, Tree, paths};
+use agencysh_store::ErrorCode;
 use serde_json::{Value as Json, json};
 
 use super::create_request::{

@@ -1,7 +1,7 @@
 //! Databases: `/_api/database` (cluster-model.md §6.1).
 
-use agencysh_agency::{ErrorCode, Object};
 use agencysh_model::{Transaction, Tree, paths};
+use agencysh_store::{ErrorCode, Object};
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 

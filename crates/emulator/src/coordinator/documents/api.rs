@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_aql::{OverwriteMode, WriteKind};
+use agencysh_store::{ErrorCode, Value};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use serde_json::{Value as Json, json};

@@ -10,9 +10,9 @@ mod sharding;
 
 use std::sync::Arc;
 
-use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_aql::WriteKind;
 use agencysh_model::collection::{indexes, is_true};
+use agencysh_store::{ErrorCode, Value, from_value};
 use axum::http::StatusCode;
 
 use super::Coordinator;

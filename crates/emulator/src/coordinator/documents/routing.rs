@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, from_value};
 use agencysh_model::{Tree, server_id};
+use agencysh_store::{ErrorCode, from_value};
 use axum::http::{Method, StatusCode};
 use http_body_util::LengthLimitError;
 use tokio::task::JoinSet;

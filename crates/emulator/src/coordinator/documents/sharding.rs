@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::{Value, json};
+use agencysh_store::{Value, json};
 
 use super::not_emulated;
 use crate::coordinator::collections::PlannedCollection;

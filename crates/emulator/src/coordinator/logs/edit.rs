@@ -1,10 +1,10 @@
 //! Creates, changes and deletes replicated logs, each time with one transaction on their Target.
 
-use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_model::{
     LogImplementation, LogName, LogProperties, LogTarget, LogTargetConfig, ParticipantFlags, ServerId, Transaction,
     Tree, paths,
 };
+use agencysh_store::{ErrorCode, Value, from_value};
 use axum::http::StatusCode;
 use rand::seq::SliceRandom;
 use serde_json::json;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_model::log::MAX_INSERT_BYTES;
 use agencysh_model::{LogName, LogPlan};
+use agencysh_store::{ErrorCode, Value, from_value};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::Value as Json;
@@ -117,7 +117,7 @@ impl Coordinator {
 
 #[cfg(test)]
 mod tests {
-    use agencysh_agency::ErrorCode;
+    use agencysh_store::ErrorCode;
     use serde_json::json;
 
     use super::super::testing::{cluster, plan};

@@ -8,8 +8,8 @@ mod edit;
 mod forward;
 mod status;
 
-use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_model::{LogName, LogPlan, ServerId, Tree, is_valid_key, paths};
+use agencysh_store::{ErrorCode, Value, from_value};
 use serde_json::Value as Json;
 
 use self::status::PlanSource;

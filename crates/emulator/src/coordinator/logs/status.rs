@@ -1,7 +1,7 @@
 //! Status of a replicated log on all participants, and of all logs of a collection.
 
-use agencysh_agency::{ErrorCode, from_value};
 use agencysh_model::{LogName, LogPlan, Tree};
+use agencysh_store::{ErrorCode, from_value};
 use serde::Serialize;
 use serde_json::{Map, Value as Json, json};
 

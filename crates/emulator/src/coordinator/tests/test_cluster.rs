@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_agency::store::transaction::{self, TransactionOutcome};
-use agencysh_agency::{Store, Value};
 use agencysh_client::{JwtSecret, Outcome};
 use agencysh_model::{Transaction, Tree};
+use agencysh_store::store::transaction::{self, TransactionOutcome};
+use agencysh_store::{Store, Value};
 use axum::body::Bytes;
 use axum::http::{Method, StatusCode};
 use http_body_util::BodyExt;

@@ -1,7 +1,7 @@
 //! Requests from other DB-servers: `/_api/log/internal`.
 
-use agencysh_agency::{DeserializeError, from_value};
 use agencysh_model::{LogName, ServerId};
+use agencysh_store::{DeserializeError, from_value};
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 

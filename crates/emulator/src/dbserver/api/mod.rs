@@ -12,8 +12,8 @@ mod write;
 
 use std::sync::LazyLock;
 
-use agencysh_agency::ErrorCode;
 use agencysh_model::LogName;
+use agencysh_store::ErrorCode;
 use axum::http::StatusCode;
 use serde_json::{Value as Json, json};
 

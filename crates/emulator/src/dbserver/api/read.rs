@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::ErrorCode;
 use agencysh_model::LogName;
+use agencysh_store::ErrorCode;
 use axum::http::StatusCode;
 use serde_json::{Map, Value as Json, json};
 

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::{ErrorCode, Value, from_value};
 use agencysh_model::{LogName, Tree, paths};
+use agencysh_store::{ErrorCode, Value, from_value};
 use axum::http::StatusCode;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -165,7 +165,7 @@ pub(super) async fn checksum(server: &DbServer, request: &ApiRequest) -> ApiResu
 
         let mut text = Vec::new();
         let included = included.map(|(name, value)| (name.clone(), value.clone()));
-        agencysh_agency::json::write(&Value::Object(included.collect()), &mut text);
+        agencysh_store::json::write(&Value::Object(included.collect()), &mut text);
         checksum.update(&text);
     }
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::log::MAX_INSERT_BYTES;
 use agencysh_model::timestamp::timestamp;
 use agencysh_model::{LogName, ServerId};
+use agencysh_store::{ErrorCode, Value};
 use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value as Json, json};
 

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_agency::from_value;
 use agencysh_model::TermIndex;
+use agencysh_store::from_value;
 use serde::{Deserialize, Serialize};
 
 use super::{CommitReceiver, RunningLog};

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_agency::{DeserializeError, Value, from_value};
 use agencysh_model::paths::PLAN_LOGS;
 use agencysh_model::tree::{changed_database_entries, changed_keys, reboot_ids};
 use agencysh_model::{LogName, LogPlan, ServerId, ServerInstance, Tree, paths};
+use agencysh_store::{DeserializeError, Value, from_value};
 use tokio::time::Instant;
 
 use super::{LogEngine, ReplicatedLogError, RunningLog};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_agency::Value;
 use agencysh_model::{ParticipantsConfig, ServerId, TermIndex};
+use agencysh_store::Value;
 use serde::{Deserialize, Serialize};
 
 /// Estimated size of an entry as JSON, without its payload.
@@ -167,7 +167,7 @@ pub(crate) enum MetaPayload {
 
 #[cfg(test)]
 mod tests {
-    use agencysh_agency::from_value;
+    use agencysh_store::from_value;
     use serde_json::json;
 
     use super::*;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh_agency::{Value, from_value};
 use agencysh_model::{CurrentLeader, LocalStatus, LogName, ServerId, TermIndex, Transaction, paths};
+use agencysh_store::{Value, from_value};
 use serde::de::Deserialize;
 use serde_json::{Map, Value as Json, json};
 use tokio::time::Instant;

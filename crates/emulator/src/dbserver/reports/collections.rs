@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_agency::{ErrorCode, Value};
 use agencysh_model::paths::{self, CURRENT_VERSION};
 use agencysh_model::tree::child_str;
 use agencysh_model::{LogName, ServerId, Transaction, Tree, server_id};
+use agencysh_store::{ErrorCode, Value};
 use serde_json::json;
 
 use super::InSyncServers;

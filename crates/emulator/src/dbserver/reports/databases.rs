@@ -1,9 +1,9 @@
 //! Reports to `Current/Databases`.
 
-use agencysh_agency::Object;
 use agencysh_model::paths::{self, CURRENT_VERSION};
 use agencysh_model::tree::changed_keys;
 use agencysh_model::{Transaction, Tree};
+use agencysh_store::Object;
 use serde_json::{Value as Json, json};
 
 /// Keys in Plan and Current with an entry for each database.

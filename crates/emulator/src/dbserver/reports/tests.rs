@@ -1,8 +1,8 @@
 //! Reports of databases and collections.
 
-use agencysh_agency::Store;
-use agencysh_agency::store::transaction;
 use agencysh_model::{LogName, Transaction, Tree};
+use agencysh_store::Store;
+use agencysh_store::store::transaction;
 use serde_json::{Value as Json, json};
 
 use super::{InSyncServers, ReportTracker};

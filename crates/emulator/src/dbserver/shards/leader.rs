@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_agency::{Object, Value, json};
 use agencysh_client::Outcome as AgencyOutcome;
 use agencysh_model::paths::CURRENT_VERSION;
 use agencysh_model::{ServerId, Transaction, Tree};
+use agencysh_store::{Object, Value, json};
 use axum::http::{Method, StatusCode};
 use serde_json::Value as Json;
 use tokio::task::JoinSet;

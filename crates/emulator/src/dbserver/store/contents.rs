@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use agencysh_agency::Object;
 use agencysh_model::LogName;
+use agencysh_store::Object;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use agencysh_agency::{from_value, json};
+use agencysh_store::{from_value, json};
 use serde::Serialize;
 
 use super::{Contents, Stored};

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agencysh_agency::Value;
 use agencysh_model::collection::{CollectionEntry, ShardId, Shards, distribute, has_index, index_id, is_true};
 use agencysh_model::{
     GroupPlan, GroupTarget, LogImplementation, LogPlan, LogProperties, LogTarget, ParticipantFlags, ServerId,
     ShardSheaf,
 };
+use agencysh_store::Value;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use serde_json::json;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_agency::{Value, from_value};
 use agencysh_model::collection::{CollectionEntry, CollectionId, ShardId};
 use agencysh_model::{GroupPlan, GroupTarget, LogPlan, LogTarget, Tree, paths};
+use agencysh_store::{Value, from_value};
 
 use crate::supervision::InvalidEntry;
 

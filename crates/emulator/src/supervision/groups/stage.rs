@@ -124,7 +124,7 @@ pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
 
 #[cfg(test)]
 mod tests {
-    use agencysh_agency::Value;
+    use agencysh_store::Value;
     use serde_json::json;
 
     use super::*;

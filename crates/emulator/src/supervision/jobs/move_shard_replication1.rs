@@ -179,7 +179,7 @@ mod tests {
             "database": "d", "collection": "c", "shard": "s", "fromServer": "A", "toServer": "D",
             "isLeader": is_leader, "remainsFollower": remains_follower, "creator": "x",
         });
-        agencysh_agency::de::from_value(&json.into()).unwrap()
+        agencysh_store::de::from_value(&json.into()).unwrap()
     }
 
     const WAIT: Step = Err(EarlyExit::Wait);

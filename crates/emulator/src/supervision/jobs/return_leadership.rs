@@ -2,10 +2,10 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::{Value, from_value};
 use agencysh_model::paths::RETURN_LEADERSHIP;
 use agencysh_model::timestamp::{parse_timestamp, timestamp};
 use agencysh_model::{Job, JobKind, JobState, LogName, Transaction, Tree, is_valid_key, paths, server_id};
+use agencysh_store::{Value, from_value};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 

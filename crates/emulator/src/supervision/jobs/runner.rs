@@ -5,10 +5,10 @@
 use std::collections::HashSet;
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::{DeserializeError, Value};
 use agencysh_model::timestamp::{parse_timestamp, timestamp, timestamp_age};
 use agencysh_model::tree::changed_keys;
 use agencysh_model::{Job, JobKind, JobState, Shard, Transaction, Tree, child_str, is_valid_key, paths};
+use agencysh_store::{DeserializeError, Value};
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 use serde::Deserialize;

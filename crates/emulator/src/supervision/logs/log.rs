@@ -1,7 +1,7 @@
 //! Reads the entries of one log from the tree.
 
-use agencysh_agency::Value;
 use agencysh_model::{LogCurrent, LogName, LogPlan, LogTarget, Tree};
+use agencysh_store::Value;
 
 use crate::supervision::InvalidEntry;
 

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::Value;
 use agencysh_model::timestamp::{EPOCH, timestamp};
 use agencysh_model::tree::child_str;
 use agencysh_model::{HealthStatus, Tree, paths};
+use agencysh_store::Value;
 use serde_json::{Value as Json, json};
 
 use crate::agent::SupervisionConfig;

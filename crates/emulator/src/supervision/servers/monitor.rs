@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::Value;
 use agencysh_model::timestamp::timestamp_age;
 use agencysh_model::{HealthStatus, JobKind, JobState, ServerId, Transaction, Tree, paths};
+use agencysh_store::Value;
 use serde_json::{Value as Json, json};
 
 use super::health_record::{

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, SystemTime};
 
-use agencysh_agency::Store;
 use agencysh_model::{Transaction, Tree};
+use agencysh_store::Store;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::Value as Json;

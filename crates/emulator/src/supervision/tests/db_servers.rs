@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use agencysh_agency::from_value;
 use agencysh_model::{
     CurrentLeader, LocalStatus, LogCurrent, LogPlan, ParticipantState, ParticipantsConfig, ServerId, ServerInstance,
     TermIndex, Transaction, Tree, paths,
 };
+use agencysh_store::from_value;
 use serde_json::json;
 
 use super::agency::TestAgency;

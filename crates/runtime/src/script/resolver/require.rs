@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh_agency::ErrorCode;
+use agencysh_store::ErrorCode;
 use rhai::NativeCallContext;
 
 use super::javascript::{caller_of, read_permitted};

@@ -4,8 +4,8 @@
 
 pub(super) mod system;
 
-use agencysh_agency::ErrorCode;
 use agencysh_model::{ServerId, Tree, paths};
+use agencysh_store::ErrorCode;
 use rand::seq::SliceRandom;
 
 use self::system::GRAPHS_COLLECTION;

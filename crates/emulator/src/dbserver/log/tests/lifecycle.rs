@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use agencysh_agency::store::transaction;
-use agencysh_agency::{Store, Value};
 use agencysh_model::log::ParticipantState::*;
 use agencysh_model::{LogName, Transaction, Tree, paths};
+use agencysh_store::store::transaction;
+use agencysh_store::{Store, Value};
 use serde_json::{Value as Json, json};
 
 use super::{Group, term};

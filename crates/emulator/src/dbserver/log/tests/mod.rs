@@ -8,8 +8,8 @@ mod simulation;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use agencysh_agency::Value;
 use agencysh_model::{LogPlanConfig, LogTerm, ParticipantFlags, ParticipantsConfig, ServerId, ServerInstance};
+use agencysh_store::Value;
 use tokio::time::Instant;
 
 use super::message::{AppendEntries, EntryContent};

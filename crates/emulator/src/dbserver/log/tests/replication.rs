@@ -1,8 +1,8 @@
 //! Replication of entries from the leader to followers.
 
-use agencysh_agency::Value;
 use agencysh_model::TermIndex;
 use agencysh_model::log::ParticipantState::*;
+use agencysh_store::Value;
 
 use super::super::message::{AppendEntries, AppendResult, LogSnapshot};
 use super::super::persistent_state::LogChange;

@@ -14,13 +14,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_agency::store::transaction;
-use agencysh_agency::{Store, Value};
 use agencysh_model::tree::reboot_ids;
 use agencysh_model::{
     CurrentSupervision, LogName, LogPlan, LogTarget, ParticipantFlags, ServerId, ServerInstance, Transaction, Tree,
     paths,
 };
+use agencysh_store::store::transaction;
+use agencysh_store::{Store, Value};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};

@@ -1,10 +1,10 @@
 //! A converged log, to be changed for table tests.
 
-use agencysh_agency::{Value, from_value};
 use agencysh_model::{
     CurrentLeader, CurrentSupervision, LocalStatus, LogCurrent, LogName, LogPlan, LogPlanConfig, LogTarget, LogTerm,
     ParticipantFlags, ParticipantState, Participants, ParticipantsConfig, ServerId, ServerInstance, TermIndex,
 };
+use agencysh_store::{Value, from_value};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use serde_json::json;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use agencysh_agency::{Value, from_value};
 use agencysh_model::{LogPlan, LogTarget, paths};
+use agencysh_store::{Value, from_value};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};

@@ -11,8 +11,8 @@
 //! gives objects a sorted index table.
 //!
 //! ```
-//! use agencysh_agency::value::Value;
-//! use agencysh_agency::vpack;
+//! use agencysh_store::value::Value;
+//! use agencysh_store::vpack;
 //!
 //! let value = Value::from(vec![Value::Int(1), Value::Double(1.0)]);
 //! let bytes = vpack::encode(&value);
