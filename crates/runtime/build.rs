@@ -14,7 +14,7 @@ fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=stdlib");
 
     let (mut modules, mut comments) = (Vec::new(), Vec::new());
-    for folder in ["", "agency/", "agency/support/", "db/"] {
+    for folder in ["", "agency/", "agency/handles/", "agency/support/", "db/"] {
         for entry in fs::read_dir(format!("stdlib/{folder}"))? {
             let entry = entry?;
             if let Some(name) = entry.file_name().to_string_lossy().strip_suffix(".rhai") {

@@ -1,4 +1,4 @@
-//! Creates and finds replicated logs. Their methods are in `agency/log`.
+//! Creates and finds replicated logs. Their methods are in `agency/handles/log`.
 //!
 //! Logs exist only in databases with replication version 2.
 //!

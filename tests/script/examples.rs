@@ -13,10 +13,10 @@ use axum::routing::{any, get};
 
 /// Their functions need a database and a log or shard first, so they share the example of their module.
 const HANDLE_MODULES: [&str; 6] = [
-    "agency/job",
+    "agency/handles/job",
     "agency/jobs",
-    "agency/log",
-    "agency/server",
+    "agency/handles/log",
+    "agency/handles/server",
     "agency/logs",
     "agency/recovery",
 ];

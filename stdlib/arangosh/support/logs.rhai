@@ -1,5 +1,5 @@
-//! How arangosh's helpers for replicated logs differ from `agency/log`. They accept any string as a server id and wait
-//! for fewer conditions. For a shard without a log, they use the number of the shard as the log id.
+//! How arangosh's helpers for replicated logs differ from `agency/handles/log`. They accept any string as a
+//! server id and wait for fewer conditions. For a shard without a log, they use the number of the shard as the log id.
 //!
 //! ```rhai
 //! import "arangosh/support/logs" as logs;

@@ -81,7 +81,7 @@ impl Handle for Cluster {
 
 impl Handle for ServerHandle {
     const DECLARATION: Declaration = Declaration {
-        module: Some("agency/server"),
+        module: Some("agency/handles/server"),
         properties: &[
             "cluster",
             "data_dir",

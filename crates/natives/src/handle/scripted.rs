@@ -56,7 +56,7 @@ pub(super) struct Job;
 
 impl Kind for Job {
     const DECLARATION: Declaration = Declaration {
-        module: Some("agency/job"),
+        module: Some("agency/handles/job"),
         properties: &["cluster", "id"],
         key_property: Some("id"),
         alternatives: &[
@@ -74,7 +74,7 @@ pub(super) struct Log;
 
 impl Kind for Log {
     const DECLARATION: Declaration = Declaration {
-        module: Some("agency/log"),
+        module: Some("agency/handles/log"),
         properties: &["cluster", "database", "id"],
         key_property: Some("id"),
         alternatives: &[

@@ -29,7 +29,7 @@ pub use call::{CallOptions, check_keys};
 
 /// The doc comment of a function that has options.
 pub struct OptionsComment {
-    /// Its full name, such as `fs::write` or `agency/log::append`.
+    /// Its full name, such as `fs::write` or `agency/handles/log::append`.
     pub function: &'static str,
     /// Its own lines, without `///`.
     pub comment: &'static str,
