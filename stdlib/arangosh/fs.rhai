@@ -17,10 +17,10 @@ export const pathSeparator = fs::SEPARATOR;
 /// `fs::join(rest: List) -> string`
 fn join(rest) { fs::join(js::plain(rest)) }
 
-/// Joins a path to a directory, such that the result cannot be outside that directory.
+/// Joins paths to a directory, such that the result cannot be outside that directory.
 ///
-/// `fs::safeJoin(base: string, relative: string) -> string`
-fn safeJoin(base, relative) { fs::safe_join(base, relative) }
+/// `fs::safeJoin(rest: List) -> string`
+fn safeJoin(rest) { js::reduce(rest, |base, relative| fs::safe_join(base, relative)) }
 
 /// Resolves `.` and `..` in a path.
 ///

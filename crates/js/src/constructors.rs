@@ -132,12 +132,16 @@ pub mod natives {
             array_like::callback(ctx, "Array.from", callback.as_slice())?;
         }
 
-        let elements = array_like::collect(ctx, &source)?;
         let Some(callback) = callback else {
-            return Ok(new_array(elements));
+            return array_like::collect(ctx, &source).map(new_array);
         };
-        let elements = elements.into_iter().enumerate();
-        let results = elements.map(|(index, element)| call(ctx, &callback, None, vec![element, from_len(index)]));
+        let elements = if JsObject::of(&source).is_some_and(|object| iteration::is_lazy(&object)) {
+            Loop::pending(ctx, &source)?
+        } else {
+            new_array(array_like::collect(ctx, &source)?)
+        };
+        let elements = collection::elements(&elements).enumerate();
+        let results = elements.map(|(index, element)| call(ctx, &callback, None, vec![element?, from_len(index)]));
         results.collect::<Result<_>>().map(new_array)
     }
 

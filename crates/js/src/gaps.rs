@@ -11,7 +11,10 @@ const MEMBERS: [(&str, &str); 11] = [
         "collection",
         "_baseurl _dbPrefix _documentcollectionurl _documenturl _edgesQuery _help _indexurl _prefixurl refresh",
     ),
-    ("cursor", "_baseurl _database _hasNext _help _pos _printPos _total"),
+    (
+        "cursor",
+        "_baseurl _count _database _hasNext _help _pos _printPos _total",
+    ),
     (
         "db",
         "_collectionurl _dbProperties _documenturl _help _indexurl _queryProperties _replicatedlogurl _viewurl",
@@ -33,10 +36,13 @@ const MEMBERS: [(&str, &str); 11] = [
     ("wal", "properties transactions"),
 ];
 
-/// The functions that have more parameters in arangosh. A name that ends in a separator stands for all below it.
-const PARAMETERS: &str = "Array.from Buffer Buffer. lodash. underscore. collection.load crypto.pbkdf2 db._getLicense \
-    internal.pathForTesting replication_common. semver. test_helper. test_helper_common. testutils/ users.replace \
-    users.save users.update";
+/// The modules besides those of [`MEMBERS`] whose parameters have been compared.
+const SIGNATURES: [&str; 2] = ["arango", "instance_manager"];
+
+/// The functions of compared modules and of JavaScript that have more parameters in arangosh. A name that ends in a dot
+/// stands for all below it.
+const PARAMETERS: &str = "Array.from Buffer Buffer. lodash. underscore. collection.load db._getLicense \
+    internal.pathForTesting users.replace users.save users.update";
 
 /// The functions of lodash that are known to have all of their parameters.
 const COMPLETE_IN_LODASH: [&str; 6] = ["clone", "flatten", "is", "keys", "size", "values"];
@@ -51,10 +57,17 @@ pub fn may_have_member(module: &str, name: &str) -> bool {
 
 /// Returns whether a function, such as `arangosh/db._drop` or `Array.from`, may have more parameters in arangosh.
 pub fn may_have_more_parameters(function: &str) -> bool {
+    if let Some((module, _)) = function.strip_prefix("arangosh/").and_then(|path| path.split_once('.'))
+        && !SIGNATURES.contains(&module)
+        && MEMBERS.iter().all(|(compared, _)| *compared != module)
+    {
+        return true;
+    }
+
     let function = function.trim_start_matches("arangosh/");
     let of_lodash = function.strip_prefix("lodash.").filter(|name| !name.ends_with("With"));
     let is_complete = of_lodash.is_some_and(|name| COMPLETE_IN_LODASH.iter().any(|start| name.starts_with(start)));
 
     let mut listed = PARAMETERS.split_whitespace();
-    !is_complete && listed.any(|name| function == name || name.ends_with(['.', '/']) && function.starts_with(name))
+    !is_complete && listed.any(|name| function == name || name.ends_with('.') && function.starts_with(name))
 }

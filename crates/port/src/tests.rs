@@ -139,6 +139,7 @@ fn places_without_a_translation_are_reported_and_end_the_run() {
             "class A { static only = new A(); }",
             "a static field that uses its class",
         ),
+        ("function* g(a) { a[0] = yield; }", "an assignment of yield to a member"),
         ("require('missing');", "the module missing"),
         ("require('fs').readDecrypt();", "fs.readDecrypt"),
         ("require('semver').valid('a', true);", "argument 2 of semver.valid"),

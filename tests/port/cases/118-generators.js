@@ -54,3 +54,7 @@ show(Object.keys(endless), typeof [][Symbol.iterator], "ab"[Symbol.iterator]().n
 function* nested() { yield itself.next(); }
 const itself = nested();
 try { [...itself]; } catch (error) { show(error.name, itself.next().done); }
+
+function* steps() { print("first"); yield 1; print("second"); throw new Error("broken"); }
+try { for (const step of steps()) {} } catch (error) { show(error.message); }
+try { Array.from(steps(), show); } catch (error) { show(error.message); }

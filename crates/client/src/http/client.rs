@@ -170,7 +170,10 @@ impl HttpClient {
                 return receive(response, endpoint, url, sink(status), limit);
             }
 
-            let location = redirect_target(&request.url, response.headers())?;
+            let mut location = redirect_target(&request.url, response.headers())?;
+            if endpoint.is_http2() && endpoint.serves(&location) && location.starts_with("http") {
+                location.replace_range(.."http".len(), "h2");
+            }
             // the body is read to its end, so that the connection can be reused
             receive(response, endpoint.clone(), String::new(), None, request.max_body_bytes)?;
             if followed == request.max_redirects {

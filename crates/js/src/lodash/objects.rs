@@ -478,7 +478,7 @@ pub mod natives {
     /// ```
     fn to_list(ctx: &Call, value: Dynamic) -> Result {
         match class_name(&value) {
-            "Set" | "Map" => collection::iterate(ctx, &value).map(new_array),
+            "Generator" | "Map" | "Set" => collection::iterate(ctx, &value).map(new_array),
             _ => collection_values(ctx, &value).map(new_array),
         }
     }

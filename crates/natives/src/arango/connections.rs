@@ -314,7 +314,7 @@ pub mod natives {
         Ok(())
     }
 
-    /// Returns whether the connections of the run request compressed responses.
+    /// Returns whether the connections of the run compress requests, or request compressed responses.
     ///
     /// `arango::is_compressed() -> boolean`
     ///
@@ -324,7 +324,8 @@ pub mod natives {
     /// assert(!arango::is_compressed());
     /// ```
     fn is_compressed(run: &Run) -> Result<bool> {
-        Ok(target(run).connections.settings().compress == Some(true))
+        let settings = target(run).connections.settings();
+        Ok(settings.compress.unwrap_or(settings.compress_from_bytes > 0))
     }
 
     /// Sets whether all connections of the run request compressed responses; off by default.

@@ -26,7 +26,7 @@ pub(super) fn needs_list(args: &[Expr]) -> bool {
 impl<'a> Emitter<'a> {
     pub(super) fn call(&mut self, call: &'a Expr, callee: &'a Expr, args: &'a [Expr]) -> rhai::Expr {
         if let (ExprKind::Intrinsic(intrinsic), [argument]) = (&callee.kind, args) {
-            return self.intrinsic(*intrinsic, call.span, argument);
+            return self.intrinsic(*intrinsic, call, argument);
         }
 
         let is_read_first = self.evaluated(callee).is_some()

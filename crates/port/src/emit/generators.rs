@@ -9,13 +9,14 @@ use std::collections::HashSet;
 use super::Emitter;
 use super::jumps::{FrameKind, Tail};
 use crate::rhai::{self, Block, Stmt, StmtKind, js};
-use crate::syntax::{Body, Expr, ExprKind, Function, Intrinsic, Span};
+use crate::scopes::Parent;
+use crate::syntax::{Body, Expr, ExprKind, Function, Intrinsic, Pattern, Span};
 
 /// The function of the placeholder. Its arguments are the step and the number of the `yield`.
 const PLACEHOLDER: &str = "yield";
 
 impl<'a> Emitter<'a> {
-    pub(super) fn intrinsic(&mut self, intrinsic: Intrinsic, span: Span, argument: &'a Expr) -> rhai::Expr {
+    pub(super) fn intrinsic(&mut self, intrinsic: Intrinsic, call: &Expr, argument: &'a Expr) -> rhai::Expr {
         let kind = match (intrinsic, argument.function()) {
             (Intrinsic::Generator, Some(body)) => return self.generator(body),
             (Intrinsic::Delegate, _) => "yield*",
@@ -23,8 +24,21 @@ impl<'a> Emitter<'a> {
         };
 
         let Some(number) = self.at.yields else {
-            return self.unsupported(span, "yield outside of a generator", "rename it");
+            return self.unsupported(call.span, "yield outside of a generator", "rename it");
         };
+        // JavaScript evaluates the object and the key of a target before it suspends.
+        if let Parent::Expr(user) = self.scopes.parent(call)
+            && let ExprKind::Assign { target, .. } = &user.kind
+            && let Pattern::Target(target) = &**target
+            && !matches!(target.member(), Some((object, _)) if matches!(object.kind, ExprKind::This))
+        {
+            return self.unsupported(
+                user.span,
+                "an assignment of yield to a member",
+                "assign it to a variable first",
+            );
+        }
+
         self.at.yields = Some(number + 1);
         let step = step(kind, [self.value(argument)]);
         rhai::Expr::call(PLACEHOLDER, [step, rhai::Expr::position(number)])

@@ -135,6 +135,10 @@ impl<'a> Emitter<'a> {
         let (body, frame) = self.in_frame(kind, labels, |this, position| {
             this.out.block.append(&mut start);
             write(this, Tail::Before(Jump::Continue(position)));
+            if !this.out.block.iter().any(rhai::Stmt::is_code) {
+                // Rhai ignores the errors of an iterator if the body of the loop is empty.
+                this.push(rhai::StmtKind::Continue);
+            }
         });
 
         self.push_loop(
