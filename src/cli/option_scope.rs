@@ -97,7 +97,7 @@ pub(super) fn honoured_options(path: &str) -> Option<Vec<&'static str>> {
 }
 
 /// Returns the restrictions that a command would break. They are refused even if they come from the environment.
-fn broken_restrictions(path: &str) -> OptionSet {
+fn unenforceable_restrictions(path: &str) -> OptionSet {
     match path.split_once(' ').unwrap_or((path, "")) {
         // `dump` connects to all agents that the first one names.
         ("dump", "") => NETWORK,
@@ -134,7 +134,7 @@ pub(super) fn check(
         };
 
         let is_from_variable = matches.value_source(id) == Some(ValueSource::EnvVariable);
-        if broken_restrictions(&path).contains(&name) {
+        if unenforceable_restrictions(&path).contains(&name) {
             let variable = option.get_env().filter(|_| is_from_variable);
             let source = variable.map_or_else(|| format!("--{name}"), |variable| variable.display().to_string());
             return Err(UsageError::Other(format!(

@@ -11,7 +11,7 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_dump::source::Source;
 use agencysh_natives::{self as natives, NativeResult, source_error};
 use agencysh_os::atomic_file;
-use agencysh_ui::{Feed, Model, Server, standalone_page};
+use agencysh_ui::{Feed, Model, WebServer, standalone_page};
 use clap::Args;
 
 use super::command_context::CommandContext;
@@ -84,7 +84,7 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
 
     let feed = Arc::new(Feed::new(model));
     let server = TcpListener::bind(args.listen)
-        .and_then(|listener| Server::start(listener, Arc::clone(&feed)))
+        .and_then(|listener| WebServer::start(listener, Arc::clone(&feed)))
         .map_err(|error| (format!("--listen {}: {error}", args.listen), ExitCode::FAILED))?;
     output::write(&format!("{}\n", server.url()));
     if may_start_browser && !args.no_open {

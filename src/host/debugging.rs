@@ -102,7 +102,7 @@ impl Host {
             };
             let next = context
                 .extension::<Activity>()
-                .set_aside(|| (debugging.on_pause)(pause));
+                .suspend_during(|| (debugging.on_pause)(pause));
 
             context.replace_output(output);
             for feature in unsupported {

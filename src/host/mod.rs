@@ -129,7 +129,7 @@ pub struct Host {
 }
 
 impl Host {
-    /// Returns whether this seed has decided numbers that the host's scripts have drawn.
+    /// Returns whether the host's scripts have used the random number generator with this seed.
     #[cfg(feature = "cli")]
     pub(crate) fn has_drawn_from(&self, seed: u64) -> bool {
         agencysh_runtime::random::used_seed(&self.context) == Some(seed)

@@ -672,14 +672,14 @@ impl Host {
 
         let mut files = vec![(name.to_owned(), text.to_owned())];
         files.extend(self.linter().imported_files(name, text));
-        let is_tried = files.iter().any(|(_, text)| catches_errors(text));
+        let has_try_block = files.iter().any(|(_, text)| catches_errors(text));
 
         files.retain(|(name, text)| !self.interpreter.sources.is_translated(name) && wanted(name, text));
         self.run_on_script_stack(move |interpreter| {
             let linter = Linter::new(interpreter);
             files
                 .iter()
-                .flat_map(|(name, text)| linter.warnings(name, text, is_tried))
+                .flat_map(|(name, text)| linter.warnings(name, text, has_try_block))
                 .collect()
         })
     }

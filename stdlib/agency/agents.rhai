@@ -52,7 +52,7 @@ fn elect_new_leader(options) {
         wait_until_ready(limits)
     };
 
-    operation::procedure("the election", options, find_leader, |leader| loop {
+    operation::run_steps("the election", options, find_leader, |leader| loop {
         suspend_until_replaced(leader, options);
         let successor = wait_until_ready(limits);
         if successor != leader {

@@ -36,7 +36,7 @@ fn move_shard(shard, options) {
         throw errors::of_kind("argument.invalid", `the option 'to' must say where to move shard ${shard.name}`);
     }
 
-    operation::changing(`the move of shard ${shard}`, options, || {
+    operation::write_once(`the move of shard ${shard}`, options, || {
         let planned = settled_plan(shard, options.timeout);
         start(shard.cluster, #{
             type: "move_shard",
@@ -95,7 +95,7 @@ fn all(options) {
         throw errors::of_kind("argument.invalid", `state must be among ${store::JOB_STATES}, not ${options.state}`);
     }
 
-    operation::reading("the jobs", options, || {
+    operation::read("the jobs", options, || {
         let cluster = operation::cluster_in(options);
         let target = cluster.agency().read_tree(states.map(|state| `Target/${state}`)).arango?.Target;
         states.map(|state| target?[state]?.keys() ?? []).flat().map(|id| store::job_handle(cluster, id))
@@ -105,7 +105,7 @@ fn all(options) {
 private fn start(cluster, change) { store::job_handle(cluster, model::apply(cluster.agency(), change)) }
 
 private fn start_for(server, options, change) {
-    operation::changing(`the start of ${change.type} for ${server}`, options, || {
+    operation::write_once(`the start of ${change.type} for ${server}`, options, || {
         let cluster = if type_of(server) == "Server" { server.cluster } else { cluster::current() };
         start(cluster, change + #{ server: store::dbserver_id(cluster, server) })
     })

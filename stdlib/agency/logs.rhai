@@ -36,7 +36,7 @@ fn create() { create(#{}, #{}) }
 fn create(config, options) {
     let config = complete_config(config, options);
 
-    operation::changing("the creation of a log", options, || write_log(config, options), |log| {
+    operation::write_once("the creation of a log", options, || write_log(config, options), |log| {
         if options.wait {
             log.wait_until_ready(#{ timeout: options.timeout });
         }
@@ -66,7 +66,7 @@ fn get(id, options) {
 /// Option `cluster: Cluster`: the current one by default.
 /// Option `timeout: seconds`: limits the whole call; by default each request has its own timeout.
 fn all(options) {
-    operation::reading("the logs", options, || {
+    operation::read("the logs", options, || {
         let cluster = operation::cluster_in(options);
         let database = database_in(options);
         let ids = store::log_ids(cluster, database);
@@ -86,7 +86,7 @@ fn all(options) {
 /// arangosh equivalent: `agencyMgr.getShardsToLogsMapping`.
 fn of_shard(shard, options) {
     store::check_shard(shard);
-    let id = operation::reading(`the log of shard ${shard}`, options, || {
+    let id = operation::read(`the log of shard ${shard}`, options, || {
         check_database(shard.cluster, shard.database);
         store::log_id_of_shard(shard.cluster, shard.database, shard.name)
     });

@@ -27,7 +27,7 @@ fn logs_of(collection, options) {
         collection = #{ name: collection, database: options.database ?? arango::database() };
     }
 
-    operation::reading(`the logs of ${collection.name}`, options, || {
+    operation::read(`the logs of ${collection.name}`, options, || {
         let cluster = operation::cluster_in(options);
         let shards = cluster.shards(collection.name, collection.database);
         if shards.is_empty() {
@@ -51,7 +51,7 @@ fn logs_of(collection, options) {
 fn recover(collection, options) {
     let find_logs = || logs_of(collection, #{ cluster: options.cluster, database: options.database });
 
-    operation::procedure(`the recovery of ${collection}`, options, find_logs, |logs| {
+    operation::run_steps(`the recovery of ${collection}`, options, find_logs, |logs| {
         for log in logs {
             log.bump_term(#{ wait: false, timeout: options.timeout });
         }

@@ -39,7 +39,7 @@ fn set_maintenance(on, options) {
         agency
     };
 
-    operation::changing("the switch of maintenance mode", options, write, |agency| {
+    operation::write_once("the switch of maintenance mode", options, write, |agency| {
         if options.wait && operation::cluster_in(options).capabilities().supervision {
             agency.wait_until("Supervision/State/Mode", |seen| (seen ?? mode) == mode, #{ timeout: options.timeout });
         }
@@ -81,7 +81,7 @@ fn rolling_restart(options) {
     };
 
     let total = limit + #{ total: options.timeout ?? global::ROLLING_RESTART_SECONDS };
-    operation::procedure("the rolling restart", total, check, |servers| {
+    operation::run_steps("the rolling restart", total, check, |servers| {
         for server in servers {
             restart_without_failover(server, options.upgrade, limit);
             server.cluster.wait_until_healthy(limit);
@@ -113,7 +113,7 @@ fn revive_all(options) {
     };
 
     // Role by role, because no agent is healthy without a quorum, and no other server starts without the agency.
-    operation::procedure("the revival", options, check, |cluster| {
+    operation::run_steps("the revival", options, check, |cluster| {
         global::ROLES_IN_START_ORDER.map(|role| revive(cluster.servers(role), options.timeout)).flat()
     })
 }

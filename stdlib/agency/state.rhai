@@ -28,7 +28,7 @@ import "agency/support/store" as store;
 /// assert::equal(agency::current().get("Shop"), #{ owner: "Ada", Version: 1 });
 /// ```
 fn update(changes, options) {
-    operation::changing("the transaction", options, || {
+    operation::write_once("the transaction", options, || {
         store::commit(options.cluster?.agency() ?? agency::current(), changes, options.bump, options.preconditions)
     })
 }

@@ -425,7 +425,7 @@ impl RunControl {
     /// Sets the run aside during `work`, which may start other runs. Afterwards the run has as much time and as many
     /// operations left as before. Only the [limit in real time](Self::limit_real_time) does not move.
     #[doc(hidden)]
-    pub fn set_aside<T>(&self, work: impl FnOnce() -> T) -> T {
+    pub fn suspend_during<T>(&self, work: impl FnOnce() -> T) -> T {
         let (start, real_start) = (self.now(), Instant::now());
         let operations = self.inner.operations.load(Ordering::Relaxed);
         let mut outer = self.update(std::mem::take);

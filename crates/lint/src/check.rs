@@ -37,14 +37,14 @@ impl Linter<'_> {
 
     /// Returns the warnings about a script that is going to run; none if it has a syntax error, which the run reports.
     ///
-    /// `is_tried` says that the script or one of its modules catches errors, which may hide an unknown name.
-    pub fn warnings(&self, name: &str, text: &str, is_tried: bool) -> Vec<ScriptError> {
+    /// `has_try_block` says that the script or one of its modules catches errors, which may hide an unknown name.
+    pub fn warnings(&self, name: &str, text: &str, has_try_block: bool) -> Vec<ScriptError> {
         let Ok(ast) = self.parse(text) else { return Vec::new() };
         let source = Source::new(name, text);
         let script = Script::new(&source, &ast);
 
         let mut diagnostics = rules::warnings(&script, self);
-        if is_tried {
+        if has_try_block {
             let names = Names::new(self, &source);
             diagnostics.extend(script.nodes().filter_map(|call| hidden_error(call, &names)));
         }

@@ -236,7 +236,7 @@ impl Project<'_> {
         scopes.known_globals.clone_from(&self.known_globals);
 
         scopes.has_installation = self.finder.lookup(&self.graph.paths[id]).has_installation();
-        scopes.meets_unknown_code = unit.meets_unknown_code(&scopes, requests.iter().any(Request::runs_file));
+        scopes.may_run_unseen_code = unit.may_run_unseen_code(&scopes, requests.iter().any(Request::runs_file));
 
         // Code that is not among these files may replace any member of a module.
         let loads_unknown_file = requests

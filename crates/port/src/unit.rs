@@ -50,8 +50,8 @@ pub(crate) fn translate(text: Text<'_>, lookup: &Lookup<'_>) -> Result<Translati
     scopes.assigned_members = scopes.own_assigned_members();
     scopes.known_globals.extend(scopes.own_assigned_globals());
     scopes.has_installation = lookup.has_installation();
-    scopes.meets_unknown_code = unit.meets_unknown_code(&scopes, runs_files);
-    scopes.binds_late = scopes.meets_unknown_code || text.session.is_some();
+    scopes.may_run_unseen_code = unit.may_run_unseen_code(&scopes, runs_files);
+    scopes.binds_late = scopes.may_run_unseen_code || text.session.is_some();
     if text.session.is_none() {
         unit.share_variables(&mut scopes);
     }
@@ -126,7 +126,7 @@ impl Unit {
     }
 
     /// Returns whether other code may run while this text does.
-    pub(crate) fn meets_unknown_code(&self, scopes: &Scopes<'_>, runs_files: bool) -> bool {
+    pub(crate) fn may_run_unseen_code(&self, scopes: &Scopes<'_>, runs_files: bool) -> bool {
         // Such a function may be called through any variable or object.
         let names_runner = RUNNING_MEMBERS.iter().any(|name| scopes.member_names.contains(name));
         runs_files || runs_texts(scopes) || names_runner || !matches!(self.form, Form::Main | Form::Entry)
@@ -149,7 +149,7 @@ impl Unit {
                 Form::LocalEval(variables) => is_property && variables.contains(&binding.name),
                 _ if is_constant || !self.is_global() => false,
                 Form::GlobalEval => is_property,
-                _ => scopes.meets_unknown_code || is_property && (uses_any_member || members.contains(&binding.name)),
+                _ => scopes.may_run_unseen_code || is_property && (uses_any_member || members.contains(&binding.name)),
             }
         });
 

@@ -29,7 +29,7 @@ pub(crate) fn failure(incident: Incident) -> Failure {
 
     Failure {
         phase: Phase::Cluster,
-        came_first: false,
+        precedes_unsupported: false,
         error: ScriptError::new(kind, incident.message),
         sections: sections.collect(),
     }

@@ -96,7 +96,7 @@ pub struct Failure {
     #[doc(hidden)]
     pub sections: Vec<Section>,
     /// True if it came before any unsupported feature that its test or hook has asked for.
-    pub(crate) came_first: bool,
+    pub(crate) precedes_unsupported: bool,
 }
 
 impl Failure {
@@ -107,7 +107,7 @@ impl Failure {
             phase,
             error: error.without_secrets(),
             sections: Vec::new(),
-            came_first: false,
+            precedes_unsupported: false,
         }
     }
 }

@@ -32,7 +32,7 @@ impl FileHost<'_> {
             let passed = with_named_stream(self.host.context(), name, || self.attempt(name, &begin, &mut result));
             unsupported.extend(Clusters::take_unsupported(self.host.context()));
 
-            if !passed && began_supported && result.failures.iter().any(|failure| failure.came_first) {
+            if !passed && began_supported && result.failures.iter().any(|failure| failure.precedes_unsupported) {
                 result.notes.extend(unsupported_after_failure(unsupported));
             } else if result.skip_reason.is_none() || unsupported != *inherited {
                 // a skip is kept unless the test itself has hit a limitation of the emulator

@@ -142,7 +142,7 @@ impl TestHost {
     pub(crate) fn failure(&self, phase: Phase, error: ScriptError, settings: &TestSettings) -> Failure {
         self.failures().withdraw(error.id);
         let mut failure = Failure::new(phase, error);
-        failure.came_first = failure_order::came_first(self.context(), &failure.error);
+        failure.precedes_unsupported = failure_order::precedes_unsupported(self.context(), &failure.error);
 
         let may_debug = self.context().require(Permission::Processes).is_ok();
         if failure.error.kind == TIMEOUT_KIND && may_debug {
@@ -212,7 +212,7 @@ impl TestHost {
     fn explain_check(&self, failure: &RecordedFailure) -> Failure {
         let error = self.explain(&failure.thrown(), &failure.source);
         Failure {
-            came_first: failure_order::came_first(self.context(), &error),
+            precedes_unsupported: failure_order::precedes_unsupported(self.context(), &error),
             ..Failure::new(Phase::Check, error)
         }
     }

@@ -22,5 +22,5 @@ mod standalone;
 
 pub use feed::Feed;
 pub use model::Model;
-pub use server::Server;
+pub use server::WebServer;
 pub use standalone::standalone_page;

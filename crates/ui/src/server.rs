@@ -25,7 +25,7 @@ use super::page::Page;
 
 /// A running server; ends when it is dropped.
 #[derive(Debug)]
-pub struct Server {
+pub struct WebServer {
     _runtime: Runtime,
     access: Access,
 }
@@ -43,7 +43,7 @@ struct ServerState {
     page: Page,
 }
 
-impl Server {
+impl WebServer {
     /// Serves the page of a feed. If other machines can connect, requests need the token in [`url`](Self::url).
     ///
     /// # Errors

@@ -89,7 +89,7 @@ fn commit_failure(options) {
 fn append(payload, options) {
     let log = this;
 
-    operation::changing(`the write to ${log}`, options, || {
+    operation::write_once(`the write to ${log}`, options, || {
         let leader = established_leader(log);
         let path = route(log, `insert?dontWaitForCommit=${!options.wait}`);
         requests::once(leader, "POST", path, #{ json: payload, timeout: options.timeout }).result.index
@@ -205,7 +205,7 @@ fn bump_term(options) {
 /// arangosh equivalent: `agencyMgr.createReconfigureJob`.
 fn reconfigure(options) {
     let log = this;
-    operation::changing(`the start of a job for ${log}`, options, || store::add_log_job(log, job_steps(log, options)))
+    operation::write_once(`the start of a job for ${log}`, options, || store::add_log_job(log, job_steps(log, options)))
 }
 
 /// Edits the Target directly, and returns what was written without waiting for its effect.
@@ -239,7 +239,7 @@ fn update_plan(change, options) { edit_part(this, "Plan", change, options) }
 /// arangosh equivalent: `agencyMgr.replicatedLogDeleteTarget`, `replicatedLogDeletePlan`.
 fn drop(options) {
     let log = this;
-    operation::changing(`the removal of ${log}`, options, || {
+    operation::write_once(`the removal of ${log}`, options, || {
         if store::planned_shards(log.cluster, log.database).some(|shard| shard.log == `${log.id}`) {
             throw errors::of_kind("log.unsupported", `${log} replicates a shard; drop the collection instead`);
         }
@@ -286,7 +286,7 @@ fn wait_until(check, options) {
     })
 }
 
-private fn reading(log, options, action) { operation::reading(log, options, || action.call(log)) }
+private fn reading(log, options, action) { operation::read(log, options, || action.call(log)) }
 
 private fn wait_for(log, goal, options, check) {
     let watching = #{ label: goal, agency: log.cluster.agency(), watch: store::paths(log) };
@@ -304,7 +304,7 @@ private fn change_part(log, part, options, appointed, change) {
         changed
     });
 
-    operation::changing(`the change of ${log}`, options, write, |written| if options.wait {
+    operation::write_once(`the change of ${log}`, options, write, |written| if options.wait {
         wait_for(log, `${log} to be ready`, #{ timeout: options.timeout }, |log| {
             let status = status_of(log);
             let is_led = appointed == () || status.leader == written.leader;
@@ -327,7 +327,7 @@ private fn check_feasible(log, target, appointed) {
 
 private fn edit_part(log, part, change, options) {
     let write = || store::update_part(log, part, |old| specs::checked(log, part, change.call(old)));
-    operation::changing(`the change of ${log}`, options, write)
+    operation::write_once(`the change of ${log}`, options, write)
 }
 
 /// Returns the operations of a job. The supervision accepts any id, so each is checked against those before it.

@@ -41,7 +41,7 @@ fn bump_reboot_id(options) {
     };
     let agency = server.cluster.agency();
     let write = || agency.update(reboot_id_path(server), next);
-    operation::changing(`the new reboot id of ${server}`, options, write)
+    operation::write_once(`the new reboot id of ${server}`, options, write)
 }
 
 /// Removes a server from the cluster as soon as it is down and FAILED, and no shard or log needs it.
@@ -58,7 +58,7 @@ fn remove(options) {
         throw errors::of_kind("usage.role", `only DB-servers and coordinators can be removed, not ${server.name}`);
     }
 
-    operation::changing(`the removal of ${server}`, options, || {
+    operation::write_once(`the removal of ${server}`, options, || {
         wait::poll(|| try_remove(server), options + #{ label: `${server} to become removable` })
     })
 }

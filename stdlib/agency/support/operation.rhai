@@ -8,7 +8,7 @@ const OUTCOMES = #{
 };
 
 /// Returns the result of a function that changes nothing. Without a `timeout`, its requests have the client's own.
-fn reading(subject, options, action) {
+fn read(subject, options, action) {
     let timeout = options.timeout;
     if timeout == () { action.call() } else { wait::retry(action, #{ label: `${subject}`, timeout: timeout }) }
 }
@@ -17,13 +17,13 @@ fn reading(subject, options, action) {
 ///
 /// `write` is repeated after temporary errors, so only its last step may change something. `finish` is called once.
 /// The errors of `finish` and of the timeout get an `outcome`. `label` is a noun phrase, such as "the change of log 7".
-fn changing(label, options, write) { changing(label, options, write, |result| result) }
-fn changing(label, options, write, finish) { run(label, options, write, finish, "changed") }
+fn write_once(label, options, write) { write_once(label, options, write, |result| result) }
+fn write_once(label, options, write, finish) { run(label, options, write, finish, "changed") }
 
-/// Like `changing`, but `check` changes nothing, and `steps` may fail at any point.
+/// Like `write_once`, but `check` changes nothing, and `steps` may fail at any point.
 ///
 /// With `options.total`, that limits the whole call, and the timeout only `check`.
-fn procedure(label, options, check, steps) { run(label, options, check, steps, "unknown") }
+fn run_steps(label, options, check, steps) { run(label, options, check, steps, "unknown") }
 
 /// Calls `work` at least once, and then again and again until `is_over` returns true. Does nothing if `work` is `()`.
 ///

@@ -135,7 +135,7 @@ pub struct Activity(Mutex<Option<Recording>>);
 
 impl Activity {
     /// Runs `work` without recording it.
-    pub fn set_aside<T>(&self, work: impl FnOnce() -> T) -> T {
+    pub fn suspend_during<T>(&self, work: impl FnOnce() -> T) -> T {
         let recording = lock(&self.0).take();
         let result = work();
         *lock(&self.0) = recording;

@@ -115,7 +115,7 @@ fn credential_scope(run: &Run, target: TargetAccess, first: String, has_own: boo
         if target.contains(&[url]) || ((has_own || !is_for_target) && is_same_host(&first, url)) {
             return true;
         }
-        // A follower redirects to its leader, which the user need not have named.
+        // A follower redirects to its leader, which may not be a configured endpoint.
         is_for_target && target.clone().with_agents(&agency, &control).contains(&[url])
     }
 }

@@ -15,7 +15,7 @@ pub fn begin(run: &NativeContext) {
 
 /// Returns whether `error` was raised before all unsupported features that [`Clusters::take_unsupported`] would return
 /// now.
-pub fn came_first(run: &NativeContext, error: &ScriptError) -> bool {
+pub fn precedes_unsupported(run: &NativeContext, error: &ScriptError) -> bool {
     let was_early = error.id.is_some_and(|id| run.extension::<Failures>().was_early(id));
     error.kind != SKIPPED_KIND && (was_early || unsupported_so_far(run).is_empty())
 }

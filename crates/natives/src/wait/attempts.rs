@@ -16,7 +16,7 @@ use crate::test::{InterruptedWait, TestRegistry};
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// If the timeout cuts an attempt off sooner than this, the attempt's error says nothing about the servers.
-const MIN_TELLING_ATTEMPT: Duration = Duration::from_secs(1);
+const MIN_CONCLUSIVE_ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// The result of an attempt that has not failed.
 pub(crate) enum Attempt<T> {
@@ -117,7 +117,7 @@ impl Wait {
             };
 
             let is_last = is_over(run) || number == self.max_attempts;
-            let is_cut_off = matches!(latest, Obstacle::Error(_)) && clock.since(start) < MIN_TELLING_ATTEMPT;
+            let is_cut_off = matches!(latest, Obstacle::Error(_)) && clock.since(start) < MIN_CONCLUSIVE_ATTEMPT_TIME;
             if is_last && is_cut_off && obstacle.is_some() {
                 break;
             }
@@ -140,8 +140,8 @@ impl Wait {
 
         // Another attempt would repeat a change that was made, or may have been.
         let may_have_changed = error.context("outcome").is_some_and(|outcome| outcome != "unchanged");
-        let is_passing = is_temporary(&kind, error.status()) && !may_have_changed;
-        let is_expected = is_passing || self.kinds.contains(&kind);
+        let is_transient = is_temporary(&kind, error.status()) && !may_have_changed;
+        let is_expected = is_transient || self.kinds.contains(&kind);
         if is_expected {
             run.extension::<Failures>().withdraw(error.id());
         }

@@ -220,7 +220,7 @@ impl<'a> Emitter<'a> {
             }
             _ => {
                 let is_tried = self.at.is_in_try && !may_be_predefined(name);
-                if !is_known && !is_tried && !self.scopes.meets_unknown_code {
+                if !is_known && !is_tried && !self.scopes.may_run_unseen_code {
                     self.out.undeclared_names.push(name.to_owned());
                     self.report(
                         expr.span,

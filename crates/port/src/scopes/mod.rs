@@ -154,7 +154,7 @@ pub(crate) struct Scopes<'a> {
     /// The names of all members that the file mentions.
     pub(crate) member_names: HashSet<&'a str>,
     /// Whether the file runs, or is run by, JavaScript that the translator has not seen.
-    pub(crate) meets_unknown_code: bool,
+    pub(crate) may_run_unseen_code: bool,
     /// Whether any global variable or member of a module may have been replaced.
     pub(crate) binds_late: bool,
     /// Whether ArangoDB's own modules are on the module path. They supply the members that ours lack.

@@ -35,13 +35,13 @@ impl Types<'_> {
 
     /// Returns whether a method with the name of a built-in one is certain to be that one.
     pub(crate) fn has_built_in(&self, object: &Expr, method: &str) -> bool {
-        let is_foreign = self.scopes.meets_unknown_code && self.may_be_foreign(self.expr(object));
+        let is_foreign = self.scopes.may_run_unseen_code && self.may_be_foreign(self.expr(object));
         !is_foreign && !self.scopes.methods.contains(method)
     }
 
     /// Returns whether a value may be an object of another file, which can have methods of any name.
     fn may_be_foreign(&self, value: Type) -> bool {
-        self.scopes.meets_unknown_code && value.may_be(Kinds::OBJECT)
+        self.scopes.may_run_unseen_code && value.may_be(Kinds::OBJECT)
     }
 
     fn method(&self, object: Type, name: &str, args: &[Expr]) -> Type {

@@ -67,7 +67,7 @@ pub(super) struct CallStack {
 struct Failure {
     id: Option<ErrorId>,
     sites: Vec<Site>,
-    /// The position in the last of `sites` at which it has left that code.
+    /// The position where the error left the innermost frame.
     exit: Position,
 }
 

@@ -144,7 +144,7 @@ impl FailedLocals {
     }
 
     /// Runs `work`, and forgets its errors.
-    pub(crate) fn set_aside<T>(&self, work: impl FnOnce() -> T) -> T {
+    pub(crate) fn suspend_during<T>(&self, work: impl FnOnce() -> T) -> T {
         let outer = std::mem::take(&mut *lock(&self.errors));
         let result = work();
         *lock(&self.errors) = outer;

@@ -89,10 +89,10 @@ pub(crate) fn pause(run: &NativeContext, reason: PauseReason<'_>, locals: impl F
     linker.set_paused(true);
 
     let work = || with_named_stream(run, "pause", || handler(interpreter, reason, names));
-    let work = || run.extension::<ExitRequest>().set_aside(work);
-    let work = || run.extension::<CurrentLine>().failed_locals.set_aside(work);
+    let work = || run.extension::<ExitRequest>().suspend_during(work);
+    let work = || run.extension::<CurrentLine>().failed_locals.suspend_during(work);
     let start = Instant::now();
-    let next = run.control.set_aside(work);
+    let next = run.control.suspend_during(work);
     *lock(&debugger.time_paused) += start.elapsed();
 
     linker.set_paused(false);

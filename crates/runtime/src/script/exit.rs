@@ -88,7 +88,7 @@ impl ExitRequest {
     }
 
     /// Runs `work`, which may start other runs, and then restores the request of this one.
-    pub(super) fn set_aside<T>(&self, work: impl FnOnce() -> T) -> T {
+    pub(super) fn suspend_during<T>(&self, work: impl FnOnce() -> T) -> T {
         let was_set = self.0.is_set.swap(false, Ordering::AcqRel);
         let exit = lock(&self.0.exit).take();
         let failed_cleanups = std::mem::take(&mut *lock(&self.0.failed_cleanups));

@@ -42,7 +42,7 @@ impl FileRun<'_> {
         }
 
         let features = Clusters::take_unsupported(host.context());
-        if failure.is_some_and(|failure| failure.came_first) {
+        if failure.is_some_and(|failure| failure.precedes_unsupported) {
             self.result.notes.extend(unsupported_after_failure(features));
         } else {
             self.unsupported.extend(features);
