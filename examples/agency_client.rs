@@ -19,7 +19,7 @@ fn connect(endpoints: &[String]) -> Result<AgencyClient, AnyError> {
     for endpoint in endpoints {
         options = options.endpoint(Endpoint::parse(endpoint)?);
     }
-    // requests fail after the deadline, or after `interrupt` was called on it
+    // Requests fail after the deadline, or after `interrupt` has been called on the `RunControl`.
     Ok(options.build(RunControl::after(Some(Duration::from_secs(60))))?)
 }
 
@@ -31,12 +31,12 @@ fn use_client(agency: &AgencyClient) -> Result<i64, AnyError> {
     assert!(lock("me")?, "the key does not exist");
     assert!(!lock("you")?, "the key exists");
 
-    // a write with a precondition
+    // This write has a precondition.
     let done = Transaction::new().push("/arango/Jobs/Done", 7);
     let outcome = agency.write(&[done.when_equal("/arango/Jobs/Owner", "you")])?;
     assert!(matches!(outcome.outcome(0), Outcome::PreconditionFailed));
 
-    // read, modify and write; retried when another client was faster
+    // This reads, modifies and writes the value, and retries if another client was faster.
     agency.update("Jobs/Next", |next| {
         Ok::<_, ClientError>(Some(json!(next.and_then(|next| next.as_i64()).unwrap_or(0) * 2)))
     })?;

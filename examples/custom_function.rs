@@ -64,7 +64,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let host = host(&stock)?;
     println!("remaining: {}", host.eval("stock::take(\"disk\", 2)")?.to_json()?);
 
-    // fails, as only one disk is left
+    // This fails, as only one disk is left.
     if let Err(error) = host.eval("stock::take(\"disk\", 2)") {
         println!("{}", error.report());
     }

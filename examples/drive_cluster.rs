@@ -14,7 +14,7 @@ fn replace_leader(cluster: &Cluster) -> Result<String, Box<dyn std::error::Error
     let before = agency.leader()?.id;
     cluster.kill(&before)?;
 
-    // requests are retried until there is a new leader
+    // Requests are retried until there is a new leader.
     agency.set("Test/Survived", before.into())?;
     Ok(agency.leader()?.id)
 }
@@ -46,7 +46,7 @@ mod tests {
         assert_eq!(agency.get("Test/Before")?, Some(1.into()));
         assert_eq!(agency.get("Test/Survived")?, Some(first.clone().into()));
 
-        // the first leader returns as follower; a script waits for it
+        // The first leader returns as a follower, and a script waits for it.
         cluster.restart(&first)?;
         let host = Host::builder()
             .target(Target::Shared(cluster.clone()))

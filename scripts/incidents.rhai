@@ -69,7 +69,7 @@ fn failover() {
 }
 
 fn move_hangs() {
-    // the destination sends its heartbeats, but cannot fetch the documents
+    // The destination sends its heartbeats, but cannot fetch the documents.
     let shard = first_shard("orders");
     cluster::current().cut(other_server(shard.servers), shard.servers[0]);
     move_orders();

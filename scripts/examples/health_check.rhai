@@ -8,7 +8,7 @@ if findings.is_empty() {
     exit(0);
 }
 
-// the worst finding comes first
+// The worst finding comes first.
 let worst = findings[0];
 let is_critical = worst.impact == "unavailable";
 let level = if is_critical { "CRITICAL" } else { "WARNING" };

@@ -379,10 +379,10 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     if !options.any(|arg| CONFIG_OPTIONS.contains(&split_option(&arg.to_string_lossy()).0)) {
         config.defaults = profile.default_config_files();
     }
-    // names of the options that have been translated
+    // These are the names of the options that have been translated.
     let mut given = Vec::new();
     let mut has_command = false;
-    // number of arguments at the end that belong to the script
+    // This is the number of arguments at the end that belong to the script.
     let mut script_tail = 0;
     while let Some(arg) = rest.pop_front() {
         let arg = arg
@@ -459,7 +459,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     let translated = result.translated_settings()?;
     result.args.splice(after_program..after_program, translated);
 
-    // our own arguments end where those of the script begin, or at `--`
+    // Our own arguments end where those of the script begin, or at `--`.
     let end = result.args.len() - script_tail;
     let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
     result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
@@ -559,7 +559,7 @@ fn take_arangosh_option(text: &str, rest: &mut VecDeque<OsString>) -> Option<(&'
             let value = rest.pop_front_if(|next| next.to_str().and_then(parse_bool).is_some());
             value.map_or_else(|| "true".to_owned(), lossy)
         }
-        // clap reports an option without its value
+        // clap reports an option without its value.
         (None, _) => lossy(rest.pop_front()?),
     };
     Some((name, value))
@@ -603,12 +603,12 @@ pub(super) fn flag_for_false(option: &str) -> Option<&'static str> {
 /// Expands the values of options that are aliases of agencysh options, and returns whether there are any.
 fn expand_aliases(args: &mut [OsString], command: &clap::Command, config: &ConfigFiles) -> bool {
     let mut has_alias = false;
-    // whether the argument is the value of the alias before it
+    // This tells whether the argument is the value of the alias before it.
     let mut is_value = false;
     for arg in args {
         let text = arg.to_str().unwrap_or_default();
         let (name, value) = split_option(text);
-        // clap does not tell which alias it has matched; only those of arangosh have dots
+        // clap does not tell which alias it has matched; only those of arangosh have dots.
         let is_alias = !is_value && name.contains('.') && is_known_option(name, command);
         let has_value = is_value || (is_alias && value.is_some());
 
@@ -719,7 +719,7 @@ fn take_script(rest: &mut VecDeque<OsString>, result: &mut RewrittenArgs, comman
 /// Returns whether an argument is a global option or an option of `run`, with or without a value.
 fn is_known_option(text: &str, command: &clap::Command) -> bool {
     let (option, _) = split_option(text);
-    // clap adds these only when it parses
+    // clap adds these only when it parses.
     if ["--help", "-h"].contains(&option) {
         return true;
     }

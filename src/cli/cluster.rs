@@ -206,7 +206,7 @@ fn start(options: &GlobalOptions, up: &UpArgs) -> Result<ExitCode, Failure> {
     super::interrupt::on_signal(move |_| handle.interrupt());
     let is_expired = || control.check() == Err(Stop::Deadline);
 
-    // a temporary directory is removed at the end
+    // A temporary directory is removed at the end.
     let (data, _temporary) = launch.create_root().map_err(failure)?;
     let topology = options.connection.announced_topology_file();
     let topology = absolute_path(&topology.unwrap_or_else(|| data.join("topology.json")));
@@ -293,7 +293,7 @@ fn attach(options: &GlobalOptions) -> Result<(Cluster, PathBuf), Failure> {
 
 fn act(options: &GlobalOptions, servers: &ServerNames, action: &Action) -> Result<ExitCode, Failure> {
     let (cluster, topology) = attach(options)?;
-    // all names are checked before the first action
+    // All names are checked before the first action.
     let servers: Result<Vec<Server>, _> = servers.names.iter().map(|name| cluster.find(name)).collect();
 
     // Unlike `Cluster::act`, this does not wait for a restarted server, which may need the next one to become ready.

@@ -168,7 +168,7 @@ pub(super) fn wrap(text: &str, indent: usize, columns: usize) -> Vec<String> {
 
     let mut rest = words;
     for word in words.split(' ') {
-        // a command that does not fit begins a new line, so that it can be pasted
+        // A command that does not fit begins a new line, so that it can be pasted.
         let unit = if word == "agencysh" {
             rest.split(';').next().unwrap_or(word)
         } else {

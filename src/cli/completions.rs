@@ -14,7 +14,7 @@ pub(super) fn print(shell: Option<Shell>) -> ExitCode {
     let mut text = Vec::new();
     match shell {
         Some(shell) => generate(shell, &mut full_command(), "agencysh", &mut text),
-        // writing to a vector does not fail
+        // Writing to a vector does not fail.
         None => drop(clap_mangen::Man::new(full_command()).render(&mut text)),
     }
     output::write(&String::from_utf8_lossy(&text));

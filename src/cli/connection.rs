@@ -333,7 +333,7 @@ impl ConnectionArgs {
             return Some(("AGENCYSH_ENDPOINT", endpoints.split(',').map(str::to_owned).collect()));
         }
 
-        // a health check written for arangosh must not pass against an agency of our own
+        // A health check written for arangosh must not pass against an agency of our own.
         let has_default = self.has_arangosh_options && self.topology_file().is_none();
         has_default.then(|| ("--server.endpoint", vec![ARANGOSH_ENDPOINT.to_owned()]))
     }

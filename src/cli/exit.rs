@@ -110,7 +110,7 @@ impl ExitCode {
             kind if HttpError::TLS_KINDS.contains(&kind) => Some(Self::UNAUTHORIZED),
             // This error has the status of its cause, but the write must not look safe to retry.
             "agency.unknown_outcome" => None,
-            // an `ArangoError` of JavaScript has no kind, only the status and number of the response
+            // An `ArangoError` of JavaScript has no kind, only the status and number of the response.
             kind => match (error.code?, error.error_num?) {
                 (401, _) => Some(Self::UNAUTHORIZED),
                 // A server is starting, or a proxy has no server behind it. Other numbers concern one operation.

@@ -107,7 +107,7 @@ fn format_file(options: &GlobalOptions, args: &FmtArgs, file: &Path) -> Result<(
         String::from_utf8(bytes).map_err(io::Error::other)
     };
     let text = text.map_err(|error| FmtError::Read(name.to_string(), error))?;
-    // in CI, `fmt --check` without files would pass forever
+    // In CI, `fmt --check` without files would pass forever.
     if is_check && args.files.is_empty() && text.is_empty() {
         return Err(FmtError::NoInput);
     }

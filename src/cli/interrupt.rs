@@ -162,7 +162,7 @@ fn listen() -> std::io::Result<()> {
 pub(super) fn run_script<T>(handle: InterruptHandle, reporter: Reporter, run: impl FnOnce() -> T) -> T {
     on_ctrl_c(handle.clone());
 
-    // nothing is sent: dropping `running` ends the watchdog
+    // Nothing is sent: dropping `running` ends the watchdog.
     let (running, ended) = channel::<()>();
     std::thread::spawn(move || {
         let mut stopped = None;

@@ -249,7 +249,7 @@ enum Command {
 pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
     let argv: Vec<OsString> = argv.into_iter().collect();
     if argv.get(1).is_some_and(|arg| arg == "arangod") {
-        // some of arangod's options are spelled like ours
+        // Some of arangod's options are spelled like ours.
         return arangod::run(argv[2..].to_vec()).0;
     }
     if argv.get(1..).is_some_and(|args| args == ["help", "arangod"]) {
@@ -363,7 +363,7 @@ fn is_mentioned(command: &clap::Command, args: &[OsString]) -> bool {
 
 /// The command line without the commands of the standard library.
 fn base_command() -> clap::Command {
-    // clap would replace the program's description by the doc comment of a flattened enum
+    // clap would replace the program's description by the doc comment of a flattened enum.
     let root = root_command();
     let about = root.get_about().cloned().unwrap_or_default();
     let long_about = root.get_long_about().cloned().unwrap_or_default();

@@ -32,7 +32,7 @@ pub(super) fn add_format_shortcuts(command: Command) -> Command {
         .short('o')
         .value_parser(value_parser!(OutputFormat));
 
-    // in `dump`, `-o` is short for `--output`
+    // In `dump`, `-o` is short for `--output`.
     let is_taken = command
         .get_arguments()
         .any(|argument| argument.get_short() == Some('o'));

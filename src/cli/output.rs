@@ -85,7 +85,7 @@ pub(super) fn write(text: &str) {
     let mut stdout = io::stdout().lock();
     let mut written = stdout.write_all(text.as_bytes());
     if written.is_ok() && !text.ends_with('\n') {
-        // a prompt has to be visible before the user types
+        // A prompt has to be visible before the user types.
         written = stdout.flush();
     }
 
@@ -230,7 +230,7 @@ impl LogOutput {
         match (&self.destination, self.file.as_ref()) {
             (LogDestination::Stdout, _) => write(&format!("{line}\n")),
             (LogDestination::File(path), Some(mut file)) => {
-                // a full disk does not stop the script
+                // A full disk does not stop the script.
                 if let Err(error) = file.write_all(format!("{line}\n").as_bytes())
                     && !self.has_failed.swap(true, Ordering::Relaxed)
                 {
@@ -271,7 +271,7 @@ pub(super) fn eprintln(line: &str) {
     }
     erase_status();
 
-    // a closed stderr is not an error
+    // A closed stderr is not an error.
     let _ = writeln!(io::stderr(), "{line}");
 }
 

@@ -62,7 +62,7 @@ impl Reporter {
             return;
         }
 
-        // a script's own message may have several lines, such as the difference of two values
+        // A script's own message may have several lines, such as the difference of two values.
         output::eprintln(&self.render_escaped(error, escape_within_lines, Calls::Locations));
     }
 

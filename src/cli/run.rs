@@ -60,7 +60,7 @@ pub(super) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
 fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError) -> ExitCode {
     let hint = suggest_command(file);
 
-    // a word such as `staus` is an unknown command rather than a script
+    // A word such as `staus` is an unknown command rather than a script.
     if !options.is_javascript(file) && file.extension().is_none() && file.components().count() == 1 {
         let message = format!("there is no command or script '{}'", file.display());
         options.reporter().message(&message, Some(&hint));
@@ -73,7 +73,7 @@ fn report_missing_script(options: &GlobalOptions, file: &Path, error: &HostError
 
 /// Returns whether a file is meant for `agencysh test`. `run` would succeed without running any of its tests.
 fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
-    // a pipe can be read only once; ported suites run their tests themselves, as in arangosh
+    // A pipe can be read only once; ported suites run their tests themselves, as in arangosh.
     if !file.is_file() || options.is_javascript(file) || is_ported_suite(file) {
         return false;
     }
@@ -87,7 +87,7 @@ fn is_test_file(options: &GlobalOptions, file: &Path) -> bool {
 }
 
 fn has_tests(index: &ScriptIndex) -> bool {
-    // the script may call a function `test_…` itself
+    // The script may call a function `test_…` itself.
     let has_test_function = index
         .functions()
         .any(|function| function.name.starts_with("test_") && occurrences(index, &function.name) <= 1);
@@ -334,7 +334,7 @@ fn read_and_run(
     run: impl FnOnce(&str) -> RunResult,
 ) -> RunResult {
     interrupt::on_ctrl_c(host.interrupt_handle());
-    // reading from a pipe may block forever
+    // Reading from a pipe may block forever.
     interrupt::exit_on_next();
     let text = read();
     interrupt::reset();
@@ -504,7 +504,7 @@ pub(super) fn check(options: &GlobalOptions, paths: &[PathBuf]) -> CommandResult
     let mut code = ExitCode::OK;
     let mut rows = Vec::new();
 
-    // files may import the same modules
+    // Files may import the same modules.
     let mut checked = HashSet::new();
     let mut reported = HashSet::new();
     for file in &files {

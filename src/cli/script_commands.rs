@@ -48,7 +48,7 @@ fn declaration(name: &str) -> CommandLine {
 
     let text = stdlib::command_source(name).unwrap_or_default();
     let mut engine = Engine::new_raw();
-    // the host's engine accepts deeper expressions than a new one
+    // The host's engine accepts deeper expressions than a new one.
     engine.set_max_expr_depths(0, 0);
     let ast = engine.compile(text).expect(VALID);
 
@@ -74,7 +74,7 @@ pub(super) fn run_in_host(
     name: &str,
     command: impl FnOnce(&Host) -> Result<ExitCode, HostError>,
 ) -> CommandResult {
-    // commands that read a dump need no agency
+    // Commands that read a dump need no agency.
     let (host, missing) = match options.command_host(name) {
         Ok(host) => (host, None),
         Err(missing) => (options.offline_host()?, Some(missing)),
@@ -107,7 +107,7 @@ pub(super) fn run_words(host: &Host, reporter: &Reporter, name: &str, words: Vec
 
 /// Prints the help of a command in the REPL, or an error in its arguments, and returns the exit code.
 pub(super) fn report_usage(error: &clap::Error) -> ExitCode {
-    // a closed output is not an error
+    // A closed output is not an error.
     let _ = super::secrets::print_masked(error);
     if error.use_stderr() {
         ExitCode::USAGE

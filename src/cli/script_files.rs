@@ -22,7 +22,7 @@ pub(super) fn files_below(path: &Path, extension: &str) -> io::Result<Vec<PathBu
 /// `is_searched` gets the name of each directory below `path`.
 fn collect(path: &Path, extension: &str, is_searched: &dyn Fn(&str) -> bool) -> io::Result<Vec<PathBuf>> {
     if !path.is_dir() {
-        // fails for a missing file
+        // This fails for a missing file.
         std::fs::metadata(path)?;
         return Ok(vec![path.to_owned()]);
     }

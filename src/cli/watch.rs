@@ -149,7 +149,7 @@ fn version_of(file: &Path) -> FileVersion {
 }
 
 fn name_list(files: &BTreeSet<PathBuf>) -> String {
-    // imports and the translator spell the same file differently
+    // Imports and the translator spell the same file differently.
     let files: BTreeSet<PathBuf> = files.iter().map(|file| shortest_path(&absolute_file(file))).collect();
     let names: Vec<String> = files
         .iter()

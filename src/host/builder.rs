@@ -300,7 +300,7 @@ impl HostBuilder {
     /// ```
     pub fn module_source(mut self, name: impl Into<String>, text: impl Into<Arc<str>>) -> Self {
         let name = name.into();
-        // the extension is optional in imports
+        // The extension is optional in imports.
         let name = name.strip_suffix(".rhai").map(str::to_owned).unwrap_or(name);
         self.module_sources.insert(name, text.into());
         self
@@ -349,7 +349,7 @@ impl HostBuilder {
         self.check_names()?;
 
         let permissions = self.pinned_permissions();
-        // the host keeps its configuration for the hosts of its test runs
+        // The host keeps its configuration for the hosts of its test runs.
         let builder = self.clone().permissions(permissions.clone());
         let exit = ExitRequest::default();
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);

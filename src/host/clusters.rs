@@ -156,7 +156,7 @@ fn adopt_servers(run: &NativeContext, mut attachment: Attachment, source: &Clust
 
 /// Applies the restrictions of a run to options that a script has chosen, by `cluster::launch` or in a test file.
 pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) -> NativeResult<()> {
-    // there is no `..` here, so that whoever adds an option has to decide whether it needs a permission
+    // There is no `..` here, so that whoever adds an option has to decide whether it needs a permission.
     let LaunchOptions {
         backend,
         arangod,
@@ -189,7 +189,7 @@ pub(super) fn restrict_launch(run: &NativeContext, options: &mut LaunchOptions) 
         single: _,
     } = options;
 
-    // the servers read and write these paths, and follow any link in them
+    // The servers read and write these paths, and follow any link in them.
     let has_paths = jwt_secret_file.is_some() || root.is_some();
     let has_command = arangod.is_some() || program.is_some() || !arguments.is_empty();
     if backend.is_in_process() && !has_command && !has_paths {

@@ -62,9 +62,9 @@ impl Host {
         let run = move || {
             FUTURE_DROPPED.set(Some(dropped_flag));
             let result = catch_unwind(AssertUnwindSafe(|| work(&host)));
-            // the caller may expect to have the last reference
+            // The caller may expect to have the last reference.
             drop(host);
-            // fails if the future has been dropped
+            // This fails if the future has been dropped.
             let _ = sender.send(result);
         };
 
@@ -92,9 +92,9 @@ impl<T> Future for HostFuture<T> {
 impl<T> Drop for HostFuture<T> {
     fn drop(&mut self) {
         if matches!(self.result.try_recv(), Err(TryRecvError::Empty)) {
-            // a run that starts later sees this flag
+            // A run that starts later sees this flag.
             self.dropped.store(true, Ordering::SeqCst);
-            // the host may be running the work of another thread, which must not be interrupted
+            // The host may be running the work of another thread, which must not be interrupted.
             if let Some(host) = self.host.upgrade().filter(|host| host.run_lock.is_held_by(self.thread)) {
                 host.interrupt_handle().interrupt();
             }

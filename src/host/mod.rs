@@ -227,7 +227,7 @@ impl Host {
         let interpreter = Arc::clone(&self.interpreter);
         let result = self.stack.run(move || work(&interpreter), on_pause);
 
-        // the lines that other threads have logged since the last operation of the script
+        // Log the lines that other threads have queued since the last operation of the script.
         agencysh_runtime::log::log_queued_lines(&self.context);
         result
     }
@@ -238,7 +238,7 @@ impl Drop for Host {
         if self.owner.is_current() {
             self.context.extension::<CurrentLine>().failed_locals.clear();
         } else {
-            // the servers, threads and files belong to the parent process, so leak references to keep them alive
+            // The servers, threads and files belong to the parent process, so leak references to keep them alive.
             std::mem::forget((Arc::clone(&self.context), Arc::clone(&self.interpreter)));
         }
     }

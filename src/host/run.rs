@@ -159,7 +159,7 @@ impl Host {
         let permitted = self.context.check_script_path(path);
         permitted.map_err(ScriptError::from)?;
 
-        // a missing file has the same error in both languages
+        // A missing file has the same error in both languages.
         let is_named = self.builder.javascript_files.iter().any(|file| file == path);
         if (is_named || is_javascript(path)) && path.exists() {
             let translated = self.interpreter.resolver.translate_file(path, &Form::Main);
@@ -268,7 +268,7 @@ impl Host {
                 continue;
             }
             for finding in self.check_with_translation(Path::new(&name), &text)? {
-                // the first syntax error of a module is also reported as an error of the importing script
+                // The first syntax error of a module is also reported as an error of the importing script.
                 let is_known = findings
                     .iter()
                     .any(|known| known.location == finding.location && known.message == finding.message);
@@ -527,12 +527,12 @@ impl Host {
         let ast = Arc::clone(script);
         let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
             let mut scope = Scope::new();
-            // the closure is passed as a variable, because as a constant it would lose its environment
+            // The closure is passed as a variable, because as a constant it would lose its environment.
             scope.push("closure", closure);
             scope.push("arguments", arguments);
             let call = engine.compile_with_scope(&scope, "js::apply(closure, (), arguments)")?;
             let mut script = ast.merge(&call);
-            // imports are relative to the script
+            // Imports are relative to the script.
             script.set_source(ast.source().unwrap_or_default());
             engine.eval_ast_with_scope(&mut scope, &script)
         })?;
@@ -713,8 +713,8 @@ impl Host {
 
     /// Converts the result of a script, including `exit`.
     fn outcome_of_script(&self, name: &str, result: Result<Dynamic, Box<EvalAltResult>>) -> RunResult {
-        // the last statement may have exceeded the output limit (even just before `exit`), or an added function may
-        // have run past the deadline
+        // The last statement may have exceeded the output limit (even just before `exit`), or an added function may
+        // have run past the deadline.
         let control = &self.context.control;
         let is_over = control.is_stopped() || control.run_remaining() == Some(Duration::ZERO);
         if is_over
@@ -726,7 +726,7 @@ impl Host {
         }
 
         if let Some(mut error) = self.exit.error() {
-            // the engine's error has a better location, unless it comes from a `catch` block that was refused
+            // The engine's error has a better location, unless it comes from a `catch` block that was refused.
             let traced = result.err().map(|last| self.linter().explain_run(&last, name));
             let traced = traced.filter(|traced| traced.kind == error.kind || error.location.is_none());
             if let Some(traced) = traced {

@@ -54,7 +54,7 @@ impl ScriptStack {
 
         let mut coroutine = Coroutine::with_stack(stack, |caller: &Caller, ()| {
             let _entered = StackSwitch::to(true);
-            // a panic is returned as a value, so that the stack can be reused
+            // A panic is returned as a value, so that the stack can be reused.
             CALLER.set(caller, || catch_unwind(AssertUnwindSafe(work)))
         });
         let result = loop {
@@ -90,7 +90,7 @@ impl Host {
         }
         CALLER.with(|caller| {
             caller.on_parent_stack(|| {
-                // the function may run scripts, or call this again
+                // The function may run scripts, or call this again.
                 let _left = StackSwitch::to(false);
                 function()
             })

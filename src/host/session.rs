@@ -191,7 +191,7 @@ impl ReplSession {
                     .repl_input
                     .while_compiling(&input, || interpreter.parse_input(scope, &input));
                 let global = parsed.as_ref().err().and_then(undeclared_global);
-                // functions do not see the variables around them
+                // Functions do not see the variables around them.
                 let Some(name) = global.filter(|name| !scope.contains(name)) else {
                     scope.rewind(declared);
                     return (globals, parsed);
@@ -264,7 +264,7 @@ impl ReplSession {
             let scope = &mut *lock(&scope);
             let compile = || interpreter.compile_input(scope, &source_name, &text, &functions);
             let compiled = if is_file {
-                // in files `_` is not a variable
+                // In files `_` is not a variable.
                 compile()
             } else {
                 interpreter.repl_input.while_compiling(&text, compile)
@@ -313,7 +313,7 @@ impl ReplSession {
             return globals::assigned(&self.host.context).into_iter().collect();
         }
 
-        // a later variable shadows an earlier one
+        // A later variable shadows an earlier one.
         let scope = lock(&self.scope);
         let visible: BTreeMap<&str, Dynamic> = scope.iter().map(|(name, _, value)| (name, value)).collect();
         visible
@@ -417,7 +417,7 @@ fn undeclared_global(error: &ParseError) -> Option<&'static str> {
 /// Returns whether the parser failed at the end of the text, so that more input may complete it.
 fn is_error_at_end(text: &str, error: &ParseError) -> bool {
     if *error.err_type() == ParseErrorType::BadInput(LexError::UnterminatedString) {
-        // only strings in back-quotes span several lines
+        // Only strings in back-quotes span several lines.
         let unclosed = tokenize(text).into_iter().find(|token| !token.is_closed);
         return unclosed.is_some_and(|string| string.text(text).starts_with(['`', '}']));
     }

@@ -59,7 +59,7 @@ fn getMaxNumberOfShards() { get(["get_max_number_of_shards"]).maxNumberOfShards 
 ///
 /// `cluster_info::getMaxReplicationFactor() -> integer`
 fn getMaxReplicationFactor() {
-    // the server spells the member with a small f
+    // The server spells the member with a small f.
     get(["get_max_replication_factor"]).maxReplicationfactor
 }
 

@@ -34,7 +34,7 @@ fn toArray() {
 ///
 /// `cursor.hasNext() -> boolean`
 fn hasNext() {
-    // a batch of a streaming query may be empty
+    // A batch of a streaming query may be empty.
     while this._position >= this.data.result.len && this.data.hasMore == true {
         this._printed = max((this._printed ?? 0) - this.data.result.len, 0);
         this.data = next_batch(this);

@@ -71,7 +71,7 @@ fn run(suite) {
         }
     }
 
-    // a closure has only a generated name, which contains `$`, and a bound function has none
+    // A closure has only a generated name, which contains `$`, and a bound function has none.
     let name = js::property(suite, "name") ?? "";
     run_all(if "$" in name { "" } else { name }, tests, hooks)
 }
@@ -219,7 +219,7 @@ private fn run_and_record(tests, hooks) {
     let options = #{ contained: results::current().path != () };
     let result = test::run_suite(tests, hooks, |test| results::add_test(test), options);
 
-    // a failure of `set_up_all` has been counted for each test
+    // A failure of `set_up_all` has been counted for each test.
     for failure in result.failures.filter(|failure| failure.phase == "tear_down_all" || tests.is_empty()) {
         results::add_failure(global::HOOKS[failure.phase], failure);
     }

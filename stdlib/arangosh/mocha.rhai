@@ -72,7 +72,7 @@ fn it(title, body) {
     let groups = js::clone(global::OPEN_GROUPS);
     let titles = js::concat(js::compact(js::map(groups, "title")), [title]);
 
-    // mocha allows duplicate titles.
+    // Mocha allows duplicate titles.
     let tests = global::TESTS;
     let first_name = "test: " + js::join(titles, " ");
     let name = first_name;
@@ -175,7 +175,7 @@ private fn declare_group(title, body, is_skipped) {
     let parent = innermost_group();
     let open = global::OPEN_GROUPS;
 
-    // the `this` of its hooks and tests inherits from the `this` of the enclosing groups
+    // The `this` of the group's hooks and tests inherits from the `this` of the enclosing groups.
     let group = new_group(title, js::create(parent.context), is_skipped || parent.is_skipped);
     parent.inner.push(group);
 
@@ -216,7 +216,7 @@ private fn start_test(name) {
         return;
     }
 
-    // a filter may have left out the last test of a group
+    // A filter may have left out the last test of a group.
     leave_groups(|group| !js::includes(groups, group));
     for group in groups {
         enter_group(group);

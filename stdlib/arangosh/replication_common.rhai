@@ -14,7 +14,7 @@ import "arangosh/test_helper_common" as helper;
 fn compareTicks(a, b) {
     let a = js::text(values::given_or(a, 0));
     let b = js::text(values::given_or(b, 0));
-    // ticks may exceed 64 bits, so they are compared as text: by length first
+    // Ticks may exceed 64 bits, so they are compared as text, by length first.
     if a.len != b.len { sign(a.len - b.len) } else if a == b { 0 } else if a < b { -1 } else { 1 }
 }
 

@@ -121,7 +121,7 @@ private fn content_of(options) {
         "string" => typed_body("text/plain; charset=utf-8", body),
         "blob" => typed_body("application/octet-stream", body),
         "()" if "form" in options => typed_body("application/x-www-form-urlencoded", form_text(options.form)),
-        // arangosh sends an object only with `json`
+        // arangosh sends an object only with `json`.
         _ => #{ body: "", headers: #{} },
     }
 }

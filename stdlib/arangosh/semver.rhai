@@ -267,7 +267,7 @@ private fn ordering(a, b) {
         return list_ordering(a.numbers, b.numbers);
     }
 
-    // a release comes after its pre-releases
+    // A release comes after its pre-releases.
     let sign = list_ordering(a.prerelease, b.prerelease);
     if a.prerelease.is_empty() || b.prerelease.is_empty() { -sign } else { sign }
 }

@@ -496,7 +496,7 @@ fn executeExternalAndWaitWithSanitizer(program, words, name, options) {
     fs::remove_dir_all(folder);
 
     for report in reports {
-        // notices, such as the suppressions that were used, are no errors
+        // Notices, such as the suppressions that were used, are not errors.
         if report.contains("SUMMARY: ") || report.contains("runtime error: ") {
             assert::soft(|| assert::fail(`a sanitizer of ${program} reports:` + "\n" + report));
         }
@@ -523,7 +523,7 @@ private fn sum_of_samples(texts, name) {
         throw js::error(`there is no metric '${name}'`);
     }
 
-    // the value follows the labels, or the name if there are none
+    // The value follows the labels, or the name if there are none.
     js::sum(samples.map(|line| js::parse_float(js::replace(line, js::regex(`^(.*\}|\S+)`), ""))))
 }
 

@@ -80,7 +80,7 @@ fn below(path, value, text) {
 
 /// Fast check that skips most of a large tree.
 fn may_contain(value, text) {
-    // the JSON of the value has quotes and control characters escaped, so the text needs that form, too
+    // The JSON of the value has quotes and control characters escaped, so the text needs that form, too.
     let escaped = json::stringify(text);
     json::stringify(value).to_lower().contains(escaped.sub_string(1, escaped.len - 2))
 }

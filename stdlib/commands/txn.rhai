@@ -30,7 +30,7 @@ fn main(args) {
     let transactions = parse_transactions(text);
 
     let options = #{ dry_run: args.dry_run, force: args.force, undo: args.undo };
-    // each transaction stays a tree, which keeps large integers exact
+    // Each transaction stays a tree, which keeps large integers exact.
     let response = transactions::send(agency, [] + transactions, options);
     if args.dry_run { return if response.applied { 0 } else { 6 }; }
 

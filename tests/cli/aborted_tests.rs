@@ -77,7 +77,7 @@ fn start_tests(folder: &Folder) -> (Child, Vec<Pid>) {
 
     let child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .current_dir(folder.path())
-        // a killed process cannot remove its folders
+        // A killed process cannot remove its folders.
         .env("TMPDIR", folder.path())
         .args(["test", "--no-dump"])
         .stdout(Stdio::null())
@@ -108,7 +108,7 @@ fn servers_exit_after_the_second_ctrl_c() {
     let folder = Folder::new();
     let (mut child, servers) = start_tests(&folder);
     kill(pid_of(&child), Signal::SIGINT).unwrap();
-    // the second one may arrive during the shutdown of the servers
+    // The second signal may arrive during the shutdown of the servers.
     std::thread::sleep(Duration::from_millis(20));
     let _ = kill(pid_of(&child), Signal::SIGINT);
     assert_eq!(child.wait().unwrap().code(), Some(130));
@@ -190,7 +190,7 @@ fn m89_files_are_skipped_by_markers_in_their_names() {
     assert_eq!(ran(&["--skip", "grey", "--skip=-cluster"]).0, ['e']);
     assert_eq!(ran(&["--only", "nightly"]).0, ['c']);
 
-    // files named on the command line always run
+    // Files named on the command line always run.
     let named = [
         "--jobs",
         "1",

@@ -151,7 +151,7 @@ fn a_forwarded_follower_shows_its_copy_and_names_the_leader() {
     );
     assert_output(&agencysh(&["doctor", &dump]), 3, "", "may be stale");
 
-    // with the leader's port among them, the order does not matter
+    // With the leader's port among them, the order does not matter.
     let others = format!("--endpoint {} --endpoint {}", ports[2].url, ports[0].url);
     assert_output(&run(follower, &format!("{others} doctor")), 0, "no problems found", "");
     assert_output(&run(follower, &format!("{others} set Note second")), 0, "", "");
@@ -410,7 +410,7 @@ fn the_debug_package_of_the_operator_is_a_dump() {
     );
     assert_output(&get(&[], &[]), 2, "", "without agency/dump.json");
 
-    // a file name of 2 MiB, which tar stores in an extension header
+    // The file name has 2 MiB, so tar stores it in an extension header.
     let mut archive = tar::Builder::new(Vec::new());
     let mut header = tar::Header::new_gnu();
     header.set_size(0);

@@ -224,7 +224,7 @@ fn import_cycles_are_found() {
         assert_contains(&result.stderr, &format!("{script}:{line}:"));
     }
 
-    // imports in functions are loaded on call; importing a module twice is not a cycle
+    // Imports in functions are loaded on call; importing a module twice is not a cycle.
     let lazy = folder.file("lazy.rhai", "import \"a\" as a; import \"b\" as b; a::f();");
     folder.file("a.rhai", "import \"b\" as b; fn f() { import \"lazy\" as l; }");
     folder.file("b.rhai", "export const X = 1;");

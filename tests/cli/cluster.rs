@@ -100,7 +100,7 @@ fn a_leader_can_be_suspended_and_resumed() {
     let leader = leader.trim();
     assert_eq!(cluster.control(&["suspend", leader]).code, Some(0));
 
-    // during a long election, repeated attempts at the suspended agent could use up the timeout below
+    // During a long election, repeated attempts at the suspended agent could use up the timeout below.
     let mut others = cluster.agents();
     others.retain(|agent| agent["id"] != leader);
     wait_until("a new leader", || {
@@ -110,7 +110,7 @@ fn a_leader_can_be_suspended_and_resumed() {
         })
     });
 
-    // a request to a suspended agent takes a third of the timeout
+    // A request to a suspended agent takes a third of the timeout.
     let timeout = ["--timeout", "12"];
     cluster.eval_with(&timeout, "agency::current().increment(\"x\"); ()");
     let has_changed = format!("print(agency::current().leader() != \"{leader}\")");
@@ -246,7 +246,7 @@ fn an_agent_persists_the_endpoints_of_the_others() {
     let body = serde_json::json!({ id: endpoint }).to_string();
 
     wait_until("the new endpoint on all agents", || {
-        // sent each time, as an agent that is no longer the leader ignores it
+        // The request is sent each time, as an agent that is no longer the leader ignores it.
         let leader = cluster.eval("agency::current().leader().id");
         let leader = agents.iter().find(|agent| agent["id"] == leader.trim()).unwrap();
         let to = format!("{}/_api/agency/config", leader["url"].as_str().unwrap());
@@ -270,7 +270,7 @@ fn whole_tree(cluster: &RunningCluster) -> Value {
 #[test]
 fn an_agency_can_start_with_the_tree_of_a_dump() {
     let folder = Folder::new();
-    // more than one batch
+    // The data needs more than one batch.
     let big = "x".repeat(600 << 10);
     let tree = serde_json::json!({ "arango": {
         "Plan": { "Version": 7, "a": big, "b": big, "c": {}, "d": [1, null, 2.5] },
@@ -385,7 +385,7 @@ fn requests_need_the_jwt_secret() {
     let log = std::fs::read_to_string(cluster.agents()[0]["log"].as_str().unwrap()).unwrap();
     assert!(!log.contains("s3cret"));
     if cfg!(target_os = "linux") {
-        // arguments in the process list
+        // The process list shows the arguments.
         let command_line = format!("/proc/{}/cmdline", cluster.agents()[0]["pid"]);
         let shown = std::fs::read_to_string(command_line).unwrap();
         assert!(shown.contains("arangod") && !shown.contains("s3cret"), "{shown}");
@@ -534,7 +534,7 @@ fn an_upgrade_and_a_check_of_the_version_exit() {
 #[test]
 fn a_cluster_can_be_stopped_during_startup() {
     let folder = Folder::new();
-    // a program that never becomes ready
+    // This program never becomes ready.
     let script = "#!/bin/sh\necho server-version: 3.12.0\n[ \"$1\" = --version ] || exec sleep 1000\n";
     let program = folder.executable("arangod", script);
     let data = folder.path().join("data");
@@ -637,7 +637,7 @@ fn a_cluster_exits_with_124_after_its_deadline() {
         &topology,
     ];
 
-    // during startup, and afterwards
+    // The deadline passes first during startup, and then after it.
     let soon = agencysh(&[&args[..], &["--deadline", "0.001"]].concat());
     assert_eq!((soon.code, &*soon.stdout), (Some(124), ""), "{}", soon.stderr);
     assert_contains(&soon.stderr, "the deadline has passed");
@@ -681,7 +681,7 @@ fn an_agent_that_cannot_write_its_log_exits() {
     let url = text("url") + "/_api/agency/write";
     let body = format!("[[{{\"/large\":\"{}\"}}]]", "x".repeat(1 << 20));
 
-    // fails when the log needs another file
+    // The agent fails when the log needs another file.
     wait_until("the exit of the agent", || {
         let _ = ureq::post(&*url).send(&*body);
         cluster.control(&["status"]).code == Some(5)
@@ -707,7 +707,7 @@ fn an_agent_that_has_moved_saves_the_new_endpoints() {
 
     for _ in 0..2 {
         let previous = pool();
-        // another port each time
+        // The agent gets another port each time.
         let endpoint = ["--server.endpoint", &format!("tcp://127.0.0.1:{}", reserve_ports(1))];
         let result = agencysh(&[&agent[..], &files, &endpoint].concat());
         assert_eq!(result.code, Some(0), "{}", result.stderr);
@@ -769,7 +769,7 @@ fn clusters_that_are_shut_down_leave_no_files_open() {
         };
         launch_and_stop.call("embedded");
         launch_and_stop.call("processes");
-        // tokio keeps two sockets for signals
+        // Tokio keeps two sockets for signals.
         wait::poll(|| open_files.call() <= inherited + 2, #{ timeout: 60 });
     "#;
     let result = agencysh(&["eval", script]);

@@ -102,7 +102,7 @@ fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
     let short = |id: &str| value(&cluster, &format!("Target/MapUniqueToShortID/{id}/ShortName"));
     assert_eq!(short(&dbserver), "DBServer0001");
 
-    // a clean shutdown, and a kill
+    // The server is shut down cleanly first, and then killed.
     assert_eq!(cluster.control(&["restart", "dbserver1"]).code, Some(0));
     wait_until("the next reboot id", || reboot_id(&dbserver) == 2);
     assert_eq!(short(&dbserver), "DBServer0001");
@@ -168,7 +168,7 @@ fn all_commands_take_names_and_short_names() {
         format!("shard move {shard} SERVER SERVER --dry-run"),
         format!("shard resync {shard} SERVER --dry-run"),
     ] {
-        // most of them are refused, as this is the only DB-server
+        // Most of the commands are refused, as this is the only DB-server.
         let known = run(&words.replace("SERVER", "dbserver1"));
         let text = format!("{}{}", known.stdout, known.stderr);
         assert!(
@@ -268,7 +268,7 @@ fn ds1_a_cluster_that_was_killed_during_its_bootstrap_finishes_it_before_it_is_r
     assert_eq!(factors.collect::<Vec<_>>(), [2; 12]);
     assert_eq!(reported.as_object().unwrap().len(), 12);
 
-    // back to the moment after the collections were planned
+    // This goes back to the moment after the collections were planned.
     let kill = ["kill", "coordinator1", "coordinator2", "dbserver1", "dbserver2"];
     assert_eq!(cluster.control(&kill).code, Some(0));
     cluster.eval(&format!(
@@ -376,7 +376,7 @@ impl Member {
 
 impl Drop for Member {
     fn drop(&mut self) {
-        // it may have exited already
+        // The process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
@@ -561,7 +561,7 @@ fn a_dbserver_that_cannot_write_its_logs_exits() {
 
     let post = |path: &str, body: Value| {
         let request = ureq::post(format!("{coordinator}{path}"));
-        // in the background, as the server may exit before it responds
+        // The request runs in the background, as the server may exit before it responds.
         request.header("x-arango-async", "true").send(body.to_string()).unwrap();
     };
 
@@ -659,7 +659,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     let tree = cluster.eval(&format!("http::post(\"{url}/_api/agency/store\", `[]`).body"));
     assert!(tree.contains("kept"), "{tree}");
 
-    // it moves again, and is killed when it has saved its address, but the others do not know it
+    // The agent moves again, and is killed when it has saved its address but the others do not know it yet.
     drop(agent);
     let others: Vec<_> = agents.iter().filter(|agent| agent["id"] != *id).collect();
     for other in &others {
@@ -672,7 +672,7 @@ fn an_agent_without_its_data_comes_back_under_its_old_id_at_another_address() {
     agent.logs("serves at");
     let pool = data.path().join("pool.json");
     wait_until("the saved address", || {
-        // moves of another agent, after which the pool is saved
+        // These messages report moves of another agent, after which the pool is saved.
         for endpoint in ["tcp://127.0.0.1:9", others[0]["endpoint"].as_str().unwrap()] {
             let message = json!({ "id": others[0]["id"], "endpoint": endpoint, "pool": {} });
             ureq::post(format!("http://{free}/_api/agency_priv/gossip"))

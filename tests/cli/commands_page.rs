@@ -28,7 +28,7 @@ fn first_steps_of_the_runbooks_have_the_shown_output() {
 /// Plays an incident and its remedy, which leave the dumps `INCIDENT.zip` and `INCIDENT-solved.zip` in the folder.
 fn play(folder: &Folder, incident: &str) {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/incidents.rhai");
-    // a quarter of an hour of heartbeats takes a while without optimization
+    // A quarter of an hour of heartbeats takes a while without optimization.
     let timeout = std::time::Duration::from_secs(300);
     let run = |args: &[&str]| output_of(program().args(args).current_dir(folder.path()).timeout(timeout));
 
@@ -55,10 +55,10 @@ fn runbooks_have_the_output_of_their_incidents_and_their_remedies_work() {
         play(&folder, incident);
     }
 
-    // the last section shows the command of `play`
+    // The last section shows the command of `play`.
     run_page(page.split_once("## Practise an incident").unwrap().0, &folder, &[]);
 
-    // a log is silent without a leader, which must not look like health
+    // A log is silent without a leader, which must not look like health.
     let dump = folder.path().join("no-quorum.zip");
     for (args, code, note) in [
         (&["status", "--at", "1m"][..], 3, "had no leader"),

@@ -53,7 +53,7 @@ fn a_dump_is_complete_and_contains_no_secrets() {
 
     let mut dumps = 0;
     for (format, ending) in [("zip", ".zip"), ("gzip", ".json.gz"), ("folder", "")] {
-        // a dump during an election has no leader, or two
+        // A dump during an election has no leader, or two.
         let (archive, manifest) = wait_for("a dump with one leader", || {
             let result = dump(&cluster, &out, &["--pack", format, "--reason", "to see"]);
             assert_eq!((result.code, &*result.stderr), (Some(0), ""), "{format}");
@@ -181,7 +181,7 @@ fn a_wrong_secret_is_exit_4() {
 
 #[test]
 fn a_deadline_keeps_the_data_received_so_far() {
-    // the system accepts connections, but nothing responds
+    // The system accepts connections, but nothing responds.
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = format!("http://{}", silent.local_addr().unwrap());
     let folder = Folder::new();

@@ -177,7 +177,7 @@ fn many_layers_of_modules_are_loaded_once() {
         let below = layer + 1;
         let text = match layer {
             19 => "export const LIMIT = 5; fn depth() { 1 }".to_owned(),
-            // methods can be called without the path of their module
+            // Methods can be called without the path of their module.
             _ => format!(
                 "fn int.twice() {{ this * 2 }} \
                  import \"a{below}\" as a; import \"b{below}\" as b; import \"c{below}\" as c; \

@@ -14,7 +14,7 @@ fn failures_are_reported_with_the_expected_text() {
     let result = test(&folder, &["--no-dump"]);
     assert_eq!(result.code, Some(1), "{result:?}");
 
-    // durations, seeds and the summary vary, or are the subject of other tests
+    // Durations, seeds and the summary vary, or are the subject of other tests.
     let reports = result.stdout.lines().take_while(|line| *line != "failures:");
     let reports: String = reports
         .filter(|line| line.starts_with("  "))

@@ -52,7 +52,7 @@ fn devices_and_pipes_in_a_folder_are_not_read() {
     let ported = run(&["port", "."]);
     assert_contains(&ported.stdout, "1 file with 2 lines");
 
-    // files that the user names are read, up to the size limit of scripts
+    // Files that the user names are read, up to the size limit of scripts.
     let piped = output_of(program().args(["fmt", "--check", "/dev/stdin"]).write_stdin("f( 1 )"));
     assert_contains(&piped.stderr, "is not formatted");
     let endless = run(&["fmt", "zero.rhai"]);

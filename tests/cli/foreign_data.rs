@@ -113,7 +113,7 @@ fn wrapped_lines_do_not_pose_as_the_next_step_or_break_a_command() {
     let folder = Folder::new();
     let id = format!("{} next:  FORGED; and some more words", "x".repeat(85));
     let mut tree = tree();
-    // marks the tree as whole: of an excerpt, doctor would not judge the job
+    // This marks the tree as whole: in an excerpt, `doctor` would not judge the job.
     tree["arango"]["InitDone"] = json!(true);
     tree["arango"]["Target"]["Pending"] = json!({&id: {"type": "new", "jobId": id}});
     let dump = folder.file("dump.json", json!([tree]).to_string());

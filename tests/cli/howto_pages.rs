@@ -129,7 +129,7 @@ agencysh dump --topology t.json --output after.zip
 cp after.zip dump.zip
 ";
 
-    // these commands serve until Ctrl-C, so they go to the background once they have printed their address
+    // These commands serve until Ctrl-C, so they go to the background once they have printed their address.
     let page = include_str!("../../docs/guides/inspect.md");
     let (_, rest) = page.split_once("```sh\n").unwrap();
     let (block, _) = rest.split_once("```").unwrap();
@@ -167,7 +167,7 @@ agencysh eval 'cluster::current().find("DBServer0003").wait_until_failed()'
 "#;
     let shard = "agencysh run create.rhai movable > shard";
 
-    // the supervision would replace the leader by itself, so it is stopped, and its verdict is written for it
+    // The supervision would replace the leader by itself, so it is stopped, and its verdict is written for it.
     let lose_leader = r"
 agencysh run create.rhai leaderless > shard
 agencysh server resign DBServer0002
@@ -196,7 +196,7 @@ agencysh eval 'cluster::current().wait_until_healthy()'
             ("export AGENCYSH_ENDPOINT=http://127.0.0.1:8531", ""),
             ("s1234", "$(cat shard)"),
             ("PRMR-3", "'$(cat third)'"),
-            // nobody is there to answer the questions
+            // Nobody is there to answer the questions.
             ("\nagencysh server resign", "\nagencysh server resign --yes"),
             ("\nagencysh server maintenance", "\nagencysh server maintenance --yes"),
             ("\nagencysh server clean-out", "\nagencysh server clean-out --yes"),
@@ -252,9 +252,9 @@ fn clusters() {
         &[],
         &[
             ("ssl://127.0.0.1:35087", endpoint),
-            // the tests need no other programs
+            // The tests need no other programs.
             ("### Use curl\n\n```sh\n", "### Use curl\n\n```sh\n# needs curl\n"),
-            // the single agents go to the background once they lead
+            // The single agents go to the background once they lead.
             ("127.0.0.1:8531", "127.0.0.1:0"),
             ("sh\nagencysh arangod", "console\n$ agencysh arangod"),
             ("./agent\n", "./agent &\n…is the leader…\n"),

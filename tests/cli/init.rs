@@ -22,7 +22,7 @@ fn a_new_project_passes_the_commands_of_its_workflow() {
         "{tested:?}"
     );
 
-    // one seed is enough to see that the options exist
+    // One seed is enough to see that the options exist.
     let workflow = std::fs::read_to_string(folder.path().join(".github/workflows/agencysh.yml")).unwrap();
     let workflow = workflow.replace("--seeds 10", "--seeds 1");
     let commands: Vec<&str> = workflow

@@ -192,7 +192,7 @@ fn the_stub_rejects_what_a_real_server_would() {
             "wrong javascript.startup",
         ),
     ] {
-        // each attempt has a folder of its own, named after the role
+        // Each attempt has a folder of its own, named after the role.
         let options = format!("arangod: {:?}, root: \"{}\"", PACKAGE.arangod, &arguments[..5]);
         let options = format!("{options}, arguments: #{{ {arguments} }}");
         assert_fails(&with_cluster(&folder, &options, ""), part);

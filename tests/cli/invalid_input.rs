@@ -63,8 +63,8 @@ fn an_interrupt_exits_while_the_script_is_read_from_stdin() {
         .spawn()
         .unwrap();
 
-    // the pipe stays open, so the program is reading or still starting; it may have inherited an ignored signal, until
-    // it installs its handler
+    // The pipe stays open, so the program is reading or still starting. It may have inherited an ignored signal until
+    // it installs its handler.
     let pid = pid_of(&child);
     let begin = Instant::now();
     let status = loop {
@@ -79,7 +79,7 @@ fn an_interrupt_exits_while_the_script_is_read_from_stdin() {
         }
     };
 
-    // killed by the signal if it arrived before the handler was installed
+    // The signal kills the program if it arrives before the handler is installed.
     assert!(matches!(status.code(), Some(130) | None), "{status}");
 }
 
@@ -95,7 +95,7 @@ fn an_interrupt_exits_while_the_script_is_read_from_a_pipe() {
         .spawn()
         .unwrap();
 
-    // returns when the program opens the pipe for reading
+    // This returns when the program opens the pipe for reading.
     let writer = std::fs::OpenOptions::new().write(true).open(&pipe).unwrap();
     kill(pid_of(&child), Signal::SIGINT).unwrap();
 
@@ -236,7 +236,7 @@ fn the_timeout_limits_operations_on_the_embedded_agency_too() {
     let code = "let a = agency::current(); cluster::current().find(\"agent1\").suspend(); a.get(\"x\")";
     let result = agencysh(&["--embedded=1", "--timeout", "1", "eval", code]);
     assert_eq!(result.code, Some(3), "{}", result.stderr);
-    // the default timeout is 30 s
+    // The default timeout is 30 s.
     assert!(begin.elapsed() < Duration::from_secs(25), "{:?}", begin.elapsed());
 }
 
@@ -246,7 +246,7 @@ fn endless_files_are_rejected() {
     let importing = folder.file("a.rhai", "import \"endless.rhai\" as e;");
     let long = std::fs::File::create(folder.path().join("endless.rhai")).unwrap();
 
-    // a sparse file uses no disk space
+    // A sparse file uses no disk space.
     long.set_len(1 << 40).unwrap();
     for script in ["/dev/zero", &importing] {
         for command in ["run", "check"] {

@@ -86,7 +86,7 @@ impl Editor {
 
 impl Drop for Editor {
     fn drop(&mut self) {
-        // it has ended unless the test has failed
+        // The program has ended unless the test has failed.
         let _ = self.program.kill();
         let _ = self.program.wait();
     }
@@ -134,7 +134,7 @@ fn an_editor_gets_responses_about_a_script() {
     let document = json!({ "uri": main, "languageId": "rhai", "version": 1, "text": text });
     editor.notify("textDocument/didOpen", json!({ "textDocument": document }));
 
-    // errors with a fix
+    // An error comes with a fix.
     let diagnostics = editor.diagnostics(1);
     assert_eq!(diagnostics.as_array().unwrap().len(), 1, "{diagnostics}");
     assert_eq!(diagnostics[0]["code"], "script.unknown_function");
@@ -148,7 +148,7 @@ fn an_editor_gets_responses_about_a_script() {
         json!({ "range": range, "newText": "fs::read" })
     );
 
-    // a changed text that is not saved
+    // The text is changed but not saved.
     let text = text.replace("raed(\"é\")", "read(\"é\", )") + "list.\nwait::";
     let version = json!({ "uri": main, "version": 2 });
     let change = json!({ "textDocument": version, "contentChanges": [{ "text": text }] });
@@ -193,7 +193,7 @@ fn an_editor_gets_responses_about_a_script() {
         );
     }
 
-    // names in several files
+    // These requests concern names in several files.
     let at = after(&main, &text, "helper::tw");
     let definition = editor.request("textDocument/definition", at.clone()).unwrap();
     assert_eq!(
@@ -212,7 +212,7 @@ fn an_editor_gets_responses_about_a_script() {
         .to_owned();
     assert!(std::fs::read_to_string(library).unwrap().contains("fn query("));
 
-    // the search for references must not wait for a pipe
+    // The search for references must not wait for a pipe.
     nix::unistd::mkfifo(&folder.path().join("pipe.rhai"), nix::sys::stat::Mode::S_IRWXU).unwrap();
     let mut rename = at.clone();
     rename["newName"] = json!("double");
@@ -238,7 +238,7 @@ fn an_editor_gets_responses_about_a_script() {
     let references = editor.request("textDocument/references", references).unwrap();
     assert_eq!(references.as_array().unwrap().len(), 3, "{references}");
 
-    // the whole document
+    // These requests concern the whole document.
     let whole = json!({ "textDocument": { "uri": main }, "options": { "tabSize": 4, "insertSpaces": true } });
     let symbols = editor.request("textDocument/documentSymbol", whole.clone()).unwrap();
     assert_eq!(symbols[0]["name"], "list");
@@ -253,7 +253,7 @@ fn an_editor_gets_responses_about_a_script() {
         "{edits}"
     );
 
-    // invalid messages
+    // The editor sends invalid messages.
     editor.input.write_all(b"Content-Length: 9\r\n\r\n{\"id\": }}").unwrap();
     assert!(
         editor

@@ -6,7 +6,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 
-// tests start in alphabetical order: these wait longest, while the others compute
+// Tests start in alphabetical order: these wait longest, while the others compute.
 #[cfg(feature = "emulator")]
 mod aborted_tests;
 #[cfg(feature = "emulator")]

@@ -20,7 +20,7 @@ impl Cluster {
     /// Starts a cluster in which no server fails, and waits until it is healthy.
     fn start(dbservers: usize) -> Self {
         let options = LaunchOptions {
-            // thresholds that no test reaches, so that a stopped or slow server stays GOOD
+            // No test reaches these thresholds, so a stopped or slow server stays GOOD.
             supervision: true,
             supervision_ok_threshold: Some(600.0),
             supervision_grace_period: Some(1200.0),
@@ -236,9 +236,9 @@ fn servers_are_emptied_and_filled_again() {
     cluster.done("shard rebalance --parallel 3 --yes");
     let mut totals: Vec<u64> = cluster.replicas().iter().map(|(_, all)| *all).collect();
     totals.sort_unstable();
-    // the twelve system collections move as one
+    // The twelve system collections move as one.
     assert_eq!(totals, [12, 18, 18]);
-    // only now can the new replicas take over leaderships
+    // Only now can the new replicas take over leaderships.
     cluster.done("shard rebalance --parallel 8 --yes");
     assert!(cluster.replicas().iter().all(|(led, _)| *led > 0));
     assert!(
@@ -261,7 +261,7 @@ fn an_interrupted_move_is_resumed_or_aborted() {
         .unwrap();
     let words = format!("shard move {name} {from} {to} --yes");
 
-    // in maintenance the job stays queued, so that the deadline ends the command
+    // In maintenance the job stays queued, so that the deadline ends the command.
     cluster.done("maintenance on --yes");
     wait_until("a queued job", || {
         cluster

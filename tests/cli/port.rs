@@ -32,7 +32,7 @@ fn objects_are_shared_and_functions_change_their_arguments() {
                   print(info.names.join('+'), 7 / 2, 6 / 2);\n";
     assert_eq!(ported(source), "a+b 3.5 3\n");
 
-    // also without any other function of `js`
+    // This also holds without any other function of `js`.
     let source = "const _ = require('lodash');\n\
                   const names = _.uniq(['b', 'a', 'b']);\n\
                   const same = names;\n\

@@ -96,7 +96,7 @@ fn translations_print_what_the_originals_print() {
     let (copy, mut failures) = translated_copy();
     let cluster = RunningCluster::start(&["--agents", "3", "--dbservers", "3", "--coordinators", "1"]);
 
-    // the files in subfolders are modules and data
+    // The files in subfolders are modules and data.
     let mut cases = files_below(copy.path());
     cases.retain(|file| has_extension(file, "js") && file.components().count() == 1);
     assert!(cases.len() > 80, "{cases:?}");
@@ -110,7 +110,7 @@ fn translations_print_what_the_originals_print() {
         }
         args.push(script.to_str().unwrap());
 
-        // the exit code does not count: some suites have tests that are meant to fail
+        // The exit code does not count: some suites have tests that are meant to fail.
         let output = agencysh_in(&copy, &args);
         let problem = match read("out") {
             Ok(expected) => first_difference(&expected, &output.stdout),

@@ -88,7 +88,7 @@ fn an_interrupt_aborts_waits_for_children_with_130() {
         "process::run(\"cat\", [], #{ stdin: \"pipe\", capture: true, new_group: true })",
         "process::kill(child.pid, 18, #{ wait: true, grace: 60, timeout: 60 })",
     ] {
-        // the children exit when their stdin is closed, which the program holds
+        // The children exit when their stdin is closed, which the program holds.
         let (waiting, _) = Waiting::start(&format!(
             "let child = process::start(\"cat\", [], \
              #{{ stdin: \"pipe\", stdout: \"pipe\", stderr: \"null\", new_group: true }}); \
@@ -133,7 +133,7 @@ fn ctrl_c_reaches_children_of_the_same_group_only() {
          print(process::status(same.pid, #{ wait: true }).signal, process::status(own.pid).status); } exit(0)",
     );
 
-    // as a terminal does
+    // This signals the whole process group, as a terminal does.
     killpg(waiting.pid(), Signal::SIGINT).unwrap();
     let (output, errors, code) = waiting.end();
     assert_eq!((output.as_str(), code), ("2 RUNNING\n", Some(0)), "{errors}");
@@ -147,7 +147,7 @@ fn ctrl_c_reaches_children_of_the_same_group_only() {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn p9_children_of_a_background_job_can_be_interrupted() {
-    // a shell without job control starts background jobs with both signals ignored
+    // A shell without job control starts background jobs with both signals ignored.
     let line = "trap '' INT QUIT; exec \"$0\" --endpoint none eval \
                 'print(process::run(\"grep\", [\"SigIgn\", \"/proc/self/status\"], #{ capture: true }).stdout)'";
     let output = Command::new("sh")
@@ -158,7 +158,7 @@ fn p9_children_of_a_background_job_can_be_interrupted() {
     let result = String::from_utf8(output.stdout).unwrap();
     let set = result.split_whitespace().last().unwrap();
     let ignored = u64::from_str_radix(set, 16).unwrap();
-    // bit n - 1 stands for signal n: SIGINT is 2, SIGQUIT is 3
+    // Bit n - 1 stands for signal n: SIGINT is 2, SIGQUIT is 3.
     assert_eq!(ignored & 0b110, 0, "{result}");
 }
 

@@ -37,7 +37,7 @@ fn is_committed(page: &str) -> bool {
 
 fn generate(folder: &Path) {
     let mut command = program();
-    // neither may show in the pages
+    // Neither value may show in the pages.
     command.env("COLUMNS", "40").env("AGENCYSH_DATABASE", "private");
     let result = output_of(command.args(["doc", "--markdown"]).arg(folder));
     assert_eq!(
@@ -56,7 +56,7 @@ fn the_book_has_the_pages_that_the_program_writes() {
 
     let reference = docs().join("reference");
     if snapshot::is_overwriting() {
-        // the page of a removed module has to go, too
+        // The page of a removed module has to go, too.
         for page in read_pages(&reference).keys() {
             fs::remove_file(reference.join(page)).unwrap();
         }

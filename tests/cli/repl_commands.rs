@@ -59,7 +59,7 @@ fn commands_of_the_program_run_in_the_session() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("let kept = 41");
 
-    // the command does not wait long for a response
+    // The command does not wait long for a response.
     crate::wait::wait_until("the leader", || {
         repl.run(&format!(":target {endpoint}")).contains("leader:")
     });
@@ -402,9 +402,9 @@ fn parallel_sessions_share_the_history_file() {
         }
     }
 
-    // the next session loads them
+    // The next session loads them.
     let mut third = Repl::at_home(home, |_| {});
-    // the up arrow
+    // This is the up arrow.
     third.press("\u{1b}[A");
     third.expect("000 + 3");
     third.press_control('u');

@@ -75,7 +75,7 @@ fn tab_completes_methods_and_live_paths_of_the_agency() {
     repl.run("a.set(\"Quotes/Quo\\\"ted/In\", 50 + 2); ()");
     wait_for_completion(&mut repl, "a.get(\"Quotes/Quo\tIn\t\")", "52\r\n");
 
-    // a new key appears when the cache has expired
+    // A new key appears when the cache has expired.
     repl.run("a.set(\"Plan/Deep/Velvet\", 1); ()");
     wait_for("the new path", || {
         let shown = repl.run("a.get(\"Plan/Deep/Ve\t\") ?? 0");
@@ -179,7 +179,7 @@ fn tab_connects_to_existing_targets() {
     let url = agency.agent_urls().unwrap().remove(0);
     let mut repl = Repl::start_with(&["--endpoint", &url]);
 
-    // the REPL has no connection yet
+    // The REPL has no connection yet.
     repl.run("agency::connect(#{ endpoints: env::options().endpoint }).set(\"Plan/Sub/Leaf\", 40 + 2); ()");
     wait_for_completion(&mut repl, "agency::current().get(\"Plan/Su\tL\t\")", "42\r\n");
     let address = url.trim_start_matches("http://");
@@ -191,7 +191,7 @@ fn tab_connects_to_existing_targets() {
 
 #[test]
 fn an_unresponsive_target_delays_tab_only_briefly() {
-    // the system accepts connections, but nothing responds
+    // The system accepts connections, but nothing responds.
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = format!("tcp://{}", silent.local_addr().unwrap());
 
@@ -218,7 +218,7 @@ fn parameters_are_shown_after_the_cursor() {
     repl.expect("path: string, old: any, new_value: any");
     repl.press_control('u');
 
-    // strings and agencies have a function of the same name
+    // Strings and agencies have a function of the same name.
     let shown = repl.run("let text = \"a\"; text.replace(\"a\", \"b\"); text");
     assert!(shown.contains("\"b\"") && !shown.contains("path: string"), "{shown}");
 
@@ -251,7 +251,7 @@ fn input_and_output_are_coloured() {
         repl.expect(colored);
     }
 
-    // green after success, red after an error
+    // The prompt is green after success and red after an error.
     repl.expect("\u{1b}[1;32magencysh(rhai) embedded@_system> ");
     repl.press("throw 1\r");
     repl.expect("\u{1b}[1;31magencysh(rhai) embedded@_system> ");
@@ -264,7 +264,7 @@ fn t4_no_color_and_dumb_terminals_disable_colors() {
     let mut repl = Repl::start();
     let shown = repl.run("let a = #{ b: \"text\" }; a");
 
-    // the editor moves the cursor; color sequences end in `m`
+    // The editor moves the cursor; color sequences end in `m`.
     let colors = shown.split("\u{1b}[").skip(1).filter(|rest| {
         rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';')
             .starts_with('m')

@@ -49,7 +49,7 @@ fn typed(repl: &mut Repl, entry: &str) -> String {
 
 /// The candidates that Tab lists, or the completed line.
 fn listed(shown: &str, entry: &str) -> String {
-    // the line is repeated after a control sequence
+    // The line is repeated after a control sequence.
     let lines = shown
         .split("\r\n")
         .skip(1)
@@ -168,7 +168,7 @@ fn with_output(page: &str) -> (String, bool) {
         let output = wrap_long_lines(&typed(&mut repl, &entry));
         updated.push_str(&output);
 
-        // replaces the old output
+        // The new output replaces the old one.
         let mut old = Vec::new();
         while let Some(next) = lines.next_if(|next| !next.starts_with("```") && after_prompt(next).is_none()) {
             old.push(next);
@@ -186,7 +186,7 @@ fn examples_in_the_repl_documentation_have_the_shown_output() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guides/repl.md");
     let page = std::fs::read_to_string(&path).unwrap();
 
-    // a single entry cannot be repeated, as later ones count the entries
+    // A single entry cannot be repeated, as later ones count the entries.
     let (mut updated, mut was_slow) = with_output(&page);
     for _ in 0..MAX_RETRIES {
         if was_slow {

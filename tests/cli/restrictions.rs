@@ -116,7 +116,7 @@ fn exceeded_limits_exit_with_1() {
     for (args, code, kind) in [
         (["--max-operations", "1000"], "loop {}", "limit.operations"),
         (["--max-output", "1000"], "loop { print(1) }", "limit.output"),
-        // at the end of the script, and before a successful exit
+        // The limit is exceeded at the end of the script, and before a successful exit.
         (["--max-output", "2"], "print(\"abc\")", "limit.output"),
         (["--max-output", "2"], "log::warn(\"abc\"); exit(0)", "limit.output"),
         (["--max-string", "1000"], "let s = \"x\"; loop { s += s }", "limit.size"),
@@ -194,7 +194,7 @@ fn the_cluster_of_a_test_file_has_the_restrictions_of_the_run() {
         assert_denied(&["--fs-root", "."], &options, "permission.files");
     }
 
-    // the user's own choice of the backend is not restricted
+    // The user's own choice of the backend is not restricted.
     for args in [&["--no-exec"][..], &["--no-exec", "--backend", "processes"]] {
         let result = run(args, "dbservers: 0");
         assert_eq!(result.code, Some(0), "{}", result.stdout);

@@ -125,7 +125,7 @@ fn sh6_recursion_of_200_levels_works_and_infinite_recursion_is_an_error() {
     assert_eq!(result.code, Some(1));
     assert_contains(&result.stderr, "script.stack_overflow");
 
-    // the maximum nesting of the parser, at the maximum call depth
+    // The script has the maximum nesting of the parser and reaches the maximum call depth.
     let nested = format!("fn f(n) {{ {}f(n + 1){} }} f(0)", "(1 + ".repeat(60), ")".repeat(60));
     let result = agencysh(&["eval", &nested]);
     assert_contains(&result.stderr, "script.stack_overflow");
@@ -276,7 +276,7 @@ fn a_closed_pipe_exits_silently() {
         .spawn()
         .unwrap();
 
-    // reads one line and closes the pipe
+    // This reads one line and closes the pipe.
     let mut line = String::new();
     BufReader::new(child.stdout.take().unwrap())
         .read_line(&mut line)
@@ -309,7 +309,7 @@ fn the_deadline_limits_reading_from_stdin() {
             .spawn()
             .unwrap();
 
-        // the pipe stays open, so that the input does not end
+        // The pipe stays open, so that the input does not end.
         let _input = child.stdin.take();
         assert_eq!(child.wait().unwrap().code(), Some(exit), "{code}");
         assert!(begin.elapsed() < Duration::from_secs(20), "{code}");

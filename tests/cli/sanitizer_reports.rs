@@ -5,7 +5,7 @@ use crate::support::{AGENT, Folder, assert_in_order, test};
 #[test]
 fn a_report_of_a_child_process_fails_the_test() {
     let folder = Folder::new();
-    // writes to the file of `log_path="FILE"`, as a sanitizer does
+    // The child writes to the file of `log_path="FILE"`, as a sanitizer does.
     let child = r#"file=${TSAN_OPTIONS#*\"}; echo 'SUMMARY: a data race' >"${file%\"}.$$""#;
     folder.file("child.sh", child);
     let tests = r#"

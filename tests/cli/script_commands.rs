@@ -169,7 +169,7 @@ fn invalid_and_lossy_writes_need_an_option() {
         "",
     );
 
-    // no key is lost
+    // No key is lost.
     assert_eq!(
         servers.run(&["set", "Test", r#"{"a": 1, "b": {"c": 2}, "d": 3}"#]).code,
         Some(0)
@@ -521,7 +521,7 @@ fn status_shows_leader_and_unreachable_agents() {
     let servers = Servers::start(3, 1, 1);
     let agency = servers.0.agency().unwrap();
 
-    // the leader may change at any time, and a late heartbeat makes a server BAD for a moment
+    // The leader may change at any time, and a late heartbeat makes a server BAD for a moment.
     let good = json!({"dbservers": {"GOOD": 1}, "coordinators": {"GOOD": 1}});
     let status = wait_for("a healthy status with the leader", || {
         let status = servers.json(&["status"]);
@@ -683,7 +683,7 @@ fn suggested_fixes_of_doctor_can_be_applied() {
         let file = folder.file("fix.json", finding["transaction"].to_string());
         let result = servers.run(&["txn", &file]);
         assert_eq!(result.code, Some(0), "{result:?}");
-        // the precondition fails the second time, as the value has changed
+        // The precondition fails the second time, as the value has changed.
         let again = servers.run(&["txn", &file]);
         assert_eq!(again.code, Some(6));
         assert!(again.stderr.contains(finding["path"].as_str().unwrap()), "{again:?}");

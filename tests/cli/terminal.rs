@@ -36,7 +36,7 @@ impl Terminal {
             .stdout(pty.slave.try_clone().unwrap())
             .stderr(pty.slave);
         let child = command.spawn().unwrap();
-        // the command holds the slave side, which has to close for the output to end
+        // The command holds the slave side, which has to close for the output to end.
         drop(command);
 
         let input = File::from(pty.master);
@@ -58,7 +58,7 @@ impl Terminal {
 
     /// Sends Ctrl and a letter.
     pub(crate) fn send_control(&mut self, letter: char) {
-        // a control character is the low five bits of its letter
+        // A control character is the low five bits of its letter.
         self.input.write_all(&[letter as u8 & 0x1f]).unwrap();
     }
 
@@ -127,7 +127,7 @@ fn forward_output(mut master: File, sender: &Sender<Vec<u8>>) {
 
 impl Drop for Terminal {
     fn drop(&mut self) {
-        // it has ended unless the test has failed
+        // The child has ended unless the test has failed.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

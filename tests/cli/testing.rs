@@ -51,7 +51,7 @@ fn tests_run_in_order_between_their_hooks() {
     ];
     assert_eq!(printed, expected, "{}", result.stdout);
 
-    // the output of passed tests is hidden by default
+    // The output of passed tests is hidden by default.
     assert!(!test(&folder, &[]).stdout.contains("set_up"));
     assert!(!folder.path().join("out").exists(), "nothing failed");
 }
@@ -165,7 +165,7 @@ fn a_hanging_test_is_aborted_and_the_others_run_in_a_new_host() {
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
 
-    // a script that hangs without a wait has as much real time
+    // A script that hangs without a wait has as much real time.
     let result = with_enough_time(
         1.0,
         |limit| test(&folder, &["--test-timeout", limit, "--no-dump"]),
@@ -218,7 +218,7 @@ fn a_broken_file_is_a_failure_and_the_others_run() {
     let result = test(&folder, &["--report", "github"]);
     assert_eq!(result.code, Some(1));
 
-    // readable text goes to stderr, the report to stdout
+    // Readable text goes to stderr, the report to stdout.
     assert_contains(&result.stderr, "1 test: 1 passed, 3 failed outside of tests");
     assert_contains(&result.stderr, "test_c takes no argument");
     assert_contains(&result.stderr, "did you mean 'agents'?");
@@ -557,7 +557,7 @@ fn existing_servers_are_shared_and_must_be_sufficient() {
     assert_contains(&result.stdout, "3 tests: 2 passed, 1 skipped");
     assert_contains(&result.stdout, "it requires 3 DB-servers, found 0");
 
-    // a file that breaks the shared servers stops the run
+    // A file that breaks the shared servers stops the run.
     folder.file(
         "a_test.rhai",
         format!("{AGENT}fn test_a() {{ agency::current().set(\"Target/ToDo/9\", #{{}}); }}"),
@@ -644,7 +644,7 @@ fn every_added_test_runs_and_a_file_without_tests_fails() {
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
     folder.file("b_test.rhai", format!("{AGENT}fn testOther() {{ throw 1; }}"));
 
-    // in another working folder, where the import has to work as well
+    // This runs in another working folder, where the import has to work as well.
     let path = folder.path().to_str().unwrap();
     let result = agencysh(&["test", "--no-dump", "--output-directory", &format!("{path}/out"), path]);
     assert_eq!(result.code, Some(1), "{}", result.stdout);

@@ -50,7 +50,7 @@ struct Agent(Child);
 
 impl Drop for Agent {
     fn drop(&mut self) {
-        // it may have exited already
+        // The process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
@@ -362,9 +362,9 @@ fn every_kind_of_script_has_the_exit_codes_of_failed_connections() {
 
     for (options, code) in [
         (["--endpoint", "tcp://127.0.0.1:1", "--connect-timeout=0.05"], 3),
-        // the certificate is not trusted
+        // The certificate is not trusted.
         (["--endpoint", &endpoint, "--jwt-token=wrong"], 4),
-        // there are no credentials
+        // There are no credentials.
         (["--endpoint", &endpoint, "--insecure"], 4),
     ] {
         for command in [

@@ -54,7 +54,7 @@ impl<'a> Watch<'a> {
 
 impl Drop for Watch<'_> {
     fn drop(&mut self) {
-        // it has ended unless the test has failed
+        // The program has ended unless the test has failed.
         let _ = self.program.kill();
         let _ = self.program.wait();
     }
@@ -83,7 +83,7 @@ fn a_script_runs_again_after_a_change_of_its_module() {
     watch.wait_for_run(3);
     assert_eq!(watch.interrupt(), Some(130));
 
-    // the agency has stayed up
+    // The agency has stayed up.
     assert_eq!(watch.read("stdout"), "one 1 [ \"--watch\" ]\nthree 2 [ \"--watch\" ]\n");
 }
 
@@ -100,7 +100,7 @@ fn test_files_run_again_when_they_are_affected() {
     folder.file("helper.rhai", "fn value() { 1 }");
     let test = "import \"helper\" as helper;\n\
                 fn test_a() { fs::append(\"agents\", agency::current().agents()[0].id + \"\\n\"); }";
-    // a simulated cluster is never used again
+    // A simulated cluster is never used again.
     let cluster = "fn cluster() { #{ agents: 1, backend: \"embedded\" } }\n";
     folder.file("a_test.rhai", format!("{cluster}{test}"));
     folder.file("b_test.rhai", "fn test_b() {}");
@@ -112,7 +112,7 @@ fn test_files_run_again_when_they_are_affected() {
     let errors = watch.wait_for_run(2);
     assert!(errors.contains("changed: helper.rhai\n"), "{errors}");
 
-    // the cluster is used again, unless the agency responds too slowly to be compared
+    // The cluster is used again, unless the agency responds too slowly to be compared.
     let mut runs = 2;
     while !ends_with_repeated_line(&watch.read("agents")) {
         runs += 1;

@@ -450,7 +450,7 @@ fn members_have_the_common_endpoints() {
         assert_eq!(status("PUT", "/_admin/compact?changeLevel=true"), 200);
         assert_eq!(status("POST", "/_admin/routing/reload"), 200);
 
-        // coordinators return the progress of their shutdown
+        // Coordinators return the progress of their shutdown.
         let expected = if role == "COORDINATOR" { 200 } else { 405 };
         assert_eq!(status("GET", "/_admin/shutdown"), expected);
         assert_eq!(status("GET", "/_api/nothing"), 501);
@@ -460,7 +460,7 @@ fn members_have_the_common_endpoints() {
     let forwarded = |path: &str| test.send("coordinator1", "GET", &format!("{path}?serverId={dbserver}"), "");
     assert_eq!(forwarded("/_admin/server/id").1["id"], json!(dbserver));
 
-    // handled by the coordinator: DB-servers do not have this endpoint
+    // The coordinator handles this itself, as DB-servers do not have this endpoint.
     assert_eq!(forwarded("/_api/collection").0, 200);
 }
 
@@ -657,7 +657,7 @@ fn a_suspended_leader_is_replaced_and_catches_up_later(backend: BackendKind) {
     assert_eq!(test.response(&waiting).status, 200);
     test.wait_until("it has caught up", || test.stored_by(&old) == "during the suspension");
 
-    // a suspended agent can be killed, too
+    // A suspended agent can be killed, too.
     test.cluster.suspend(&old).unwrap();
     test.cluster.kill(&old).unwrap();
     assert_eq!(test.state(&old), State::Stopped);
@@ -696,7 +696,7 @@ fn killed_agents_keep_their_own_and_received_snapshots(backend: BackendKind) {
     let leader = test.leader();
     let follower = AGENTS.into_iter().find(|name| *name != leader).unwrap();
 
-    // the follower misses entries that the others drop
+    // The follower misses entries that the others drop.
     test.cluster.kill(follower).unwrap();
     let first = test.agency.push("Test", json!(0)).unwrap();
     for number in 1..64 {
@@ -710,7 +710,7 @@ fn killed_agents_keep_their_own_and_received_snapshots(backend: BackendKind) {
     test.cluster.restart(follower).unwrap();
     test.wait_until("it has caught up", || test.stored_by(follower) == expected);
 
-    // alone, it has nothing but its disk
+    // When it is alone, it has nothing but its disk.
     for name in AGENTS {
         test.cluster.kill(name).unwrap();
     }
@@ -795,7 +795,7 @@ fn an_isolated_leader_is_replaced_and_catches_up_after_the_partition(backend: Ba
 
     test.cluster.partition(&[[&old]]).unwrap();
     test.write_without(&old, "during the partition");
-    // clients still reach it
+    // Clients still reach it.
     let id = test.id(&old);
     test.wait_until("it has resigned", || {
         test.fetch(&old, "/_api/agency/config")["leaderId"] != id
@@ -821,7 +821,7 @@ fn a_cut_stops_one_direction_only(backend: BackendKind) {
         test.send_in_background(request)
     };
 
-    // the coordinator's request waits
+    // The coordinator's request waits.
     test.cut("coordinator1", "dbserver1");
     let waiting = insert("late");
     test.sleep(SILENCE);
@@ -829,7 +829,7 @@ fn a_cut_stops_one_direction_only(backend: BackendKind) {
     test.cluster.heal().unwrap();
     assert_eq!(test.response(&waiting).status, 201);
 
-    // its request arrives, but the response does not
+    // Its request arrives, but the response does not.
     test.cut("dbserver1", "coordinator1");
     let waiting = insert("unconfirmed");
     test.wait_until("the entry", || test.texts(1) == ["late", "unconfirmed"]);
@@ -847,7 +847,7 @@ fn a_delay_applies_to_the_requests_and_responses_of_one_server(backend: BackendK
     let assert_delays = |server: &str, path: &str, delays: u32| {
         let time = test.measure(|| drop(test.fetch(server, path)));
         assert!(time >= DELAY * delays, "{server} {path}: {time:?}");
-        // only a simulation has an upper bound
+        // Only a simulation has an upper bound.
         assert!(
             backend == BackendKind::Embedded || time < DELAY * delays + Duration::from_millis(20),
             "{server} {path}: {time:?}"
@@ -881,7 +881,7 @@ fn a_write_whose_response_is_lost_is_applied_exactly_once(backend: BackendKind) 
     test.cluster.heal().unwrap();
     assert_eq!(test.get("Test"), 1);
 
-    // the client finds out what has happened
+    // The client finds out what has happened.
     test.lose_responses("agent1", 0.25);
     for _ in 0..20 {
         test.agency.increment("Test", 1).unwrap();

@@ -148,7 +148,7 @@ fn a_dropped_future_ends_its_own_run_only() {
 
     let sleeping = host.run_async(|host| host.eval("sleep(600)").map(drop)).unwrap();
     drop(sleeping);
-    // the run holds a reference to the host until it has ended
+    // The run holds a reference to the host until it has ended.
     wait_until("the end of the run", || Arc::strong_count(&host) == 1);
 
     let running = host.run_async(|host| host.eval_as::<i64>("sleep(0.3); 1")).unwrap();

@@ -242,7 +242,7 @@ fn an_attached_cluster_outlives_its_handle() {
     adopted.agency().unwrap().set("Test/By", json!("guest")).unwrap();
     assert_eq!(owner.agency().unwrap().get("Test/By").unwrap(), Some(json!("guest")));
 
-    // an attached handle controls the processes as well
+    // An attached handle controls the processes as well.
     adopted.suspend("agent1").unwrap();
     assert_eq!(state_of(&owner, "agent1"), State::Suspended);
 

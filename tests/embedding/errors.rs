@@ -82,7 +82,7 @@ fn causes_are_sources_and_not_part_of_the_message() {
         error.report()
     );
 
-    // the same for errors outside of scripts
+    // The same holds for errors outside of scripts.
     let endpoint = agencysh::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
     let options = agencysh::ClientOptions {
         endpoints: vec![endpoint],
@@ -97,7 +97,7 @@ fn causes_are_sources_and_not_part_of_the_message() {
     assert_eq!(error.to_json()["causes"], json!(sources));
     assert!(!error.message().contains(&sources[0]), "{error}");
 
-    // and for errors without a request
+    // It also holds for errors without a request.
     let endpoint = agencysh::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
     let target = Target::agency(vec![endpoint], Default::default());
     assert!(

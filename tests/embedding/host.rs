@@ -164,7 +164,7 @@ fn a_deadline_applies_to_each_run() {
         assert!(begin.elapsed() < Duration::from_secs(20));
     }
 
-    // on a busy machine even this run can reach its own deadline
+    // On a busy machine even this run can reach its own deadline.
     let outcome = wait_for("a run within its deadline", || host.eval("1 + 1").ok());
     assert_eq!(outcome.to_json().unwrap(), json!(2));
 }
@@ -262,7 +262,7 @@ fn a_changed_module_file_is_reloaded() {
     assert_eq!((value(), value()), (1, 1));
 
     std::fs::write(&module, "fn n() { 2 }").unwrap();
-    // both writes may fall into one tick of the file system's clock
+    // Both writes may fall into one tick of the file system's clock.
     let later = std::time::SystemTime::now() + Duration::from_secs(5);
     std::fs::File::options()
         .write(true)
@@ -401,7 +401,7 @@ fn the_effect_of_an_interrupt_is_set_per_run() {
 
     let error = std::thread::scope(|scope| {
         let run = scope.spawn(|| script_error(host.eval(script)));
-        // an interrupt before the run is ignored
+        // An interrupt before the run is ignored.
         while !run.is_finished() {
             handle.interrupt();
             std::thread::sleep(std::time::Duration::from_millis(5));

@@ -35,7 +35,7 @@ fn assert_no_leak(warm_up_hosts: u32, measured_hosts: u32, max_leak_kib: u64, us
     let first = Resources::now();
     (0..measured_hosts).for_each(|_| use_host());
 
-    // a joined thread is counted a little longer
+    // A joined thread is counted a little longer.
     let begin = Instant::now();
     let last = loop {
         let now = Resources::now();

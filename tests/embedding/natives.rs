@@ -59,7 +59,7 @@ fn errors_of_own_functions_have_the_same_members() {
     assert_eq!(error["context"], json!({"func": "own::open", "name": "x"}));
     assert_eq!((&error["line"], &error["trace"][0]["line"]), (&json!(2), &json!(4)));
 
-    // scripts can catch them
+    // Scripts can catch them.
     let kind = "let kind = (); try { own::open(\"x\") } catch (e) { kind = e.kind; } kind";
     assert_eq!(eval_json(&host, kind), "own.locked");
 }

@@ -71,7 +71,7 @@ fn a_sleep_of_a_simulated_host_takes_no_real_time() {
     assert_eq!(eval_json(&host, waited), 10_800.0);
     assert_eq!(environment.since(before), Duration::from_secs(3 * 3600));
 
-    // the deadline uses the same clock
+    // The deadline uses the same clock.
     let error = host.eval("sleep(11 * 3600)").unwrap_err();
     assert_eq!(error.stop(), Some(&Stop::Deadline));
     assert_eq!(environment.since(before), Duration::from_secs(13 * 3600));

@@ -45,7 +45,7 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
         assert_eq!(waiting.join().unwrap(), true);
     });
 
-    // on a busy machine even this run can reach its own deadline
+    // On a busy machine even this run can reach its own deadline.
     let read = "agency::current().get(\"Test/Ready\")";
     let outcome = wait_for("a run within its deadline", || limited.eval(read).ok());
     assert_eq!(outcome.to_json().unwrap(), true);

@@ -130,7 +130,7 @@ fn an_interrupt_from_another_thread_ends_all_tests() {
     let script = "fn test_a() { sleep(600) }\nfn test_b() {}";
     let folder = folder(&[("a_test.rhai", script), ("b_test.rhai", script)]);
 
-    // in real time, because a simulated test would reach its timeout at once
+    // This runs in real time, because a simulated test would reach its timeout at once.
     let host = Host::builder()
         .target(LaunchOptions::embedded(1, 0, 0))
         .build()
@@ -156,7 +156,7 @@ fn an_interrupt_from_another_thread_ends_all_tests() {
     assert!(run.count(Verdict::Failed) >= 1, "{}", run.to_json());
     assert_eq!(run.count(Verdict::Passed), 0, "{}", run.to_json());
 
-    // the host is still usable
+    // The host is still usable.
     assert_eq!(host.eval("1").unwrap().value.as_int(), Ok(1));
     let passing = self::folder(&[("a_test.rhai", "fn test_a() {}")]);
     assert!(self::run(&host, passing.path()).succeeded());

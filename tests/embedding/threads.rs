@@ -50,7 +50,7 @@ fn interrupts_and_deadlines_affect_one_host() {
             .map(|host| scope.spawn(|| host.eval("sleep(600)")))
             .collect();
         wait_until("the deadline of the second host", || runs[1].is_finished());
-        // an interrupt before the run is ignored, so it is repeated
+        // An interrupt before the run is ignored, so it is repeated.
         while !runs[0].is_finished() {
             hosts[0].interrupt_handle().interrupt();
             std::thread::sleep(Duration::from_millis(1));

@@ -112,7 +112,7 @@ fn run(client: &str) -> (Value, Vec<(String, Message)>) {
         .build()
         .unwrap();
     let cluster = owner.cluster().unwrap();
-    // starts the servers, which the host does only on first use
+    // This starts the servers, which the host does only on first use.
     cluster.servers().unwrap();
 
     let simulation = Arc::clone(agencysh_client::simulation::network(cluster.control()).unwrap());

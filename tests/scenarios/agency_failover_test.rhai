@@ -1,4 +1,4 @@
-// agencysh test tests/scenarios/agency_failover_test.rhai
+// Run this with `agencysh test tests/scenarios/agency_failover_test.rhai`.
 //
 // Four processes increment one counter while agents are suspended and killed. Each value is returned exactly once.
 
@@ -63,7 +63,7 @@ fn test_z5_counting_continues_while_leaders_fail() {
 
     let first = cluster::current().leader();
     first.suspend();
-    // the workers may be done already
+    // The workers may be done already.
     wait_for_count(min(agency.get("Test/counter") + 1, 4 * increments()));
 
     let second = wait_for_successor(first);
@@ -110,6 +110,6 @@ fn test_z5_a_call_ends_in_time_when_no_agent_responds() {
     let error = assert::throws(|| agency.increment("Test/counter", #{ timeout: 3 }));
     let elapsed = time::monotonic() - start;
     assert(error.kind in ["agency.timeout", "agency.no_leader"], error.kind);
-    // the timeout, and that of one request
+    // The limit is the timeout plus that of one request.
     assert(elapsed < 3.0 + 10.0, `after ${elapsed} s`);
 }

@@ -1,4 +1,4 @@
-// agencysh test tests/scenarios/dump_on_failure_test.rhai
+// Run this with `agencysh test tests/scenarios/dump_on_failure_test.rhai`.
 //
 // A process runs tests while one of three agents is suspended. Each failed test creates a dump of the other two agents.
 // Neither output, reports nor dumps contain secrets.
@@ -31,7 +31,7 @@ fn set_up_all() {
     let index = agency.set("Test/users", #{ password: "${secrets()[0]}" });
     let leader = cluster::current().leader();
     let agents = cluster::current().servers("agent");
-    // each agent dumps its own tree, and followers apply a commit later than the leader
+    // Each agent dumps its own tree, and followers apply a commit later than the leader.
     wait::poll(|| agents.all(|agent| agency.config(agent.id).commitIndex >= index));
     agents.find(|agent| agent != leader).suspend();
 }
@@ -111,7 +111,7 @@ fn check_archive(files, test) {
         kinds.sort();
         assert::equal(kinds, ["agencyConfig", "agencyPlan", "agencyState"]);
 
-        // followers return their own tree from `stores` only, and it is stale
+        // Followers return their own tree from `stores` only, and it is stale.
         assert::equal(agent.plan_source, if agent.leader { "read" } else { "stores" });
         let plan = agent.files.find(|file| file.name.starts_with("agencyPlan")).name;
         if agent.leader {
@@ -153,7 +153,7 @@ fn test_z4_each_failure_leaves_a_dump_and_no_secret() {
     let backend = if cluster::current().backend == "processes" { "processes" } else { "simulated" };
 
     let result = ();
-    // a dump gets a tenth of this timeout, which may be too short for processes on a busy machine
+    // A dump gets a tenth of this timeout, which may be too short for processes on a busy machine.
     let timeout = 12;
     loop {
         fs::create_dir_all(folder + "/out");

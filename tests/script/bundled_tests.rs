@@ -26,7 +26,7 @@ fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Select
         ..TestSettings::default()
     };
 
-    // scripts that start scripts need the program, as this test has other arguments
+    // Scripts that start scripts need the program, as this test has other arguments.
     let mut options = serde_json::Map::new();
     options.insert("program".to_owned(), env!("CARGO_BIN_EXE_agencysh").into());
 

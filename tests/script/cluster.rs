@@ -94,7 +94,7 @@ fn m12_a_cluster_attached_by_its_snapshot_has_the_same_data() {
         assert::throws(|| twice.find("dbserver1").suspend(), "cluster.not_ours");
         assert::throws(|| twice.shutdown(), "cluster.not_ours");
 
-        // suspended servers are still suspended
+        // Suspended servers are still suspended.
         c.find("dbserver1").suspend();
         assert::equal(cluster::adopt(c.snapshot()).find("dbserver1").state(), "suspended");
     "#,
@@ -114,7 +114,7 @@ fn m13_a_snapshot_has_secrets_only_on_request() {
         let whole = c.snapshot(#{ secrets: true });
         assert(json::stringify(whole).contains("open-sesame"));
 
-        // with the secret the servers accept requests
+        // With the secret the servers accept requests.
         let again = cluster::adopt(whole);
         assert::equal(again.snapshot(#{ secrets: true }), whole);
         assert::equal(again.agency().leader(), c.agency().leader());
@@ -124,7 +124,7 @@ fn m13_a_snapshot_has_secrets_only_on_request() {
         assert::equal(agent.request("GET", "/_api/agency/config", stranger).code, 401);
         assert::equal(c.agency().request("GET", "/_api/agency/config", stranger).code, 401);
 
-        // and the processes can be signalled
+        // The processes can be signalled, too.
         agent.suspend();
         wait::poll(|| c.find("agent1").state() == "suspended" || agent.state() == "suspended");
         agent.resume();
@@ -138,7 +138,7 @@ fn m13_a_snapshot_has_secrets_only_on_request() {
 fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
     let folder = tempfile::tempdir().unwrap();
     let wrapper = folder.path().join("wrapper");
-    // the wrapper records when each server starts and ends
+    // The wrapper records when each server starts and ends.
     let text = format!(
         "#!/bin/sh\ncase \"$*\" in *PRIMARY*) role=dbserver;; *COORDINATOR*) role=coordinator;; *) role=agent;; esac\n\
          echo \"start $role\" >> {folder}/order\n\
@@ -167,7 +167,7 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
 
         let order = fs::read(folder + "/order").split("\n").filter(|line| line != "");
         assert::equal(order[0], "start agent");
-        // the order of these lines is up to the scheduler
+        // The order of these lines is up to the scheduler.
         let members = order.extract(1, 3);
         members.sort();
         assert::equal(members, ["start coordinator", "start dbserver", "start dbserver"]);
@@ -204,7 +204,7 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         assert::equal([crash.server, crash.pid, crash.signal], ["agent1", agent.status().pid, 9]);
         assert(crash.log.contains("serves at"));
 
-        // crash files are moved from the server's folder to the output directory
+        // Crash files are moved from the server's folder to the output directory.
         assert::equal(crash.files, [`${folder}/out/agent1_${crash.pid}_alubsan.log.agencysh.1`]);
         assert::equal(agent.state(), "crashed");
         "#,
@@ -262,7 +262,7 @@ fn m83_a_restarted_instance_keeps_its_identity_and_is_monitored_again() {
             assert::equal(before[key], after[key]);
         }
 
-        // new options replace old ones and are kept
+        // New options replace old ones and are kept.
         let levels = |words| words.filter(|word| word == "--log.level").len();
         assert::equal(levels.call(after.arguments), 1);
         assert("all=debug" in after.arguments && !("all=info" in after.arguments));
@@ -294,7 +294,7 @@ fn a_cluster_launched_by_another_process_is_attached_by_its_topology() {
         c.find("dbserver1").restart();
         assert::equal(c.find("dbserver1").state(), "running");
 
-        // an option that the server rejects is not kept
+        // An option that the server rejects is not kept.
         assert::throws(|| c.find("dbserver1").restart(["--no-such-option", "1"]));
         assert("--no-such-option" !in ours.find("dbserver1").status().arguments);
 
@@ -363,7 +363,7 @@ fn settings_are_applied_to_all_agents_and_can_be_restored() {
         assert::throws(|| c.configure_agents(#{ supervision_delay_add_follower: -1 }), "argument.invalid");
         assert::throws(|| c.configure_agents(#{ delay: 1 }), "argument.invalid");
 
-        // all agents are tried even if one does not respond
+        // All agents are tried even if one does not respond.
         c.find("agent2").stop();
         assert::equal(c.configure_agents(#{ supervision_ok_threshold: 4 }).keys(), ["agent1", "agent3"]);
 

@@ -28,7 +28,7 @@ type Row = (&'static str, &'static str, Value, Value);
 
 /// Runs a script against a server, and returns its value as JSON.
 fn run(network: &MockNetwork, server: &VirtualServer, script: &str) -> Value {
-    // in Rhai, a last statement has a value even with a semicolon
+    // In Rhai, a last statement has a value even with a semicolon.
     let ending = if script.ends_with(';') { "()" } else { "" };
     let script = format!(
         "{PRELUDE} arango::reconnect({:?}, #{{ database: \"shop\" }});

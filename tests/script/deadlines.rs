@@ -66,7 +66,7 @@ fn assert_stops(what: &str, script: &str) {
 
         std::thread::scope(|scope| {
             let interrupted = scope.spawn(move || {
-                // the start of a run clears earlier interrupts
+                // The start of a run clears earlier interrupts.
                 crate::wait::wait_until("the start of the run", || started.load(Ordering::SeqCst));
                 std::thread::sleep(DEADLINE);
                 handle.interrupt();
@@ -193,7 +193,7 @@ fn calls_with_large_values() {
 
 #[test]
 fn p10_children_that_do_not_exit() {
-    // the child exits when the host ends and closes the pipe
+    // The child exits when the host ends and closes the pipe.
     let start = "let child = process::start(\"sh\", [\"-c\", \"trap '' TERM; echo; read x\"], \
                  #{ stdin: \"pipe\", stdout: \"pipe\" }); process::read_pipe(child.pid, 1);";
 
@@ -255,7 +255,7 @@ impl Drop for BlockedPrograms {
         let mut options = std::fs::File::options();
         options.write(true);
         std::os::unix::fs::OpenOptionsExt::custom_flags(&mut options, nix::libc::O_NONBLOCK);
-        // opening succeeds while a program reads; closing lets it reach the end of the pipe
+        // Opening succeeds while a program reads; closing lets it reach the end of the pipe.
         crate::wait::wait_for("exit of the programs", || options.open(self.pipe()).err());
     }
 }

@@ -269,7 +269,7 @@ fn every_example_runs() {
             .map(|name| head_of(name)),
     );
 
-    // those that wait in real time first
+    // Those that wait in real time come first.
     docs.sort_by_key(|doc| !needs_real_time(doc));
 
     check_all(8, &docs, |doc| run_example(doc, &url));

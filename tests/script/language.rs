@@ -241,7 +241,7 @@ fn rhai_still_has_the_faults_that_we_describe() {
             call.namespaces().len().to_string()
         });
         let first_line = example.lines().next().unwrap();
-        // an example that starts with a file name is a module for the next example
+        // An example that starts with a file name is a module for the next example.
         if let Some(name) = first_line
             .strip_prefix("// ")
             .and_then(|name| name.strip_suffix(".rhai"))

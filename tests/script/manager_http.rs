@@ -53,7 +53,7 @@ fn m20_a_redirect_keeps_method_body_and_token_and_the_leader_is_remembered() {
 #[test]
 fn m21_a_port_with_a_known_port_as_prefix_is_another_server() {
     let leader = MockServer::start(leader_response);
-    // the port of a known endpoint without its last digit
+    // This is the port of a known endpoint without its last digit.
     let shorter = leader.url[..leader.url.len() - 1].to_owned();
     let redirecting = MockServer::start(move |request| redirect(307, &format!("{shorter}{}", request.target)));
     let client = client_with(&[&redirecting.url, &leader.url], |options| {
@@ -319,7 +319,7 @@ fn md48_additions_with_permanent_conflicts_fail() {
     assert_eq!((error.kind(), network.elapsed()), ("agency.cas_exhausted", TIMEOUT));
     assert!(error.to_string().contains("'/arango/x'"), "{error}");
 
-    // delays grow to at least 125 ms
+    // Delays grow to at least 125 ms.
     let writes = server
         .requests()
         .iter()

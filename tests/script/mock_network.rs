@@ -91,7 +91,7 @@ impl MockNetwork {
         let options = ClientOptions {
             endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
             timeout,
-            // most mock agents know neither terms nor each other
+            // Most mock agents know neither terms nor each other.
             fence_writes: false,
             learn_leaders: false,
             ..ClientOptions::default()

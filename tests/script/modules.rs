@@ -47,7 +47,7 @@ fn builder() -> HostBuilder {
         .module_source("pool", POOL)
         .module_source("other", OTHER)
         .module_source("mine", r#"fn name() { "mine" }"#)
-        // the same closure at the same position
+        // Both modules have the same closure at the same position.
         .module_source("one", "const N = 1; fn make() { || global::N } fn run(f) { f.call() }")
         .module_source("two", "const N = 2; fn make() { || global::N } fn run(f) { f.call() }")
 }
@@ -197,7 +197,7 @@ fn errors_have_their_place_and_one_frame_for_each_call() {
 fn a_call_across_files_counts_once_for_the_depth() {
     let down = "fn down(n) { if n > 0 { pool::run(|| down(n - 1)) } else { \"done\" } }";
 
-    // three calls for each level, of 256
+    // Each level takes three of the 256 calls that are allowed.
     assert_eq!(result(&format!("{down} down(80)")).unwrap(), "done");
     let Err(HostError::Script(error)) = result(&format!("{down} down(90)")) else {
         panic!("expected a script error")

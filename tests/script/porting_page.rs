@@ -15,7 +15,7 @@ fn examples() -> Vec<(usize, String)> {
     let mut current: Option<(usize, String)> = None;
     for (index, line) in PAGE.lines().enumerate() {
         match (&mut current, line) {
-            // the code begins in the next line, and lines count from 1
+            // The code begins in the next line, and lines count from 1.
             (None, "```rhai") => current = Some((index + 2, String::new())),
             (Some(_), "```") => examples.extend(current.take()),
             (Some((_, text)), _) => {

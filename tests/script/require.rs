@@ -414,7 +414,7 @@ fn an_assignment_hides_the_getter_of_a_module_or_handle() {
 fn a_method_that_a_module_of_arangosh_lacks_ends_the_run() {
     let folder = folder(&[]);
     let path = r#"js::require("arangosh/path")"#;
-    // other objects of `js` have `remove`
+    // Other objects of `js` have `remove`.
     for (receiver, method) in [(path.to_owned(), "none"), (format!("js::create({path})"), "remove")] {
         let error = run(&folder, &format!("try {{ {receiver}.{method}(1); }} catch {{}} 1")).unwrap_err();
         assert!(

@@ -228,7 +228,7 @@ fn a_unix_socket_needs_its_own_permission() {
         "permission.network",
     );
 
-    // the request is sent and times out
+    // The request is sent and times out.
     let attempt = |timeout: Duration| {
         let allowed = host(Permissions::all().host(&format!("unix:{path}")).unwrap());
         failure(allowed, &script(timeout)).kind.clone()
@@ -616,7 +616,7 @@ fn call_of(doc: &NativeDoc) -> String {
 #[cfg(feature = "emulator")]
 fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
     let folder = tempfile::tempdir().unwrap();
-    // process control is always denied, as all threads use the same servers
+    // Process control is always denied, as all threads use the same servers.
     let denied = [permission, Permission::Processes];
     let permissions = Permissions::all().deny(permission).deny(Permission::Processes);
     let host = host(permissions)
@@ -641,7 +641,7 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
         let denial = match host.eval(&script) {
             Err(HostError::Script(error)) if error.kind.starts_with("permission.") => {
                 assert_eq!(error.error_num, Some(11), "{script}: {error}");
-                // the receiver of a method may need a permission itself
+                // The receiver of a method may need a permission itself.
                 let function = error.context.get("func").and_then(|func| func.as_str());
                 (function == Some(&*name)).then_some(error.kind)
             }
@@ -709,7 +709,7 @@ fn limited(change: impl FnOnce(&mut Limits)) -> HostBuilder {
     let mut limits = Limits::default();
     change(&mut limits);
 
-    // so that a failing test does not hang
+    // The deadline keeps a failing test from hanging.
     Host::builder().limits(limits).deadline(Duration::from_secs(120))
 }
 
@@ -760,7 +760,7 @@ fn a_single_call_ends_with_the_run() {
         "let a = []; for i in 0..1000 { a.push(i * 7919 % 1000) } for i in 0..15 { a += a } a.sort(); a",
         "crypto::pbkdf2(\"salt\", \"password\", 100000000, 20)",
     ] {
-        // the shortest time counts, as other load on the machine only adds time
+        // The shortest time counts, as other load on the machine only adds time.
         let ends_soon = (0..5).any(|_| {
             let begin = std::time::Instant::now();
             let builder = host(Permissions::none()).deadline(Duration::from_millis(100));

@@ -196,7 +196,7 @@ fn the_deadline_of_a_run_ends_a_script_that_hangs_in_real_time() {
 
 #[test]
 fn an_interrupt_ends_an_endless_sleep() {
-    // without servers, and with servers that always have something to do
+    // This runs without servers, and with servers that always have something to do.
     for prepare in ["", "agency::current().leader();"] {
         let (sender, started) = std::sync::mpsc::channel();
         let host = builder(1).output(move |_| sender.send(()).unwrap()).build().unwrap();

@@ -116,7 +116,7 @@ fn an_agent_with_a_full_backlog_does_not_delay_the_others() {
     let full = FullBacklog::new();
     let healthy = MockServer::start(|_| json(200, r#"[{"arango":{"x":1}}]"#));
 
-    // only the limit for connecting to one agent is short
+    // Only the limit for connecting to one agent is short.
     let client = client_with(&[&full.address, &healthy.url], |options| {
         options.timeout = 3 * TIMEOUT;
         options.connect_timeout = TIMEOUT;
@@ -266,7 +266,7 @@ fn only_writes_are_inquired_when_the_server_does_not_speak_http() {
 
 #[test]
 fn a_write_rejected_by_a_tls_server_was_not_applied() {
-    // a TLS record with a fatal alert
+    // The response is a TLS record with a fatal alert.
     let server = MockServer::start(|_| MockResponse::RawClose(vec![21, 3, 1, 0, 2, 2, 70]));
     for error in [
         client(&server).set("x", value!(1)).unwrap_err(),
@@ -596,7 +596,7 @@ fn changes_are_noticed_in_all_forms_of_poll_responses() {
 
 #[test]
 fn pl4_an_empty_poll_response_skips_no_entries() {
-    // an agent may return nothing although the entry exists (agency-protocol.md §8.4)
+    // An agent may return nothing although the entry exists (agency-protocol.md §8.4).
     let (succeeded, indices) = waits_for(
         TIMEOUT,
         vec![
@@ -681,7 +681,7 @@ fn an_agent_with_an_invalid_endpoint_is_unreachable() {
 
 #[test]
 fn a_timeout_without_a_leader_is_reported_as_no_leader() {
-    // the timeout interrupts the last attempt, so the agent cannot confirm that there is no leader
+    // The timeout interrupts the last attempt, so the agent cannot confirm that there is no leader.
     let mocks = Mocks::new();
     let server = mocks.agent(in_order(vec![|| json(503, NO_LEADER), || MockResponse::Hang]));
 

@@ -212,7 +212,7 @@ fn wait_until_returns_when_the_change_is_committed() {
     ]);
     let is_two = |value: Option<&Value>| Ok::<_, ClientError>(value == Some(&json!(2)));
 
-    // one request for the commit index, three polls, and a read at first and after each change of the value
+    // This takes one request for the commit index, three polls, and a read at first and after each change of value.
     let value = mocks.takes(Duration::from_secs(3) + 7 * LATENCY, || {
         client.wait_until("x", TIMEOUT, is_two)
     });
@@ -224,7 +224,7 @@ fn wait_until_fails_after_its_timeout() {
     let (mocks, client) = start_mocked(&[]);
     let never = |_: Option<&Value>| Ok::<_, ClientError>(false);
 
-    // it takes several polls; the last one is on its way for a moment, and then waits for the remaining time
+    // It takes several polls; the last one is on its way for a moment, and then waits for the remaining time.
     let timeout = Duration::from_secs(200);
     let error = mocks.takes(timeout + LATENCY, || {
         client.wait_until("x", timeout, never).unwrap_err()

@@ -74,7 +74,7 @@ fn m25_a_write_is_retried_until_there_is_a_leader() {
     });
     assert_eq!(mocks.client(&[&server.url]).set("x", value!(1)).unwrap(), 7);
 
-    // each attempt takes 1 ms; the delays double from 10 ms to 500 ms
+    // Each attempt takes 1 ms; the delays double from 10 ms to 500 ms.
     assert_eq!(server.request_times(), [0, 11, 32, 73, 154, 315, 636, 1137]);
     let targets = targets(&server.requests());
     assert!(
@@ -132,7 +132,7 @@ fn an_unreachable_leader_is_reported_as_such() {
 fn md30_an_unreachable_agency_is_reported_after_the_connect_timeout() {
     let mocks = Mocks::new();
 
-    // the first attempt after 5 s is the last one
+    // The first attempt after 5 s is the last one.
     let error = mocks.takes(Duration::from_millis(5146), || {
         mocks.client(&[CLOSED_PORT]).get("x").unwrap_err()
     });
@@ -339,7 +339,7 @@ fn m39_rejections_are_not_retried() {
         let server = MockServer::start(move |_| json(status, r#"{"message":"no"}"#));
         assert_eq!(client(&[&server.url]).get("x").unwrap_err().kind(), kind);
 
-        // a server that is no agent is also asked whether it is a coordinator, so only the reads are counted
+        // A server that is not an agent is also asked whether it is a coordinator, so only the reads are counted.
         let reads = server.requests().into_iter().filter(|request| request.method == "POST");
         assert_eq!(reads.count(), 1);
     }

@@ -55,7 +55,7 @@ impl Agent {
                 let turn = inquired.fetch_add(1, Ordering::SeqCst).min(inquiries.len() - 1);
                 json(200, &format!(r#"{{"results":{}}}"#, inquiries[turn]))
             }
-            // polls
+            // The remaining requests are polls.
             _ if has_compacted => json(200, r#"{"result":{"commitIndex":45,"firstIndex":0,"readDB":{}}}"#),
             _ => json(
                 200,
@@ -193,7 +193,7 @@ fn a_lost_transact_follows_the_same_rules() {
     let (_server, client) = Agent::losing(2, &["[0]", "[50]"]).start();
     assert_eq!(client.transact(&items).unwrap(), (200, vec![value!(50), value!({})]));
 
-    // the result of the read is lost
+    // The result of the read is lost.
     let (_server, client) = Agent::losing(2, &["[43]"]).start();
     assert_unknown(client.transact(&items));
 

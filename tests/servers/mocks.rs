@@ -109,7 +109,7 @@ impl Mocks {
     /// A client with the default timeouts.
     pub(crate) fn client(self: &Arc<Self>, urls: &[&str]) -> AgencyClient {
         let options = ClientOptions {
-            // most mock agents know no terms
+            // Most mock agents know no terms.
             fence_writes: false,
             ..ClientOptions::default()
         };
@@ -202,7 +202,7 @@ impl SimulatedNetwork for Mocks {
 
         let response = self.deliver(request, sent);
         if matches!(response, Some(MockResponse::Hang)) || self.clock.elapsed() > sent + timeout {
-            // the client gives up at its timeout, even if the handler has advanced the clock further
+            // The client gives up at its timeout, even if the handler has advanced the clock further.
             *self.clock.0.lock().unwrap() = sent + timeout;
             return Err(HttpError::Timeout {
                 endpoint,

@@ -43,7 +43,7 @@ pub(crate) fn launch(options: LaunchOptions, settings: EmulatorSettings) -> Clus
     CURRENT.set(Arc::downgrade(&simulation));
 
     let cluster = Cluster::prepare(options, settings, control()).unwrap();
-    // a prepared cluster starts on its first use
+    // A prepared cluster starts on its first use.
     cluster.servers().unwrap();
     cluster
 }

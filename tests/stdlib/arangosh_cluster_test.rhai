@@ -136,7 +136,7 @@ fn test_collections() {
     same(error_of(|| db::_createDocumentCollection("orders")).errorNum, 1207);
     same(error_of(|| db::_create("x", #{}, 2, #{ unknown: 1 })).kind, "argument.invalid");
 
-    // the handle stays in its database
+    // The handle stays in its database.
     db::_useDatabase("ledger");
     let properties = orders.properties();
     properties.replicationFactor = 2;
@@ -144,7 +144,7 @@ fn test_collections() {
     db::_useDatabase("_system");
 
     helper::waitForShardsInSync("orders", 60, 1);
-    // a real coordinator lists the shards in any order
+    // A real coordinator lists the shards in any order.
     let placements = js::plain(orders.shards(true)).values();
     assert(js::plain(helper::findCollectionServers("_system", "orders")) in placements);
 

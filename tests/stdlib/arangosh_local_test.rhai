@@ -188,7 +188,7 @@ fn test_versions_are_objects() {
 fn test_the_deadline_ends_waits() {
     let start = shell::hrtime();
     assert(!internal::SetGlobalExecutionDeadlineTo(0.05));
-    // a wait ends at the deadline; one that begins after it throws, and on a busy machine that may be the first
+    // A wait ends at the deadline; one that begins after it throws, and on a busy machine that may be the first.
     let wait_twice = || {
         internal::wait(60, false);
         internal::sleep(1);
@@ -219,7 +219,7 @@ fn test_results_are_checked() {
 fn test_hashes_and_tokens() {
     let view = js::require("arangosh/crypto");
     for name in ["md5", "sha1", "sha224", "sha256", "sha384", "sha512"] {
-        // one round of PBKDF2 would not tell the algorithms apart by their length
+        // One round of PBKDF2 would not tell the algorithms apart by their length.
         same(js::apply_method(view, name, ["a"]).len, hashes::hmac("key", "a", name).len);
     }
     same(hashes::pbkdf2("salt", "password", 1, 4), "0c60c80f");
@@ -245,7 +245,7 @@ fn test_versions_are_ordered() {
 }
 
 fn test_ranges() {
-    // a range, and versions below it, in it and above it
+    // Each case has a range, and versions below it, in it and above it.
     let cases = [
         ["3.6.0 - 3.12.99", "3.5.9", "3.12.99", "3.13.0"],
         ["3.6 - 3.12", "3.5.9", "3.12.100", "3.13.0"],

@@ -16,7 +16,7 @@ fn tear_down() {
     c.wait_until_healthy();
 
     db::use_database("_system");
-    // a skipped test has not created it
+    // A skipped test has not created it.
     if c.agency().exists("Plan/Databases/shop") {
         db::drop_database("shop");
     }
@@ -52,7 +52,7 @@ fn test_failovers_with_replication_version_1() {
 fn test_failovers_with_replication_version_2() {
     test::skip_without("replication2");
     if cluster::current().capabilities().real_servers {
-        // a DB-server of 3.12.7-devel that held a replicated log was seen to crash at its restart
+        // A DB-server of 3.12.7-devel that held a replicated log was seen to crash at its restart.
         survive_two_failovers(orders("2", 3), |server| server.suspend(), |server| server.resume());
     } else {
         survive_two_failovers(orders("2", 3), |server| server.kill(), |server| server.restart());
@@ -76,7 +76,7 @@ fn test_the_state_before_a_fault_ends_no_wait() {
     let shard = orders("1", 2).shard("first");
     let follower = shard.followers()[0];
 
-    // the server still runs, and for the next 5 s the agency says that it is GOOD and in sync
+    // The server still runs, and for the next 5 s the agency says that it is GOOD and in sync.
     c.partition([[follower]]);
     for wait in [|limit| shard.wait_until_in_sync(limit), |limit| follower.wait_until_healthy(limit)] {
         let error = assert::throws(|| wait.call(#{ timeout: 2.2 }), "wait.timeout");
@@ -105,7 +105,7 @@ fn test_a_timeout_says_what_was_awaited_and_what_was_seen() {
 
     let error = assert::throws(|| shard.wait_for_failover(leader, #{ timeout: 30 }), "wait.timeout");
     assert::equal(error.context.label, `a failover of shard ${shard.name} of shop/orders`);
-    // a real server may be shown with its short name, too
+    // A real server may be shown with its short name, too.
     let name = leader.name + "(/DBServer[0-9]+)?";
     assert::matches(error.context.reason, `^${name} is still the leader; replicas: ${name} .stopped, FAILED.`);
     assert::throws(|| time::with_deadline(1, || shard.wait_for_failover(leader)), "deadline.script");

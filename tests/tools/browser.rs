@@ -32,7 +32,7 @@ impl Browser {
             path
         });
 
-        // the browser reads file descriptor 3 and writes 4
+        // The browser reads file descriptor 3 and writes 4.
         let process = Command::new("sh")
             .args(["-c", r#"exec "$0" "$@" 3<"$REQUESTS" 4>"$RESPONSES""#])
             .arg(find_chromium().unwrap())
@@ -45,7 +45,7 @@ impl Browser {
             .spawn()
             .unwrap();
 
-        // opening a FIFO blocks until its other end is open, so the order is that of the shell's redirections
+        // Opening a FIFO blocks until its other end is open, so the order is that of the shell's redirections.
         let requests = File::options().write(true).open(requests).unwrap();
         let responses = BufReader::new(File::open(responses).unwrap());
         let mut browser = Self {
@@ -85,7 +85,7 @@ impl Browser {
     }
 
     pub(crate) fn open(&mut self, url: &str) {
-        // a page with another fragment would not be loaded again
+        // A page with another fragment would not be loaded again.
         self.call("Page.navigate", &json!({ "url": "about:blank" }));
         self.call("Page.navigate", &json!({ "url": url }));
     }

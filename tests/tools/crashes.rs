@@ -56,12 +56,12 @@ impl Project {
         self.0.file("a_test.rhai", format!("{AGENT}{get}\n{tests}"));
 
         let mut command = program();
-        // the folders of crashed servers are kept
+        // The folders of crashed servers are kept.
         command
             .current_dir(self.0.path())
             .env("PATH", tools.path())
             .env("TMPDIR", tools.path());
-        // the runner waits in vain for an agent that hangs, several times
+        // The runner waits in vain for an agent that hangs, several times.
         command
             .env("ASAN_OPTIONS", "exitcode=77")
             .timeout(Duration::from_secs(240));

@@ -283,7 +283,7 @@ fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
     let mut browser = Browser::start();
     let page = RunningPage::start(&["--endpoint", &endpoint]);
 
-    // a node far from the selected one, in a parent that was opened by a click
+    // The node is far from the selected one, in a parent that was opened by a click.
     browser.open(&format!("http://{}/#tree", page.address));
     browser.wait_for("Many\n200");
     browser.evaluate("document.querySelector('[data-key=\"/arango/Many\"]').click()");
@@ -295,7 +295,7 @@ fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
     let kept = browser.evaluate("[document.activeElement === list, list.scrollTop, `${getSelection()}`]");
     assert_eq!(kept, json!([true, 2600, "key110"]));
 
-    // the cursor in the middle of a typed text
+    // The cursor is in the middle of a typed text.
     browser.open(&format!("http://{}/#changes", page.address));
     browser.wait_for("/arango/Many/key111");
     browser.evaluate(
@@ -307,7 +307,7 @@ fn updates_keep_focus_input_selection_scrolling_and_open_nodes() {
     let kept = browser.evaluate("[document.activeElement === field, field.value, field.selectionStart]");
     assert_eq!(kept, json!([true, "many", 2]));
 
-    // a link whose own text changes
+    // The focus is on a link whose own text changes.
     browser.open(&format!("http://{}/#overview", page.address));
     browser.wait_for("0 open jobs");
     browser.evaluate("document.querySelector('.totals [data-key=jobs]').focus()");
@@ -333,7 +333,7 @@ fn details_stay_open_when_their_finding_is_rendered_again() {
     browser.open(&format!("http://{}/#overview", page.address));
     browser.wait_for("Evidence: 2 paths");
 
-    // the links of the finding get the new parameter
+    // The links of the finding get the new parameter.
     let after = browser.evaluate(
         "const summary = () => document.querySelector('summary[data-key^=job-malformed]');
         const before = summary();

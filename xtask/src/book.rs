@@ -11,7 +11,7 @@ pub(crate) fn run() -> Result<()> {
         .read()
         .context("mdBook 0.5 is needed (install it with `cargo install mdbook --locked`)")?;
 
-    // the pages of `js` and of arangosh's modules are not committed
+    // The pages of `js` and of arangosh's modules are not committed.
     let agencysh = workspace::build_program(&sh, "dev")?;
     cmd!(sh, "{agencysh} doc --markdown docs/reference").run()?;
 

@@ -73,7 +73,7 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        // not SIGKILL, so that the process stops its servers first
+        // The signal is not SIGKILL, so that the process stops its servers first.
         if send_signal(self.process.id(), "TERM").is_ok() {
             let _ = self.process.wait();
         }

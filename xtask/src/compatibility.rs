@@ -42,7 +42,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     let temporary = sh.create_temp_dir()?;
     let work = temporary.path();
 
-    // node and pytest find the drivers and the plugin only beside the checks
+    // Node and pytest find the drivers and the plugin only beside the checks.
     workspace::copy_contents(&sh, "tests/compatibility", work)?;
     sh.change_dir(work);
     let python = install_drivers(&sh, options, work)?.python();
@@ -78,7 +78,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         cmd!(sh, "node arangojs.mjs {url}"),
     ];
 
-    // a failure does not keep the other checks from running
+    // A failure does not keep the other checks from running.
     let failures: Vec<String> = checks
         .iter()
         .filter_map(|check| check.run().err())

@@ -189,10 +189,10 @@ fn record_citations(pages: &mut [Page], test: &Test) -> Result<()> {
         let cited = pages
             .iter_mut()
             .find(|page| page.uses(letters) || page.name == CLUSTER_MODEL && letters == "C");
-        // no page has these letters, so this is an ordinary word, such as `utf8` or `u64`
+        // No page has these letters, so this is an ordinary word, such as `utf8` or `u64`.
         let Some(page) = cited else { break };
 
-        // the rules of the cluster model have no numbers of their own: `c4_11_…` cites its §4.11
+        // The rules of the cluster model have no numbers of their own: `c4_11_…` cites its §4.11.
         if page.name == CLUSTER_MODEL && letters == "C" {
             let mut section = number[1..].to_owned();
             if let Some(subsection) = words.next_if(|word| word.parse::<u32>().is_ok()) {

@@ -76,7 +76,7 @@ impl Checkout {
             sibling(from, relative).ok_or(Fault::LeavesRepository)?
         };
 
-        // only the book has these pages, and mdBook fails if one that the summary lists is missing
+        // Only the book has these pages, and mdBook fails if one that the summary lists is missing.
         if from.starts_with(BOOK_FOLDER) && is_generated_with_book(&path) {
             return Ok(path);
         }
@@ -92,7 +92,7 @@ impl Checkout {
             return Err(Fault::LeavesBook);
         }
 
-        // anchors in other files, such as line numbers, are up to the forge
+        // Anchors in other files, such as line numbers, are up to the forge.
         match self.pages.get(&path) {
             Some(page) if !anchor.is_empty() && !page.anchors.contains(anchor) => Err(Fault::NoAnchor),
             _ => Ok(path),

@@ -59,7 +59,7 @@ fn test(sh: &Shell, python: &Path) -> Result<()> {
     workspace::copy_contents(sh, "bindings/python/tests", &work.join("tests"))?;
     sh.copy_file("bindings/python/pyproject.toml", work)?;
 
-    // the examples of this page are tests
+    // The examples of this page are tests.
     sh.copy_file("docs/guides/embedding.md", sh.create_dir(work.join("docs/guides"))?)?;
 
     let _directory = sh.push_dir(work);

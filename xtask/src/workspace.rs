@@ -45,7 +45,7 @@ pub(crate) fn packages_dir() -> PathBuf {
 pub(crate) fn shell() -> Result<Shell> {
     let sh = Shell::new()?;
     sh.change_dir(root());
-    // maturin starts Cargo in another directory, where a relative path would point somewhere else
+    // maturin starts Cargo in another directory, where a relative path would point somewhere else.
     sh.set_var("CARGO_TARGET_DIR", target_dir());
     Ok(sh)
 }

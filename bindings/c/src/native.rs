@@ -105,7 +105,7 @@ impl Native {
                 func: rhai::Shared::new(call),
                 has_context: true,
                 is_pure: true,
-                // the function may have side effects, so Rhai's optimizer must not evaluate it
+                // The function may have side effects, so Rhai's optimizer must not evaluate it.
                 is_volatile: true,
             },
         );
@@ -151,7 +151,7 @@ fn is_identifier(text: &str) -> bool {
     let has_valid_characters = text
         .chars()
         .all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
-    // only Rhai's parser knows which words are reserved
+    // Only Rhai's parser knows which words are reserved.
     has_valid_characters && Engine::new_raw().compile(format!("{text}::{text}()")).is_ok()
 }
 

@@ -35,7 +35,7 @@ pub(crate) struct TestsOptions {
 
 impl TestsOptions {
     pub(crate) fn from_json(options: Value) -> Result<Self, HostError> {
-        // serde would accept an array as well
+        // serde would accept an array as well.
         if !options.is_object() {
             return Err(invalid("options are a JSON object".to_owned()));
         }
@@ -79,7 +79,7 @@ impl TestsOptions {
         Ok(TestSettings {
             jobs: at_least_one("jobs", self.jobs.unwrap_or(defaults.jobs))?,
             timeout: timeout.unwrap_or(defaults.timeout),
-            // a time that cannot be represented is never reached
+            // A time that cannot be represented is never reached.
             ends_at: deadline.and_then(|limit| Instant::now().checked_add(limit)),
             retries: self.retries,
             seeds: at_least_one("seeds", self.seeds.unwrap_or(defaults.seeds))?,

@@ -37,10 +37,10 @@ fn the_header_is_for_cpp_as_well() {
 }
 
 fn valgrind_finds_nothing() {
-    // one program only: valgrind is slow, and the sanitizers detect leaks as well
+    // Only one program is run: valgrind is slow, and the sanitizers detect leaks as well.
     let program = Program::of("values");
     let mut command = Command::new("valgrind");
-    // valgrind reports hash tables and shared values as possibly lost, as pointers lead into their blocks
+    // valgrind reports hash tables and shared values as possibly lost, as pointers lead into their blocks.
     command.args(["--leak-check=full", "--errors-for-leak-kinds=definite,indirect"]);
     command.args(["--show-leak-kinds=definite,indirect", "--error-exitcode=99", "--quiet"]);
     command

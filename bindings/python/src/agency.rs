@@ -77,13 +77,13 @@ impl Agency {
 
         let handle = control.clone();
         let result = run_interruptible(py, move || handle.interrupt(), || work(client));
-        // the client returns to the pool, and its next operation may have no deadline
+        // The client returns to the pool, and its next operation may have no deadline.
         if self.value.deadline.is_some() {
             control.set_run_timeout(None);
         }
 
         result?.map_err(|error| match error.into() {
-            // closing the pool interrupts its operations
+            // Closing the pool interrupts its operations.
             Failure::Client(ClientError::Stopped(_)) if self.clients.is_closed() => errors::closed(py, "agency"),
             failure => failure.into_exception(py),
         })
@@ -251,7 +251,7 @@ impl Agency {
         let timeout = parse_timeout(timeout)?;
         let timeout = timeout.min(remaining(self.clients.environment(), self.value.deadline).unwrap_or(MAX_TIMEOUT));
 
-        // the watch outlives this call and the lease, so it needs a deadline of its own
+        // The watch outlives this call and the lease, so it needs a deadline of its own.
         let lease = self.lease(py)?;
         let environment = lease.client.control().environment().clone();
         let client = lease.client.with_control(RunControl::in_environment(environment));
@@ -409,7 +409,7 @@ impl Wait {
 
         if is_deadline && let (Some(last), Some(expected)) = (&*self.last_value(), &self.expected) {
             let last = last.as_ref().map_or_else(|| "absent".to_owned(), json_excerpt);
-            // a failure to add this detail must not hide the exception itself
+            // A failure to add this detail must not hide the exception itself.
             let _ = exception.setattr("causes", [format!("'{path}' is {last}, expected {expected}")]);
         }
     }

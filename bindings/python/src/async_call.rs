@@ -40,17 +40,17 @@ impl AsyncCall {
         let result = function.call0();
 
         cancellation::set_flag(None);
-        // the next call of this thread is another one
+        // The next call on this thread is a different one.
         *self.thread() = None;
         result
     }
 
     /// Ends the call, but no other run of the shell.
     fn cancel(&self, shell: &Bound<'_, Shell>) {
-        // a run that begins later sees the mark
+        // A run that begins later sees the mark.
         self.cancelled.store(true, Ordering::SeqCst);
 
-        // locked until the interrupt is sent, so that the call cannot end before
+        // The lock is held until the interrupt is sent, so that the call cannot end before that.
         let thread = self.thread();
         if let Some(thread) = *thread {
             shell.get().interrupt_run_of(thread);

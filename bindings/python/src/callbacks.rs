@@ -66,7 +66,7 @@ impl Callbacks {
 
     /// Shows the functions to the garbage collector.
     pub(crate) fn traverse(&self, visit: &PyVisit<'_>) -> Result<(), PyTraverseError> {
-        // locked only while the shell is created
+        // The functions are locked only while the shell is created.
         let Ok(functions) = self.functions.try_lock() else {
             return Ok(());
         };
@@ -114,7 +114,7 @@ impl Callbacks {
         run: &RunControl,
         function: impl FnOnce(Python<'_>) -> PyResult<T> + Send,
     ) -> Result<T, NativeError> {
-        // the script may have caught the error that ended the run
+        // The script may have caught the error that ended the run.
         run.check_run()?;
 
         let error = match self.call(function).ok_or_else(python_has_ended)? {
@@ -128,7 +128,7 @@ impl Callbacks {
         let (described, ends_run) = inspected.ok_or_else(python_has_ended)?;
 
         if ends_run {
-            // scripts can catch an interrupt, but not this
+            // Scripts can catch an interrupt, but not this stop.
             run.stop_run(Stop::Interrupted);
             self.abort(error);
             return Err(described);
@@ -180,7 +180,7 @@ impl Callbacks {
     /// Drops the exceptions that a finished run has caught.
     pub(crate) fn clear(&self) {
         let exceptions = std::mem::take(&mut self.exceptions().of_functions);
-        // after unlocking, as this may run Python code
+        // They are dropped after unlocking, as this may run Python code.
         drop(exceptions);
     }
 

@@ -71,13 +71,13 @@ impl Drop for Watcher {
     fn drop(&mut self) {
         let updates = self.updates.get_mut().unwrap_or_else(PoisonError::into_inner).take();
         if !self.owner.is_current() {
-            // the thread exists in the parent process only, and may have held the lock of the channel
+            // The thread exists in the parent process only, and may have held the lock of the channel.
             std::mem::forget(updates);
             return;
         }
 
         self.control.interrupt();
-        // the thread may be blocked in `send`
+        // The thread may be blocked in `send`.
         drop(updates);
         let thread = self.thread.get_mut().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(thread) = thread {
@@ -91,7 +91,7 @@ struct JoinOnDrop(Option<JoinHandle<()>>);
 
 impl Drop for JoinOnDrop {
     fn drop(&mut self) {
-        // the panic hook has reported a panic
+        // The panic hook has already reported any panic.
         let _ = self.0.take().map(JoinHandle::join);
     }
 }
@@ -107,7 +107,7 @@ impl Changes {
         path: String,
         timeout: Duration,
     ) -> PyResult<Self> {
-        // without a buffer, changes during a blocked `send` are reported as one
+        // Without a buffer, changes during a blocked `send` are reported as one.
         let (sender, updates) = sync_channel(0);
         let control = client.control().clone();
         let watched = path.clone();
@@ -143,7 +143,7 @@ impl Changes {
 
         let updates = watcher.updates.lock().unwrap_or_else(PoisonError::into_inner);
         match updates.as_ref().map(|updates| updates.recv_timeout(interval)) {
-            // another thread may have closed the iterator
+            // Another thread may have closed the iterator.
             Some(Err(RecvTimeoutError::Timeout)) if self.watcher().is_some() => None,
             Some(Ok(Update::Paused)) => None,
             Some(Ok(Update::Value(value))) => Some(Next::Value(value)),
@@ -155,7 +155,7 @@ impl Changes {
 
 /// Sends each change until the receiver is dropped.
 fn watch(client: &AgencyClient, path: &str, timeout: Duration, sender: &SyncSender<Update>) {
-    // a wait lets simulated time pass, so that it may only take place while the program waits for the next change
+    // A wait lets simulated time pass, so it may only take place while the program waits for the next change.
     let is_simulated = client.control().environment().simulation().is_some();
     let may_continue = || !is_simulated || sender.send(Update::Paused).is_ok();
     if !may_continue() {
@@ -171,7 +171,7 @@ fn watch(client: &AgencyClient, path: &str, timeout: Duration, sender: &SyncSend
         })
     });
     if let Err(error) = result {
-        // fails after `close`
+        // This fails after `close`.
         let _ = sender.send(Update::Failed(error));
     }
 }
@@ -199,7 +199,7 @@ impl Changes {
                 Ok(Some(Change { path, value }))
             }
             Next::Failed(error) => {
-                // the iterator stays usable after an interrupt
+                // The iterator stays usable after an interrupt.
                 if !matches!(error, ClientError::Stopped(_)) {
                     self.close();
                 }
@@ -219,7 +219,7 @@ impl Changes {
     /// Stops watching; the iterator ends.
     fn close(&self) {
         let watcher = self.watcher.lock().unwrap_or_else(PoisonError::into_inner).take();
-        // after unlocking, as this waits for the thread
+        // The watcher is dropped after unlocking, as this waits for the thread.
         drop(watcher);
     }
 

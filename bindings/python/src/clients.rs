@@ -99,7 +99,7 @@ impl ClientPool {
     pub(crate) fn close(&self) {
         drop(self.take_servers());
 
-        // under the lock, so that each lease is either interrupted or rejected
+        // This happens under the lock, so that each lease is either interrupted or rejected.
         let mut state = self.state();
         self.closed.store(true, Ordering::Relaxed);
         state.active.iter().for_each(|(_, control)| control.interrupt());
@@ -127,7 +127,7 @@ impl Drop for Lease<'_> {
         let mut state = self.clients.state();
         state.active.retain(|(number, _)| *number != self.number);
 
-        // an interrupt was meant for this operation, not for the client's next one
+        // An interrupt was meant for this operation, not for the client's next one.
         self.client.control().clear_interrupt();
         if !self.clients.is_closed() {
             state.idle.push(self.client.clone());

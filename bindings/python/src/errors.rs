@@ -94,7 +94,7 @@ pub(crate) fn describe(py: Python<'_>, error: &PyErr) -> NativeError {
         .map(|name| name.to_string())
         .unwrap_or_default();
 
-    // an error of agencysh keeps its kind, so that scripts can tell it as if they had made the call themselves
+    // An error of agencysh keeps its kind, so that scripts can identify it as if they had made the call themselves.
     let is_own = base_class(py).is_ok_and(|base| error.is_instance(py, base));
     let (kind, message) = if is_own {
         (string_attribute(value, "kind"), string_attribute(value, "message"))

@@ -29,7 +29,7 @@ impl ExitGuard {
     /// # Errors
     /// `SystemExit`, which ends a thread silently, if another thread has begun the exit.
     pub(crate) fn new() -> PyResult<Self> {
-        // counted before the check, so that the exiting thread either waits for this guard or is noticed here
+        // The guard is counted before the check, so that the exiting thread either waits for it or is noticed here.
         GUARDS.fetch_add(1, Ordering::SeqCst);
         let guard = Self(());
 

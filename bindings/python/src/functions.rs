@@ -62,7 +62,7 @@ fn register(module: &mut Module, name: &str, function: &Arc<Py<PyAny>>, callback
             ),
             has_context: true,
             is_pure: true,
-            // so that the engine does not evaluate it at compile time
+            // This keeps the engine from evaluating the function at compile time.
             is_volatile: true,
         };
 

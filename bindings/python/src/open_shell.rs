@@ -87,7 +87,7 @@ impl OpenShell {
         }
 
         let host = poll_until(py, |interval| {
-            // in each round, as the beginning of a run clears interrupts
+            // The interrupt is sent in each round, as the beginning of a run clears interrupts.
             self.interrupts.interrupt();
             match self.host.try_write() {
                 Ok(mut host) => Some(host.take()),
@@ -139,7 +139,7 @@ impl OpenShell {
             return Err(errors::busy());
         }
 
-        // a free lock is taken without releasing the GIL
+        // A free lock is taken without releasing the GIL.
         if !is_cancelled()
             && let Some(guard) = self.run_lock.try_lock_for(Duration::ZERO)
         {
@@ -238,7 +238,7 @@ impl OpenShell {
         let outcome = outcome.ok_or_else(|| errors::closed(py, "shell"))?;
         let outcome = outcome.map_err(|error| self.callbacks.exception_of_run(py, &error))?;
 
-        // a script may reach its end before it notices the interrupt of a failed callback
+        // A script may reach its end before it notices the interrupt of a failed callback.
         if let Some(exception) = self.callbacks.take_uncaught() {
             return Err(exception);
         }

@@ -130,7 +130,7 @@ impl Shell {
             return Err(PyRuntimeError::new_err("the shell has been initialized already"));
         }
 
-        // an invalid value is ignored here, as the settings report it
+        // An invalid value is ignored here, as the settings report it.
         let seconds = deadline.as_ref().and_then(|seconds| seconds.extract().ok());
         let run_timeout = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
 
@@ -438,7 +438,7 @@ impl Shell {
         }
 
         let client = if open.callbacks.is_in_callback() {
-            // the script that called this function holds the run lock
+            // The script that called this function holds the run lock.
             open.with_host(py, agency_during_run)?
         } else {
             let _guard = open.lock_run(py, None)?;
@@ -477,7 +477,7 @@ impl Shell {
 
     fn __clear__(&self) {
         let open = self.lock().take();
-        // after unlocking, as this stops the servers
+        // The shell is dropped after unlocking, as this stops the servers.
         drop(open);
     }
 

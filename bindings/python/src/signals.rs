@@ -179,7 +179,7 @@ pub(crate) fn run_detached<T: Send + 'static>(
 pub(crate) fn drop_detached<T: Send>(value: T) {
     let value = Mutex::new(Some(value));
     let take = || drop(value.lock().unwrap_or_else(PoisonError::into_inner).take());
-    // after the shutdown of the interpreter there is no GIL to release
+    // After the shutdown of the interpreter there is no GIL to release.
     if Python::try_attach(|py| py.detach(take)).is_none() {
         take();
     }

@@ -36,7 +36,7 @@ fn log(py: Python<'_>, record: &LogRecord) -> PyResult<()> {
     static GET_LOGGER: PyOnceLock<Py<PyAny>> = PyOnceLock::new();
     let name = format!("agencysh.{}", record.topic);
     let logger = GET_LOGGER.import(py, "logging", "getLogger")?.call1((name,))?;
-    // as an argument, since the message may contain `%`
+    // The message is passed as an argument, since it may contain `%`.
     logger.call_method1("log", (level(record.level), "%s", &record.message))?;
     Ok(())
 }

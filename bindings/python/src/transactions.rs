@@ -67,7 +67,7 @@ pub(crate) fn run(client: &AgencyClient, items: &[Value]) -> Result<TransactOutc
     if items.iter().any(is_read) {
         let (status, mut results) = client.transact(items)?;
         for (result, item) in results.iter_mut().zip(items) {
-            // the agency returns the actual value if a precondition failed
+            // The agency returns the actual value if a precondition failed.
             if !is_read(item) && result.as_u64().is_none() {
                 *result = 0.into();
             }

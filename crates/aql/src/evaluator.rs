@@ -111,7 +111,7 @@ impl Evaluator {
             self.budget.charge(&value)?;
 
             match value.as_array() {
-                // an array as the only argument stands for its elements
+                // An array as the only argument stands for its elements.
                 Some(parts) if arguments.len() == 1 => {
                     parts.iter().for_each(|part| append_text(part, &mut text));
                 }
@@ -160,7 +160,7 @@ impl Evaluator {
 
     /// Evaluates `value IN array`. Returns `None` for a non-array, for which both `IN` and `NOT IN` are false.
     fn is_element(&mut self, value: &Value, array: &Expression, row: &[Value]) -> Result<Option<bool>> {
-        // a filter would otherwise build the range again for each row
+        // A filter would otherwise build the range again for each row.
         if let Some((from, to)) = array.as_range() {
             let from = bound(&self.evaluate(from, row)?);
             let to = bound(&self.evaluate(to, row)?);

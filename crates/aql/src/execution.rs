@@ -285,7 +285,7 @@ fn compare_keys(keys: &[SortKey], left: &[Value], right: &[Value]) -> Ordering {
 /// Removes duplicates, keeping the first occurrence of each value in the original order.
 fn distinct(values: Vec<Value>) -> Vec<Value> {
     let mut numbered: Vec<(usize, Value)> = values.into_iter().enumerate().collect();
-    // the sort is stable, so the first of equal values stays
+    // The sort is stable, so the first of equal values stays.
     numbered.sort_by(|(_, left), (_, right)| compare(left, right));
     numbered.dedup_by(|(_, left), (_, right)| compare(left, right).is_eq());
 
@@ -302,13 +302,13 @@ fn write_element(kind: WriteKind, subject: Value, content: Option<Value>) -> Res
         _ => return Err(QueryError::DocumentType),
     };
 
-    // only the subject selects the document, whatever key and revision the content has
+    // Only the subject selects the document, whatever key and revision the content has.
     let key = match (&subject, subject.get("_key")) {
         (Value::String(key), _) | (_, Some(Value::String(key))) => key,
         (Value::Object(_), _) => return Err(QueryError::KeyMissing),
         _ => return Err(QueryError::DocumentType),
     };
-    // unlike AQL, the document API would accept an id
+    // Unlike AQL, the document API would accept an id.
     if key.contains('/') {
         return Err(QueryError::IdAsKey(key.to_string()));
     }

@@ -186,7 +186,7 @@ impl<'a> Lexer<'a> {
 
     /// The content of a string or a quoted name.
     fn quoted(&mut self, quote: char) -> Result<String> {
-        // the opening quote
+        // This skips the opening quote.
         self.quoted_character()?;
 
         let mut text = String::new();
@@ -227,7 +227,7 @@ impl<'a> Lexer<'a> {
             return Some(character);
         }
 
-        // a surrogate is valid only with its other half
+        // A surrogate is valid only with its other half.
         if !self.accept("\\u") {
             return None;
         }

@@ -116,7 +116,7 @@ pub(crate) fn apply_unary(operator: UnaryOperator, operand: &Value) -> Value {
         UnaryOperator::Not => Value::Bool(!is_true(operand)),
         UnaryOperator::Plus if is_integer => operand.clone(),
         UnaryOperator::Plus => from_double(to_double(operand)),
-        // negative literals keep all their 64 bits
+        // Negative literals keep all their 64 bits.
         UnaryOperator::Minus if is_integer => {
             i64::try_from(-to_integer(operand)).map_or_else(|_| from_double(-to_double(operand)), Value::Int)
         }

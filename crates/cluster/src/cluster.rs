@@ -89,7 +89,7 @@ pub struct Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         if !self.owner.is_current() {
-            // the servers belong to the parent process, so leak a reference to keep them from being stopped
+            // The servers belong to the parent process, so a reference is leaked to keep them from being stopped.
             std::mem::forget(Arc::clone(&self.backend));
         }
     }
@@ -137,7 +137,7 @@ impl Cluster {
     #[doc(hidden)]
     pub fn restrict_hosts(mut self, hosts: Option<Arc<AllowedHosts>>) -> Self {
         self.hosts = hosts;
-        // the client is created again, with the new setting
+        // The client is created again, with the new setting.
         self.agency = Arc::default();
         self
     }
@@ -315,7 +315,7 @@ impl Cluster {
         let mut servers = self.servers()?;
         let mut position = servers.iter().position(|server| is_listed_name(server, name));
 
-        // short names are tried last, because they cost a request to the agency
+        // Short names are tried last, because they cost a request to the agency.
         if position.is_none() && is_short_name(name) && servers.iter().any(|server| server.role != Role::Agent) {
             let names = self.agency()?.get(paths::SHORT_IDS)?.unwrap_or_default();
             position = servers
@@ -483,7 +483,7 @@ impl Cluster {
             return Err(ClusterError::InvalidArgument(message));
         }
 
-        // the backend knows servers only by their own names
+        // The backend knows servers only by their own names.
         let mut named = Vec::new();
         for server in fault.servers_mut() {
             *server = self.find(server)?.name;
@@ -581,7 +581,7 @@ impl Cluster {
             return false;
         }
 
-        // a fault that remains would disturb the next run
+        // A fault that remains would disturb the next run.
         if self.heal().is_err() {
             return false;
         }
@@ -630,7 +630,7 @@ impl Cluster {
         self.backend.check_shutdown_allowed()?;
         self.backend.shutdown(timeout, &self.control)?;
 
-        // closes the connections, which would otherwise stay open until the run ends
+        // This closes the connections, which would otherwise stay open until the run ends.
         *lock(&self.agency) = None;
         Ok(())
     }

@@ -213,7 +213,7 @@ impl Running {
         let environment = self.driver.environment().clone();
         let (own_address, own_config) = (address.clone(), config.clone());
 
-        // after an interrupt nobody would record the server, so its start is abandoned when this call returns
+        // After an interrupt nobody would record the server, so its start is abandoned when this call returns.
         let (_waiting, abandoned) = tokio::sync::oneshot::channel::<()>();
         let starting = async move {
             tokio::select! {
@@ -265,7 +265,7 @@ impl Drop for Running {
     fn drop(&mut self) {
         let slots = std::mem::take(&mut *lock(&self.slots));
         let end_all = async move {
-            // members need not unregister, because the agency is stopped too
+            // Members need not unregister, because the agency is stopped too.
             for ((role, _), slot) in slots.into_iter().rev() {
                 if role == Role::Agent {
                     let _ = tokio::time::timeout(STOP_TIMEOUT, slot.server.stop()).await;
@@ -273,7 +273,7 @@ impl Drop for Running {
                 slot.server.kill().await;
             }
         };
-        // a destructor has no caller to report to
+        // A destructor has no caller to report to.
         let _ = self.driver.run(end_all, &self.unlimited);
     }
 }
@@ -375,7 +375,7 @@ impl InProcess {
         missing.retain(|member| !lock(&running.slots).contains_key(member));
         self.start_members(running, &missing, control)?;
 
-        // the supervision starts only now, so that its first round finds the heartbeats of all members
+        // The supervision starts only now, so that its first round finds the heartbeats of all members.
         let supervise = || running.agents().iter().for_each(InProcessServer::supervise);
         running.supervision.call_once(supervise);
         self.wait_good(running, &members, control)?;
@@ -389,7 +389,7 @@ impl InProcess {
     /// Returns when the agency has a leader and its initial contents.
     fn start_agency(&self, running: &Running, control: &RunControl) -> Result<()> {
         let count = self.options.agents;
-        // as a task, so that the ids follow from the seed of a simulation
+        // This runs as a task, so that the ids follow from the seed of a simulation.
         let ids = running.driver.run(
             async move { (0..count).map(|_| new_agent_id()).collect::<Vec<_>>() },
             control,
@@ -409,7 +409,7 @@ impl InProcess {
             .map(|((id, _), number)| (id.clone(), format!("{}{number}", Role::Agent)));
         let names: BTreeMap<_, _> = names.collect();
 
-        // the first agent of the pool calls the election, so it starts last; the seed decides which one that is
+        // The first agent of the pool calls the election, so it starts last; the seed decides which one that is.
         let first = match self.simulation {
             Some(_) => control.environment().random() as usize % count,
             None => 0,
@@ -637,7 +637,7 @@ impl Backend for InProcess {
             Fault::Heal => Box::new(move || network.heal()),
         };
 
-        // runs as a task, so that waiting requests resume in a reproducible order
+        // This runs as a task, so that waiting requests resume in a reproducible order.
         Ok(running.driver.run(async { change() }, control)?)
     }
 
@@ -698,7 +698,7 @@ impl Backend for InProcess {
             server.state = State::Stopped;
         }
 
-        // dropped after the lock: the servers may need some time to stop
+        // The servers are dropped after the lock is released, as they may need some time to stop.
         let running = std::mem::replace(&mut *lock(&self.phase), Phase::Ended(servers));
         drop(running);
         Ok(())

@@ -47,7 +47,7 @@ impl Cluster {
     pub fn launch_with(options: LaunchOptions, settings: EmulatorSettings) -> Result<Self> {
         let control = RunControl::in_environment(options.environment()?);
         let cluster = Self::prepare(options, settings, control)?;
-        // the servers are started on first use
+        // The servers are started on first use.
         cluster.servers()?;
         Ok(cluster)
     }

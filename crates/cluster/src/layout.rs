@@ -67,7 +67,7 @@ pub(crate) fn data_variables(program: &Path) -> Vec<(&'static str, OsString)> {
 
     let mut variables = Vec::new();
     for (variable, file) in [("ICU_DATA", "icudtl.dat"), ("ICU_DATA_LEGACY", "icudtl_legacy.dat")] {
-        // with a slash at the end, as in the manual
+        // The path ends with a slash, as in the manual.
         variables.extend(folder_with(file).map(|folder| (variable, folder.join("").into())));
     }
     variables.extend(folder_with("tzdata").map(|folder| ("TZ_DATA", folder.join("tzdata").into())));

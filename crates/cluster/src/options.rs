@@ -231,7 +231,7 @@ impl LaunchOptions {
     /// Adds options to the [`arguments`](Self::arguments) of all roles, replacing options with the same names.
     #[doc(hidden)]
     pub fn add_server_options(&mut self, options: &[ServerOption]) {
-        // even empty lists of arguments would rule out servers inside this process
+        // Even empty lists of arguments would rule out servers inside this process.
         if options.is_empty() {
             return;
         }
@@ -268,10 +268,10 @@ impl LaunchOptions {
             return Err(unknown_option(key, &known));
         }
 
-        // an option with the value `()` counts as omitted
+        // An option with the value `()` counts as omitted.
         let mut given = map.clone();
         given.retain(|_, value| !value.is_null());
-        // serde does not say which option has the wrong type, so each is read alone first
+        // serde does not say which option has the wrong type, so each is read alone first.
         for (key, value) in &given {
             let alone = serde_json::from_value::<Self>(serde_json::json!({ key: value }));
             alone.map_err(|error| LaunchError::Malformed(serde::de::Error::custom(format!("'{key}': {error}"))))?;
@@ -369,7 +369,7 @@ impl LaunchOptions {
     pub(crate) fn supervision_config(&self) -> SupervisionConfig {
         let defaults = SupervisionConfig::default();
         let grace_period = self.supervision_grace_period.unwrap_or(defaults.grace_period);
-        // the default has to stay below a short grace period
+        // The default has to stay below a short grace period.
         let ok_threshold = defaults.ok_threshold.min(grace_period / 2.0);
         SupervisionConfig {
             enabled: self.supervision,
@@ -404,13 +404,13 @@ impl LaunchOptions {
     pub fn cluster_options(&self, root: &Path) -> Result<ClusterOptions, ProcessClusterError> {
         let program = self.server_program().map_err(file_error("agencysh".as_ref()))?;
 
-        // without members nobody initializes the agency, but scripts expect the initial tree with every backend
+        // Without members nobody initializes the agency, but scripts expect the initial tree with every backend.
         let has_no_members = self.dbservers + self.coordinators == 0;
         let has_data = has_files(&root.join("agent1").join("data"));
         let needs_initial_tree = has_no_members && !has_data && !self.empty_agency;
         let contents = needs_initial_tree.then(|| Map::from_iter([("arango".to_owned(), initial_tree())]));
 
-        // the servers get a file, since their command lines are visible to every user
+        // The servers get a file, since their command lines are visible to every user.
         let mut launch = self.clone();
         if let Some(secret) = launch.jwt_secret.take() {
             let file = root.join(SECRET_FILE);

@@ -28,7 +28,7 @@ fn registration_problem(tree: &Value, [current, registered, health]: [&str; 3], 
         return Some("is not registered".to_owned());
     }
 
-    // during maintenance the supervision does not check the health of servers
+    // During maintenance the supervision does not check the health of servers.
     if !supervised || tree.pointer(MAINTENANCE).is_some() {
         return None;
     }

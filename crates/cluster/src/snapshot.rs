@@ -180,7 +180,7 @@ impl ClusterSnapshot {
     /// The secret is invalid.
     pub fn access(&self) -> Result<ServerAccess> {
         let secret = self.arangods.iter().find_map(|instance| instance.jwt.as_deref());
-        // redacted in snapshots without `with_secrets`
+        // The secret is redacted in snapshots without `with_secrets`.
         let secret = secret
             .filter(|secret| *secret != agencysh_logging::secrets::DATA_MASK)
             .map(|secret| JwtSecret::new(secret.as_bytes()));

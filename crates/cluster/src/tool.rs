@@ -155,11 +155,11 @@ impl ToolCall {
     fn connection_options(&self, server: &Server, secret_file: Option<PathBuf>) -> Vec<(&'static str, OsString)> {
         let mut options = vec![("--server.endpoint", OsString::from(&server.endpoint))];
         if !self.has_argument("-c") {
-            // this machine's configuration files may have the credentials of another deployment
+            // This machine's configuration files may have the credentials of another deployment.
             options.push(("--configuration", "none".into()));
         }
 
-        // the tools reject a user together with a secret or token
+        // The tools reject a user together with a secret or token.
         if self.has_argument("--server.jwt-secret-keyfile") || self.has_argument("--server.jwt-token") {
             return options;
         }
@@ -175,12 +175,12 @@ impl ToolCall {
             return options;
         }
 
-        // without a password, even an empty one, the tool would prompt for it
+        // Without a password, even an empty one, the tool would prompt for it.
         let password = match self.password.as_deref() {
             None | Some("") => String::new(),
             Some(_) => format!("@{PASSWORD_VARIABLE}@"),
         };
-        // a single `@` would start the name of a variable
+        // A single `@` would start the name of a variable.
         let username = self.username.as_deref().unwrap_or("root").replace('@', "@@");
         options.push(("--server.username", username.into()));
         options.push(("--server.password", password.into()));
@@ -219,7 +219,7 @@ impl ToolProcess {
         match command.process_group(guard.id().cast_signed()).spawn() {
             Ok(child) => Ok(Self { child, guard, output }),
             Err(error) => {
-                // closes its stdin
+                // This closes the guard's stdin.
                 guard.wait()?;
                 Err(error)
             }
@@ -246,14 +246,14 @@ impl ToolProcess {
     /// Sends SIGTERM, unless the program has ended.
     pub fn terminate(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) {
-            // fails if it ends at this moment
+            // This fails if the process ends at this moment.
             let _ = kill(Pid::from_raw(self.child.id().cast_signed()), Signal::SIGTERM);
         }
     }
 
     /// Kills the program and the processes that it has started, and waits for its end.
     pub fn kill(&mut self) {
-        // the id of the group is not reused before `drop` has waited for the guard; errors mean that all have ended
+        // The id of the group is not reused before `drop` has waited for the guard; errors mean that all have ended.
         let _ = killpg(Pid::from_raw(self.guard.id().cast_signed()), Signal::SIGKILL);
         let _ = self.child.kill();
         let _ = self.child.wait();
@@ -275,7 +275,7 @@ impl ToolProcess {
 impl Drop for ToolProcess {
     fn drop(&mut self) {
         self.kill();
-        // only reaps the process; its status does not matter after the kill
+        // This only reaps the process; its status does not matter after the kill.
         let _ = self.guard.wait();
     }
 }

@@ -101,7 +101,7 @@ impl Environment {
         }
 
         std::thread::scope(|scope| {
-            // collected, so that all threads run before the first one is joined
+            // The threads are collected, so that all of them run before the first one is joined.
             let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(|| work(item))).collect();
             let results = threads.into_iter().map(|thread| thread.join());
             results

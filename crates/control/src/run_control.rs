@@ -362,7 +362,7 @@ impl RunControl {
 
     /// Counts one operation and returns the total. Stops the run if the total exceeds the limit.
     pub fn count_operation(&self) -> u64 {
-        // one thread of a run computes at a time: no need for an atomic addition
+        // Only one thread of a run computes at a time, so the addition need not be atomic.
         let operations = self.inner.operations.load(Ordering::Relaxed) + 1;
         self.inner.operations.store(operations, Ordering::Relaxed);
         if let Some(&max) = self.inner.max_operations.get()
@@ -443,7 +443,7 @@ impl RunControl {
     pub fn set_run_timeout(&self, timeout: Option<Duration>) {
         self.update(|state| {
             (state.run_end, state.real_end) = (self.deadline_after(timeout), None);
-            // a new deadline clears every reason to stop except an interrupt
+            // A new deadline clears every reason to stop except an interrupt.
             state.stopped.take_if(|stop| *stop != Stop::Interrupted);
         });
     }
@@ -470,7 +470,7 @@ impl RunControl {
         let result = work();
 
         self.update(|state| {
-            // if the deadline was expired early during `work`, it stays expired
+            // If the deadline was expired early during `work`, it stays expired.
             if state.reason.is_none() || state.reason == reason {
                 state.script_end = end;
                 state.reason = reason;
@@ -667,7 +667,7 @@ impl RunControl {
 
             let wait = state.remaining(now).map_or(left, |remaining| remaining.min(left));
             if let Some(simulation) = self.environment().simulation() {
-                // the simulation checks this control, which takes the lock
+                // The simulation checks this control, which takes the lock.
                 drop(state);
                 simulation.sleep(wait.min(MAX_WAIT), self);
                 state = lock(&self.inner.state);
@@ -677,7 +677,7 @@ impl RunControl {
             let woken = self.inner.changed.wait_timeout(state, wait.min(max_wait));
             state = woken.unwrap_or_else(PoisonError::into_inner).0;
             if has_hook {
-                // the hook may interrupt, which takes the lock
+                // The hook may interrupt, which takes the lock.
                 drop(state);
                 self.run_wait_hook();
                 state = lock(&self.inner.state);
@@ -798,11 +798,11 @@ mod tests {
             control.with_script_timeout(Duration::from_secs(60), || {
                 control.with_script_timeout(Duration::from_secs(5), || {
                     control.expire_script("agent1 ended".to_owned());
-                    // its own deadline has passed as well
+                    // Its own deadline has passed as well.
                     assert_eq!(control.sleep(Duration::from_secs(9)), passed("agent1 ended"));
                 });
                 assert_eq!(control.check(), passed("agent1 ended"));
-                // a later timeout does not extend an expired deadline
+                // A later timeout does not extend an expired deadline.
                 control.with_script_timeout(Duration::from_secs(7), || {
                     assert_eq!(control.check(), passed("agent1 ended"));
                     control.expire_script("agent2 ended".to_owned());
@@ -872,7 +872,7 @@ mod tests {
         let sleeper = std::thread::spawn(move || shared.sleep(Duration::from_secs(60)));
         control.expire_script("process crashed - 7".to_owned());
 
-        // the sleep may begin after the deadline has expired, and ends in either case
+        // The sleep may begin after the deadline has expired, and ends in either case.
         drop(sleeper.join().expect("sleeper does not panic"));
         assert_eq!(
             control.check(),

@@ -43,7 +43,7 @@ pub fn explain(id: &str) -> Option<&'static str> {
 pub fn diagnose(snapshot: &Snapshot, only: &[&str]) -> Vec<Finding> {
     let traced_problems = find(snapshot, only);
 
-    // groups with the same impact stay in the order in which they first occur
+    // Groups with the same impact stay in the order in which they first occur.
     let mut positions = HashMap::new();
     let mut groups: BTreeMap<_, Vec<&TracedProblem>> = BTreeMap::new();
     for traced in &traced_problems {

@@ -363,7 +363,7 @@ pub(crate) fn subject_phrase(subjects: &[&Subject]) -> String {
             .extend(&subject.shard);
     }
 
-    // in a long list, system collections are only counted
+    // In a long list, system collections are only counted.
     let system = by_name.keys().filter(|(is_system, _)| *is_system).count();
     let counted_system = if by_name.len() > MAX_SUBJECTS && system > 1 {
         system

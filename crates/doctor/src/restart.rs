@@ -65,7 +65,7 @@ pub fn can_restart(snapshot: &Snapshot, restarting: &[&str]) -> Verdict {
     members.retain(|id| agents.iter().all(|agent| agent.id != *id));
 
     let mut obstacles = Vec::from_iter(downtime.agency_obstacle());
-    // an obstacle in the agency settles the answer, however little is known about the other servers
+    // An obstacle in the agency settles the answer, however little is known about the other servers.
     if let Some(reason) = lack_of_data(snapshot, &members) {
         return if obstacles.is_empty() {
             Verdict::Unknown(reason)

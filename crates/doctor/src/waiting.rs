@@ -53,7 +53,7 @@ pub(crate) fn why_waiting(snapshot: &Snapshot, job: &Job) -> Wait {
         return wait;
     }
 
-    // only the reads for the job's own obstacle count
+    // Only the reads for the job's own obstacle count.
     watched.tree.take_reads();
     let wait = obstacle(&watched, job);
     if watched.tree.take_reads().is_uncertain {
@@ -223,7 +223,7 @@ fn running_move(snapshot: &Snapshot, job: &Job) -> Option<Wait> {
         .iter()
         .all(|member| member.reported().first() == Some(&shard.servers[0]));
     if !is_leader_confirmed {
-        // the Plan has a `_` before the id of a leader that is asked to resign
+        // The Plan has a `_` before the id of a leader that is asked to resign.
         let is_resigning = shard.servers[0] != leader;
         if !is_resigning {
             return wait_for_takeover(snapshot, leader);

@@ -62,7 +62,7 @@ pub fn dump_agency(
 
     let (folder, path) = match &options.destination {
         DumpDestination::Folder { folder, stem } => (folder.as_path(), folder.join(stem)),
-        // unlike `exists`, this also finds a dangling link
+        // Unlike `exists`, this also finds a dangling link.
         DumpDestination::Exactly(path) if path.symlink_metadata().is_ok() => {
             return Err(DumpError::Exists { path: path.clone() });
         }
@@ -75,7 +75,7 @@ pub fn dump_agency(
     let fetcher = Fetcher {
         http: client.http(),
         auth: client.auth(),
-        // the dump has its own timeout, regardless of how much time the client has left
+        // The dump has its own timeout, regardless of how much time the client has left.
         control: client.control().independent_after(options.total_timeout),
         request_timeout: options.request_timeout,
         archive: &archive,
@@ -170,19 +170,19 @@ fn run_tasks<T: Send>(
     control: &RunControl,
     mut poll: impl FnMut() -> Result<(), Stop>,
 ) -> Result<Vec<io::Result<T>>> {
-    // a simulation must be repeatable, but the order in which threads run is not
+    // A simulation must be repeatable, but the order in which threads run is not.
     if control.environment().simulation().is_some() {
         return Ok(tasks.into_iter().map(|task| Ok(task())).collect());
     }
 
-    // nothing is sent: the channel disconnects when the last thread has ended
+    // Nothing is sent: the channel disconnects when the last thread has ended.
     let (running, all_finished) = channel::<()>();
     std::thread::scope(|scope| {
         let mut threads = Vec::new();
         for task in tasks {
             let running = running.clone();
             let work = move || {
-                // dropped when the thread ends, even by a panic
+                // The sender is dropped when the thread ends, even by a panic.
                 let _running = running;
                 task()
             };
@@ -196,7 +196,7 @@ fn run_tasks<T: Send>(
             if stopped.is_none()
                 && let Err(stop) = poll()
             {
-                // tells the threads to stop; the loop still waits for them
+                // This tells the threads to stop; the loop still waits for them.
                 control.stop_run(stop.clone());
                 stopped = Some(stop);
             }

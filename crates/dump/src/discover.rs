@@ -29,7 +29,7 @@ pub fn discover_agents(client: &AgencyClient, timeout: Duration) -> Vec<DumpTarg
     } else if let Ok(forwarded) = probe.forwarded_agents()
         && !forwarded.is_empty()
     {
-        // behind forwarded ports, the addresses in the pool are unreachable
+        // Behind forwarded ports, the addresses in the pool are unreachable.
         agents = forwarded.into_iter().map(|(id, url)| target(Some(id), url)).collect();
     }
 

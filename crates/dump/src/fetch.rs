@@ -136,7 +136,7 @@ impl Fetcher<'_> {
         };
 
         let config = self.fetch_file(agent, &mut fetched, CONFIG)?;
-        // a server without the agency's API may be a coordinator
+        // A server without the agency's API may be a coordinator.
         if config.is_none() && fetched.record.errors.iter().any(means_no_agency_api) {
             let mut dump = FetchedAgent {
                 record,
@@ -163,7 +163,7 @@ impl Fetcher<'_> {
 
         self.fetch_file(agent, &mut fetched, STATE)?;
 
-        // the leader may have lost its leadership; the error is only kept if `stores` fails, too
+        // The leader may have lost its leadership; the error is only kept if `stores` fails, too.
         let mut attempt = FetchedAgent::default();
         let is_leader = fetched.record.leader == Some(true);
         if is_leader && self.fetch_file(agent, &mut attempt, READ)?.is_some() {
@@ -193,7 +193,7 @@ impl Fetcher<'_> {
         };
         let response = match self.send(agent.target, request, &mut sink) {
             Ok(response) => response,
-            // a failure to write ends the dump; failures of the agent are only recorded
+            // A failure to write ends the dump; failures of the agent are only recorded.
             Err(ClientError::Http(HttpError::Sink { source, .. })) => return Err(source),
             Err(error) => {
                 let (kind, message) = match &error {
@@ -219,7 +219,7 @@ impl Fetcher<'_> {
         };
 
         let is_valid = problem.is_none();
-        // a non-JSON body is kept to show what the agent sent; JSON without the member leaves nothing to keep
+        // A non-JSON body is kept to show what the agent sent; JSON without the member leaves nothing to keep.
         if is_valid || !summary.is_json {
             let extension = if is_valid { "json" } else { "txt" };
             fetched.add_file(
@@ -239,7 +239,7 @@ impl Fetcher<'_> {
         let method = if file.body.is_empty() { "GET" } else { "POST" };
         let mut request = Request::new(method, format!("{}{}", agent.url, file.target))
             .auth(self.auth.header()?)
-            // the dump compresses it anyway
+            // The dump compresses it anyway.
             .header("accept-encoding", "identity")
             .timeout(self.request_timeout)
             .connect_timeout(CONNECT_TIMEOUT);
@@ -256,7 +256,7 @@ impl Fetcher<'_> {
         let headers: BTreeMap<_, _> = response.headers.iter().cloned().collect();
         let text = json!({ "status": response.status, "headers": headers, "body": value });
 
-        // masked again: headers may contain secrets, too
+        // The text is masked again, because headers may contain secrets, too.
         let packed = self.archive.write_part(&mask(format!("{text:#}\n").as_bytes())?)?;
         fetched.add_file(format!("{file}.error.json"), true, packed, body.len() as u64);
 

@@ -56,7 +56,7 @@ impl DumpWriter {
 
     pub(super) fn start_part(&self) -> io::Result<PartWriter> {
         let mut writer = ZipWriter::new(buffered(tempfile::tempfile_in(&self.folder)?));
-        // the size is not known in advance, and may exceed 4 GiB
+        // The size is not known in advance, and may exceed 4 GiB.
         let options = SimpleFileOptions::default()
             .compression_method(CompressionMethod::Deflated)
             .compression_level(Some(1))
@@ -139,7 +139,7 @@ fn write_gzip(parts: Vec<NamedPart>, file: &mut File) -> io::Result<()> {
         }
     }
 
-    // there is always a manifest, so the brace has been opened
+    // There is always a manifest, so the brace has been opened.
     encoder.write_all(b"\n}\n")?;
     encoder.finish()?.flush()
 }
@@ -150,15 +150,15 @@ fn persist_folder(folder: TempDir, destination: &DumpDestination) -> io::Result<
             continue;
         }
 
-        // fails for an existing directory that is not empty
+        // This fails for an existing directory that is not empty.
         match std::fs::rename(folder.path(), &target) {
             Ok(()) => {
-                // not deleted on drop
+                // This keeps the folder from being deleted on drop.
                 let _ = folder.keep();
                 return sync_parent(&target).map(|()| target);
             }
             Err(error) if target.symlink_metadata().is_err() => return Err(error),
-            // another process has taken the name in the meantime
+            // Another process has taken the name in the meantime.
             Err(_) => {}
         }
     }

@@ -221,7 +221,7 @@ impl InProcessServer {
     async fn shut_down(&self, mode: ShutdownMode) {
         self.node.resume();
         let Some(handle) = lock(&self.handle).take() else {
-            // somebody else is ending it
+            // Somebody else is ending it.
             return self.node.ended().await;
         };
 
@@ -231,7 +231,7 @@ impl InProcessServer {
                 Handle::Member(member) => member.shutdown(mode).await,
             }
         });
-        // it may be killed meanwhile
+        // It may be killed meanwhile.
         let _ = stopping.await;
         self.node.kill().await;
     }
@@ -264,7 +264,7 @@ impl InProcessServer {
             };
             let Some(tree) = tree else { return };
 
-            // if the leadership ends before the commit, the next leader gets the tree
+            // If the leadership ends before the commit, the next leader gets the tree.
             if initial_tree::write(&leadership, tree).await.is_some() {
                 return;
             }

@@ -37,7 +37,7 @@ impl PortReservation {
         let socket = TcpSocket::new_v4()?;
         socket.set_reuseaddr(reuse_address)?;
         socket.bind(loopback(port))?;
-        // needed even after an exclusive bind, so that the server can listen
+        // This is needed even after an exclusive bind, so that the server can listen.
         socket.set_reuseaddr(true)?;
 
         let port = socket.local_addr()?.port();

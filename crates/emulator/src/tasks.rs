@@ -39,7 +39,7 @@ impl BackgroundTasks {
     /// Spawns a task that ends by itself after the start of the shutdown.
     pub(crate) fn spawn_graceful(&self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
         let mut tasks = lock(&self.tasks);
-        // the set keeps finished tasks until they are joined
+        // The set keeps finished tasks until they are joined.
         while tasks.try_join_next().is_some() {}
         environment::spawn_in(&mut tasks, task)
     }

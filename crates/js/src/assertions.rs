@@ -41,7 +41,7 @@ impl FlatText {
 
     fn add(&mut self, ctx: &Call, value: &Dynamic, depth: usize) -> Result<()> {
         let Some(object) = JsObject::of(value) else {
-            // a function is an object without keys
+            // A function is an object without keys.
             if !is_function(value) {
                 self.text.push_str(&to_string(ctx, value)?);
             }

@@ -166,9 +166,9 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
         }
     }
 
-    // static properties are inherited, too
+    // Static properties are inherited, too.
     let parent_object = JsObject::of(&parent);
-    // methods are not enumerable
+    // Methods are not enumerable.
     let hidden = methods.iter().map(|(name, _)| name.clone()).collect();
     let prototype = Content {
         properties: methods,
@@ -218,7 +218,7 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     }
 
     let result = run_constructor(ctx, &class, &instance.clone().into(), args)?;
-    // a constructor that returns an object replaces the new one
+    // A constructor that returns an object replaces the new one.
     Ok(if JsObject::of(&result).is_some() || result.is_fnptr() {
         result
     } else {

@@ -85,7 +85,7 @@ pub(crate) fn to_integer(ctx: &Call, value: &Dynamic) -> Result<INT> {
 
 /// Converts a value to a signed 32-bit integer, as the bitwise operators do.
 pub(crate) fn to_int32(ctx: &Call, value: &Dynamic) -> Result<i32> {
-    // a cast from a float saturates; one between integers wraps around, as JavaScript does
+    // A cast from a float saturates; one between integers wraps around, as JavaScript does.
     let remainder = to_number(ctx, value)? % 2f64.powi(32);
     Ok(remainder as INT as i32)
 }

@@ -43,7 +43,7 @@ pub(crate) fn to_js(value: Dynamic) -> Dynamic {
         return value.flatten();
     }
 
-    // a tree is JSON, which has no `undefined`
+    // A tree is JSON, which has no `undefined`.
     if of_tree(&value).is_some() {
         from_data(value)
     } else {

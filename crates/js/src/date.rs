@@ -102,7 +102,7 @@ pub(crate) fn current_time(ctx: &Call) -> Result<f64> {
 fn from_arguments(ctx: &Call, args: &[Dynamic]) -> Result<f64> {
     let components = args.iter().map(|argument| to_number(ctx, argument));
     let mut components = components.collect::<Result<Vec<f64>>>()?;
-    // two digits mean the 20th century
+    // Two digits mean the 20th century.
     if let Some(year) = components.first_mut().filter(|year| (0.0..100.0).contains(*year)) {
         *year += 1900.0;
     }

@@ -16,7 +16,7 @@ type Pending = Vec<(Dynamic, Dynamic)>;
 /// `_.isEqual(a, b)`: compares contents at any depth.
 pub(crate) fn is_equal(a: &Dynamic, b: &Dynamic) -> bool {
     let mut pending = vec![(to_js(a.clone()), to_js(b.clone()))];
-    // pairs of objects that contain each other are compared once
+    // Pairs of objects that contain each other are compared once.
     let mut compared = HashSet::new();
 
     while let Some((a, b)) = pending.pop() {
@@ -45,7 +45,7 @@ fn has_equal_shape(a: &JsObject, b: &JsObject, pending: &mut Pending) -> bool {
         (Kind::Array(a), Kind::Array(b)) => {
             let has_equal_length = a.len() == b.len();
             pending.extend(a.into_iter().zip(b));
-            // other properties, such as the index of a match, do not count
+            // Other properties, such as the index of a match, do not count.
             return has_equal_length;
         }
         (Kind::Set(a), Kind::Set(b)) | (Kind::Map(a), Kind::Map(b)) => has_equal_entries(&a, &b, pending),

@@ -149,7 +149,7 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
         return linked.call(ctx, &mut this, arguments.into_iter().map(to_js)).map(to_js);
     }
 
-    // a built-in function, or a function in an engine of the embedding program
+    // This is a built-in function, or a function in an engine of the embedding program.
     let mut this = this.cloned();
     if let Some(count) = parameter_count(ctx, pointer, arguments.len()) {
         arguments.resize(count, Dynamic::UNIT);
@@ -210,7 +210,7 @@ const MAX_PARAMETERS: usize = 24;
 /// Uses the first overload that takes all `given` arguments, or else the overload with the most parameters.
 fn parameter_count(ctx: &Call, function: &FnPtr, given: usize) -> Option<usize> {
     let (name, captured) = (function.fn_name(), function.curry().len());
-    // a closure has a parameter for each variable that it captures
+    // A closure has a parameter for each variable that it captures.
     let wanted = given + captured;
 
     let mut candidates = (wanted..=wanted.max(MAX_PARAMETERS)).chain((0..wanted).rev());
@@ -260,7 +260,7 @@ pub(crate) fn get_property(ctx: &Call, object: &JsObject, name: &str) -> Result 
     match object.property(name) {
         Some(property) if property.is::<Accessor>() => value_of(ctx, &object.clone().into(), property),
         Some(value) => Ok(value),
-        // translated scripts read `length` by this name
+        // Translated scripts read `length` by this name.
         None if name == "len" && object.property("length").is_some() => get_property(ctx, object, "length"),
         None => match properties::built_in(ctx, object, name)? {
             value if value.is_unit() => modules::undeclared_property(ctx, object, name),

@@ -169,7 +169,7 @@ impl<'a> Writer<'a> {
         for (index, element) in elements.iter().enumerate() {
             self.separate(index == 0);
             let element = self.replace(array, index.to_string().into(), element)?;
-            // an array keeps its length, so a function is written as `null`
+            // An array keeps its length, so a function is written as `null`.
             let element = if is_function(&element) { Dynamic::UNIT } else { element };
             self.write(&element)?;
         }

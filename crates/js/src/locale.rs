@@ -84,12 +84,12 @@ impl CollationOptions {
         let letters: Vec<char> = text.chars().collect();
         let (mut weights, mut lower, mut is_upper) = CollationKey::default();
         for mut part in letters.chunk_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit()) {
-            // without leading zeros, a longer number is larger
+            // Without leading zeros, a longer number is larger.
             while self.is_numeric && matches!(part, ['0', _, ..]) {
                 part = &part[1..];
             }
             let length = if !part[0].is_ascii_digit() {
-                // letters come after all numbers
+                // Letters come after all numbers.
                 usize::MAX
             } else if self.is_numeric {
                 part.len()

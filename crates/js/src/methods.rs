@@ -121,7 +121,7 @@ pub(crate) fn register(engine: &mut Engine) {
         let Some((receiver, args)) = args.split_first() else {
             return Ok(None);
         };
-        // for `null`, the engine's own error is better than ours, which would have no position
+        // For `null`, the engine's own error is better than ours, which would have no position.
         if !is_method || JsObject::of(receiver).is_none() && !receiver.is_fnptr() {
             return Ok(None);
         }
@@ -222,12 +222,12 @@ pub(crate) fn call_built_in(ctx: &Call, receiver: &Dynamic, name: &str, args: &[
         return Ok(Some(result));
     }
 
-    // the methods that all values have
+    // All values have these methods.
     match name {
         "hasOwnProperty" if let Some(object) = JsObject::of(&function_object::holder(ctx, receiver)) => {
             call_on_any_object(ctx, &object, name, args)
         }
-        // of the other values, only strings have properties of their own
+        // Of the other values, only strings have properties of their own.
         "hasOwnProperty" => {
             let property = collection::member(ctx, receiver, arg(args, 0))?;
             Ok(Some((!property.is_unit()).into()))

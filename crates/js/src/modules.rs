@@ -213,7 +213,7 @@ fn new_exports(file: &File) -> JsObject {
     };
     let exports = file.declared_exports();
 
-    // a function with the name of the module makes the object callable
+    // A function with the name of the module makes the object callable.
     let kind = match exported_function(&exports, name) {
         Some(function) => Kind::Function(Arc::new(Function::Bound {
             function,
@@ -268,7 +268,7 @@ fn fill_exports(file: &File) {
         let Some((name, value)) = property_of(file, export) else {
             continue;
         };
-        // a function that a script has replaced stays replaced
+        // A function that a script has replaced stays replaced.
         let replacement = former.remove(&name).filter(|_| is_function);
         properties.insert(name, replacement.unwrap_or(value));
     }

@@ -55,7 +55,7 @@ impl Native {
             let registration = FuncRegistration::new(self.name());
             let types = vec![TypeId::of::<Dynamic>(); count];
             if self.optional == 0 && !self.has_rest {
-                // the fast path
+                // This is the fast path.
                 let function = RhaiFunc::StaticPlugin {
                     func: self.entry.func(),
                 };

@@ -11,7 +11,7 @@ use crate::{Call, MethodResult, Optional, Result, arg, error};
 
 /// Returns whether `trim` and the conversion to numbers skip a character.
 pub(crate) fn is_white_space(letter: char) -> bool {
-    // unlike in Unicode, the byte order mark is white space in JavaScript, and "next line" is not
+    // Unlike in Unicode, the byte order mark is white space in JavaScript, and "next line" is not.
     letter.is_whitespace() && letter != '\u{85}' || letter == '\u{feff}'
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn parse_float(text: &str) -> f64 {
         .unwrap_or(text.len())
         .min(MAX_FLOAT_LENGTH);
 
-    // the longest prefix that is a number, such as "1" of "1-2"
+    // This finds the longest prefix that is a number, such as "1" of "1-2".
     (1..=end)
         .rev()
         .find_map(|end| text[..end].parse().ok())
@@ -199,7 +199,7 @@ fn in_radix(number: f64, radix: u32) -> String {
         decimals.push(fraction.trunc());
         fraction = fraction.fract();
         if fraction > 0.5 && fraction + precision > 1.0 {
-            // rounds up; a digit that overflows is carried to the one before
+            // This rounds up; a digit that overflows is carried to the one before.
             while decimals.pop_if(|last| *last + 1.0 == base).is_some() {}
             match decimals.last_mut() {
                 Some(last) => *last += 1.0,

@@ -280,7 +280,7 @@ impl JsObject {
     pub(crate) fn own_keys(&self) -> Vec<ImmutableString> {
         let mut keys: Vec<ImmutableString> = self.with(|content| content.keys().cloned().collect());
         if keys.iter().any(|key| array_index(key).is_some()) {
-            // the sort is stable, so the other keys keep their insertion order
+            // The sort is stable, so the other keys keep their insertion order.
             keys.sort_by_key(|key| array_index(key).map_or(u64::MAX, u64::from));
         }
         keys
@@ -314,7 +314,7 @@ impl Content {
             let is_hidden = self.hidden.contains(*key)
                 || *key == ITERATOR_KEY
                 || is_error && HIDDEN_ERROR_PROPERTIES.contains(&key.as_str());
-            // a property that has only a setter would be undefined
+            // A property that has only a setter would be undefined.
             let accessor = value.read_lock::<Accessor>();
             !is_hidden && accessor.is_none_or(|accessor| accessor.getter.is_some())
         });

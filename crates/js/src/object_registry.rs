@@ -50,7 +50,7 @@ impl ObjectRegistry {
     fn register(&mut self, object: Weak<Inner>) {
         if self.objects.len() >= self.limit {
             self.objects.retain(|object| object.strong_count() > 0);
-            // doubling keeps the cost of these passes constant per object
+            // Doubling keeps the cost of these passes constant per object.
             self.limit = MIN_OBJECTS.max(self.objects.len() * 2);
         }
         self.objects.push(object);

@@ -79,7 +79,7 @@ impl<K: Hash + Eq + Clone, V> OrderedMap<K, V> {
         self.indexes.remove(key);
         let (_, removed) = self.slots[index].take()?;
 
-        // close the gaps when they are the majority
+        // The gaps are closed when they are the majority.
         if self.len() < self.slots.len() / 2 {
             *self = std::mem::take(self).into_entries().collect();
         }

@@ -220,7 +220,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
     }
 
     if let Some(index) = to_index(key).filter(|_| object.class_name() == "Buffer") {
-        // a buffer does not grow
+        // A buffer does not grow.
         let byte = buffer::to_byte(ctx, &value)?;
         buffer::with_bytes(object, |bytes| {
             if let Some(place) = bytes.get_mut(index) {

@@ -42,7 +42,7 @@ impl SearchCost {
 
     /// Computes the bound for a valid pattern.
     fn of(source: &str, flags: &str) -> Self {
-        // with this flag, a class can hide alternatives: `[\q{a|aa}]`
+        // With this flag, a class can hide alternatives: `[\q{a|aa}]`.
         if flags.contains('v') {
             return Self::UNBOUNDED;
         }
@@ -57,7 +57,7 @@ impl SearchCost {
                 '[' => is_in_class = true,
                 ']' => is_in_class = false,
                 _ if is_in_class => {}
-                // a repeated group, as in `(a+)+`, can take exponential time
+                // A repeated group, as in `(a+)+`, can take exponential time.
                 '*' | '+' | '{' if previous == Some(')') => return Self::UNBOUNDED,
                 '*' | '+' => exponent += 1,
                 '{' => {
@@ -176,7 +176,7 @@ impl RegExp {
     }
 
     pub(crate) fn source(&self) -> &str {
-        // as in JavaScript, where `//` would begin a comment
+        // An empty pattern is written as in JavaScript, where `//` would begin a comment.
         if self.source.is_empty() { "(?:)" } else { &self.source }
     }
 

@@ -176,7 +176,7 @@ fn split_by_regex(ctx: &Call, text: &Characters, regex: &Arc<RegExp>) -> Result<
 
     let (mut parts, mut end) = (Vec::new(), 0);
     for found in regex.find_all(ctx, text, usize::MAX)? {
-        // an empty match at the end of the text or of the last match separates nothing
+        // An empty match at the end of the text or of the last match separates nothing.
         if found.whole.is_empty() && (found.whole.end == end || found.whole.end == text.len()) {
             continue;
         }

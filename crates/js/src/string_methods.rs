@@ -68,7 +68,7 @@ pub(crate) fn call(ctx: &Call, text: &ImmutableString, name: &str, args: &[Dynam
     let result = match name {
         "charAt" | "at" => {
             let index = to_integer(ctx, first)?;
-            // only `at` counts from the end
+            // Only `at` counts from the end.
             let is_inside = index >= 0 || name == "at" && index.unsigned_abs() <= length as u64;
             let letter = if is_inside {
                 characters.at(relative(first, 0)?)

@@ -172,7 +172,7 @@ pub mod natives {
     /// ```
     fn decode_uri(ctx: &Call, text: Dynamic) -> Result<ImmutableString> {
         let mut text = to_string(ctx, &text)?.to_string();
-        // escape the percent sign of escaped separators, so that decoding gives them back unchanged
+        // The percent sign of escaped separators is escaped, so that decoding gives them back unchanged.
         for separator in ";,/?:@&=+$#".bytes() {
             for escaped in [format!("%{separator:02X}"), format!("%{separator:02x}")] {
                 text = text.replace(&escaped, &format!("%25{}", &escaped[1..]));

@@ -69,13 +69,13 @@ impl Linter<'_> {
                 .requires()
                 .filter_map(|(path, _)| resolver.read_required(&importer, path).transpose());
 
-            // modules of the standard library and of the host have names in angle brackets
+            // Modules of the standard library and of the host have names in angle brackets.
             let modules = imported.chain(required).flatten();
             files.extend(modules.filter(|(name, _)| !name.starts_with('<') && seen.insert(file_id(name))));
             next += 1;
         }
 
-        // the first file is the script itself
+        // The first file is the script itself.
         files.split_off(1)
     }
 
@@ -93,7 +93,7 @@ impl Linter<'_> {
             (module, offset)
         });
 
-        // unlike imports, modules of `js::require` may form cycles
+        // Unlike imports, modules of `js::require` may form cycles.
         let required = source.index.requires();
         let required = required
             .filter_map(|(path, offset)| Some((resolver.read_required(&source.name, path).transpose()?, offset)));

@@ -127,7 +127,7 @@ impl Source {
         let index = &self.index;
         let mut last = index.token_at(offset);
 
-        // something is missing after the previous token
+        // Something is missing after the previous token.
         if last == index.code.len() || offset < index.token_range(last).start {
             last = last.saturating_sub(1);
         }

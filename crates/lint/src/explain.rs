@@ -15,7 +15,7 @@ use crate::{Linter, hints};
 impl Linter<'_> {
     /// Explains the error that ended a run of the script called `script`.
     pub fn explain_run(&self, error: &EvalAltResult, script: &str) -> ScriptError {
-        // the script may have replaced the error that ended the run
+        // The script may have replaced the error that ended the run.
         let stop = self.interpreter.context.control.check_run().err();
         self.explain_as(error, script, stop.map(hints::stop_error))
     }
@@ -29,7 +29,7 @@ impl Linter<'_> {
     fn explain_as(&self, error: &EvalAltResult, script: &str, replacement: Option<ScriptError>) -> ScriptError {
         let (error, mut name, trace) = self.unwind(error, script);
 
-        // an engine error that a script has caught and thrown again
+        // A script may have caught an engine error and thrown it again.
         let rethrown = match error {
             EvalAltResult::ErrorRuntime(value, _) => EngineError::from_caught(value),
             _ => None,

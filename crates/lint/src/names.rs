@@ -223,7 +223,7 @@ impl<'a> Names<'a> {
             return None;
         }
 
-        // script functions get their receiver as `this`; other functions get it as their first argument
+        // Script functions get their receiver as `this`; other functions get it as their first argument.
         let of_host = self.host_function(name).into_iter().flatten();
         let of_host = of_host.filter_map(|count| count.checked_sub(usize::from(is_method)));
         Some(self.scripted(name).iter().map(Vec::len).chain(of_host).collect())

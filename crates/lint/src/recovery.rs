@@ -69,7 +69,7 @@ pub(crate) fn compile(names: &Names<'_>) -> RecoveredScript {
         if !is_before_omitted && !doubtful.contains(&offset) {
             errors.push(diagnostic);
         }
-        // leaving out this statement has not helped, so further attempts would find the same error
+        // Leaving out this statement has not helped, so further attempts would find the same error.
         if omitted.contains(&statement) {
             break;
         }

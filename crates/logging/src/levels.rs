@@ -135,7 +135,7 @@ impl TopicLevels {
     }
 
     fn set_global(&mut self, level: LogLevel) {
-        // the global level is what `Default` stands for, so it cannot be `Default` itself
+        // The global level is what `Default` stands for, so it cannot be `Default` itself.
         self.global = if level == LogLevel::Default {
             LogLevel::Info
         } else {

@@ -169,7 +169,7 @@ fn members(index: &ScriptIndex, receiver: &Receiver<'_>, start: usize) -> Vec<Ca
         keys.extend(handle.properties);
     }
 
-    // editors order by `sort_text`: keys come first, the functions of the script last
+    // Editors order by `sort_text`: keys come first, and the functions of the script come last.
     let keys = keys.into_iter().map(|key| Candidate {
         sort_text: Some(format!("0{key}")),
         ..plain(key, CompletionItemKind::Field)

@@ -107,7 +107,7 @@ impl Workspace {
                 let own = index.references(target).collect();
                 uses.push((document.uri.clone(), Arc::clone(index), own));
 
-                // only an exported name can have uses in other scripts
+                // Only an exported name can have uses in other scripts.
                 let Some(exported) = index.exports().find(|export| declares(index, export, target)) else {
                     return uses;
                 };
@@ -285,7 +285,7 @@ fn block_folds(index: &ScriptIndex) -> Vec<FoldingRange> {
     let mut blocks: HashMap<u32, u32> = HashMap::new();
     for (open, close) in &index.brackets {
         let start = index.position(index.code[*open].start).line;
-        // the closing line stays visible
+        // The closing line stays visible.
         let end = index.position(index.code[*close].start).line.saturating_sub(1);
 
         let known = blocks.entry(start).or_insert(end);

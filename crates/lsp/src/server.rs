@@ -36,7 +36,7 @@ pub fn serve(
 ) -> bool {
     let output = Output(Arc::new(Mutex::new(Box::new(output))));
 
-    // reading ahead lets a cancellation overtake the request that it cancels
+    // Reading ahead lets a cancellation overtake the request that it cancels.
     let (sender, messages) = mpsc::channel();
     let reader_output = output.clone();
     std::thread::spawn(move || read_messages(input, &sender, &reader_output));
@@ -63,10 +63,10 @@ pub fn serve(
             Message::Request(request) => server.respond(request),
             Message::Notification(notification) if notification.method == "exit" => break,
             Message::Notification(notification) => {
-                // notifications have no response; a panic has been reported to stderr
+                // Notifications have no response; a panic has been reported to stderr.
                 let _ = catch_unwind(AssertUnwindSafe(|| server.notification(&notification)));
             }
-            // the server sends no requests
+            // The server sends no requests.
             Message::Response(_) => {}
         }
     }
@@ -79,7 +79,7 @@ fn read_messages(mut input: impl BufRead, sender: &Sender<Message>, output: &Out
     while let Some(message) = next_message(&mut input) {
         match message {
             Ok(message) => {
-                // the server has ended
+                // The server has ended.
                 if sender.send(message).is_err() {
                     return;
                 }
@@ -155,7 +155,7 @@ fn check_documents(host: &dyn ScriptHost, jobs: &Receiver<CheckJob>, output: &Ou
             .collect();
 
         for CheckJob { uri, document } in newest.into_values() {
-            // a panic in one check must not end the checks of later versions
+            // A panic in one check must not end the checks of later versions.
             let checked = catch_unwind(AssertUnwindSafe(|| match &document {
                 Some(document) => diagnostics(host, &document.path, &document.index),
                 None => Vec::new(),
@@ -276,7 +276,7 @@ impl Server {
             }
             "textDocument/codeAction" => {
                 let (document, range) = (self.document(params)?, parameter(params, "/range")?);
-                // editors send this request at each movement of the cursor
+                // Editors send this request at each movement of the cursor.
                 if parameter::<Vec<Value>>(params, "/context/diagnostics")?.is_empty() {
                     return Ok(Value::Null);
                 }
@@ -290,7 +290,7 @@ impl Server {
         match method.as_str() {
             "textDocument/didOpen" => self.update(params, parameter(params, "/textDocument/text")?)?,
             "textDocument/didChange" => {
-                // the server has requested the full text of each version
+                // The server has requested the full text of each version.
                 let changes = params["contentChanges"].as_array();
                 let change = changes.and_then(|changes| changes.last()).unwrap_or_default();
                 self.update(params, parameter(change, "/text")?)?;
@@ -300,7 +300,7 @@ impl Server {
                 self.workspace.close(&uri);
                 self.check(CheckJob { uri, document: None });
             }
-            // other documents may import the saved one
+            // Other documents may import the saved one.
             "textDocument/didSave" => {
                 for document in self.workspace.documents() {
                     let uri = document.uri.clone();
@@ -353,7 +353,7 @@ impl Server {
             .filter_map(|folder| folder["uri"].as_str())
             .map(path_of)
             .collect();
-        // some editors send only the root folder
+        // Some editors send only the root folder.
         if self.workspace.folders.is_empty() {
             self.workspace.folders.extend(params["rootUri"].as_str().map(path_of));
         }

@@ -59,7 +59,7 @@ impl<'a> Inference<'a> {
         let value = declaration.value.clone();
         let last = value.end.checked_sub(1).filter(|last| *last >= value.start)?;
 
-        // an operator may change the type
+        // An operator may change the type.
         if operand_start(self.index, last) != value.start {
             return None;
         }
@@ -153,7 +153,7 @@ fn operand_start(index: &ScriptIndex, last: usize) -> usize {
     loop {
         if let Some(open) = index.open_index(at) {
             at = open;
-            // a call or an index belongs to the operand before it
+            // A call or an index belongs to the operand before it.
             let is_postfix = at > 0 && ["(", "[", "?["].contains(&index.token(at)) && ends_operand(index, at - 1);
             if is_postfix {
                 at -= 1;

@@ -222,7 +222,7 @@ fn collect_scripts(folder: &Path, files: &mut Vec<PathBuf>) {
         }
 
         let path = entry.path();
-        // links to directories may form a cycle
+        // Links to directories may form a cycle.
         if entry.file_type().is_ok_and(|file_type| file_type.is_dir()) {
             collect_scripts(&path, files);
         } else if path.extension().is_some_and(|extension| extension == "rhai") && path.is_file() {

@@ -157,7 +157,7 @@ impl Change {
     /// A change without steps.
     pub fn new(snapshot: &Snapshot) -> Self {
         let mut reads = Reads::default();
-        // ties the change, and its undo, to this cluster
+        // This ties the change, and its undo, to this cluster.
         reads.add(paths::CLUSTER_ID.to_owned(), Read::Value);
 
         Self {
@@ -190,7 +190,7 @@ impl Change {
             ..self.after.clone()
         };
         let step = decide(&recording)?;
-        // read only to be recorded, like the reads of the step itself
+        // The id is read only to be recorded, like the reads of the step itself.
         recording.tree.get(paths::CLUSTER_ID);
         let reads = recording.tree.take_reads();
         if reads.is_uncertain {
@@ -290,7 +290,7 @@ impl Change {
             counters.extend(sections.map(|section| (format!("{section}/Version"), 1)));
         }
 
-        // an increment must not interfere with a value that the change writes itself
+        // An increment must not interfere with a value that the change writes itself.
         counters.retain(|path, _| !self.written.contains(path) && !self.is_below_written(path));
         for (path, step) in counters {
             transaction = match step {
@@ -304,7 +304,7 @@ impl Change {
     /// Adds a precondition for each path that was read: it must have the same value as in `tree`.
     fn guarded(&self, mut transaction: Transaction, tree: &Tree) -> Transaction {
         let paths = &self.reads.paths;
-        // a precondition on the value of a parent, or on its absence, covers everything below it
+        // A precondition on the value of a parent, or on its absence, covers everything below it.
         let is_fixed = |parent: &str| match paths.get(parent) {
             Some(Read::Value) => true,
             Some(Read::Presence) => !tree.has(parent),
@@ -315,7 +315,7 @@ impl Change {
             transaction = match (tree.get(path), read) {
                 (None, _) => transaction.when_missing(path),
                 (Some(_), Read::Presence) => transaction.when_exists(path),
-                // the agency treats a missing key as equal to `{}`
+                // The agency treats a missing key as equal to `{}`.
                 (Some(Value::Object(object)), _) if object.is_empty() => {
                     transaction.when(path, json!({ "old": {}, "oldEmpty": false }))
                 }

@@ -225,7 +225,7 @@ impl Job {
             invalid => Map::from_iter([("entry".to_owned(), invalid)]),
         };
         if state == JobState::Failed {
-            // the request has been carried out
+            // The request has been carried out.
             job.shift_remove("abort");
         }
         job.extend(added.as_object().cloned().unwrap_or_default());

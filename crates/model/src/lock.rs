@@ -25,7 +25,7 @@ impl<'a> Lock<'a> {
             Some(Value::String(job)) => Self::Exclusive(job),
             Some(Value::Array(jobs)) => Self::Shared(jobs.iter().filter_map(Value::as_str).collect()),
             Some(Value::Object(object)) if object.is_empty() => Self::Free,
-            // an invalid entry blocks all jobs
+            // An invalid entry blocks all jobs.
             Some(_) => Self::Exclusive(""),
         }
     }
@@ -50,7 +50,7 @@ impl Transaction {
         let locks = paths.filter_map(|path| tree.get(&path).map(|holders| (path, holders)));
         locks.fold(self, |transaction, (path, holders)| match holders {
             Value::String(holder) if **holder == *job => transaction.delete(path),
-            // other jobs may hold the lock, too
+            // Other jobs may hold the lock, too.
             Value::Array(holders) if holders.iter().any(|holder| holder.as_str() == Some(job)) => {
                 transaction.operation(path, json!({ "op": "read-unlock", "by": job }))
             }

@@ -77,7 +77,7 @@ impl<'a> Node<'a> {
     pub fn child(&self, key: impl Into<Cow<'a, str>>) -> Self {
         let key = key.into();
         if !is_valid_key(&key) {
-            // otherwise a write to this node would go to its parent, or to a sibling's descendant
+            // Otherwise a write to this node would go to its parent, or to a sibling's descendant.
             return self.step(format!("%{}", key.replace('/', "%2F")).into(), None);
         }
 
@@ -110,7 +110,7 @@ impl<'a> Node<'a> {
     /// as `Plan/Version`, is recorded.
     pub fn searched(&self) -> Self {
         if self.is_recorded && self.tree.is_recording() {
-            // these reads are made only to be recorded
+            // These reads are made only to be recorded.
             self.exists();
             let path = self.short_path();
             self.tree

@@ -138,7 +138,7 @@ impl Tree {
             .collections()
             .find(|collection| collection.plan.at("shards").child(name).exists())?;
 
-        // looked up again, because reads from the result of a search are not recorded
+        // The shard is looked up again, because reads from the result of a search are not recorded.
         self.collection(searched.database, searched.id)?.shard(name)
     }
 }
@@ -454,7 +454,7 @@ impl<'a> Shard<'a> {
         let position = prototype.position();
         let mut shards = vec![prototype];
         for clone in clones {
-            // a damaged Plan may have a collection that is distributed like itself
+            // A damaged Plan may have a collection that is distributed like itself.
             let clone = tree.collection(database, clone).filter(|clone| clone.id != id);
             shards.extend(clone.and_then(|clone| clone.shard_at(position)));
         }

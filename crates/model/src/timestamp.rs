@@ -16,7 +16,7 @@ const MAX_SINCE_EPOCH: Duration = Duration::from_secs(253_402_300_799);
 pub fn timestamp(time: SystemTime) -> String {
     let format = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second]Z");
 
-    // a damaged log can have any time, and the conversion panics after the year 9999
+    // A damaged log can have any time, and the conversion panics after the year 9999.
     let time = time.min(SystemTime::UNIX_EPOCH + MAX_SINCE_EPOCH);
     OffsetDateTime::from(time)
         .format(format)

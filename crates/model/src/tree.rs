@@ -241,7 +241,7 @@ impl Tree {
 
     /// The ids of the collections whose `distributeShardsLike` refers to the collection `id`.
     pub(crate) fn collections_distributed_like(&self, database: &str, id: &str) -> &[String] {
-        // recorded as a search even if the index exists already
+        // The read is recorded as a search even if the index exists already.
         let databases = self.node(paths::PLAN_COLLECTIONS).searched();
         let clones = self.index.clones.get_or_init(|| Arc::new(find_clones(&databases)));
 

@@ -170,7 +170,7 @@ fn is_mentioned(equivalent: &str, name: &str) -> bool {
 /// Returns whether a function replaces `name` fully. A restriction would appear as plain text after the name.
 fn is_fully_replaced(equivalent: &str, name: &str) -> bool {
     let parts: Vec<&str> = equivalent.split('`').collect();
-    // each pair is a piece of code and the text after it
+    // Each pair is a piece of code and the text after it.
     parts.windows(2).skip(1).step_by(2).any(|pair| {
         let word = pair[0].split('(').next().unwrap_or_default();
         word.eq_ignore_ascii_case(name) && !pair[1].starts_with(" ")

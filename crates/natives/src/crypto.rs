@@ -62,7 +62,7 @@ fn bad_key() -> NativeError {
 fn one_time_password(run: &Run, key: &Dynamic, counter: u64) -> Result<String> {
     let mac = hmac(run, key, &Dynamic::from_blob(counter.to_be_bytes().to_vec()), "sha1")?;
 
-    // dynamic truncation (§5.3): the last four bits select 31 bits of the MAC
+    // This is dynamic truncation (§5.3): the last four bits select 31 bits of the MAC.
     let offset = usize::from(mac[mac.len() - 1] & 0xf);
     let word = u32::from_be_bytes([mac[offset] & 0x7f, mac[offset + 1], mac[offset + 2], mac[offset + 3]]);
     Ok(format!("{:06}", word % 1_000_000))
@@ -235,7 +235,7 @@ pub(super) mod natives {
     /// assert::equal(crypto::base64_encode("agency"), "YWdlbmN5");
     /// ```
     fn base64_encode(run: &Run, value: Dynamic) -> Result<String> {
-        // a multiple of three bytes is encoded without padding
+        // A multiple of three bytes is encoded without padding.
         encode_in_chunks(run, &value, 3 * CHUNK_BYTES, |chunk| STANDARD.encode(chunk))
     }
 
@@ -300,7 +300,7 @@ pub(super) mod natives {
         let message = bytes(&message, "the message")?;
         let signature = jsonwebtoken::crypto::sign(&message, &key, Algorithm::RS256).map_err(|_| bad_key())?;
 
-        // the signature is encoded as for a JWT, in base64url without padding
+        // The signature is encoded as for a JWT, in base64url without padding.
         let raw = URL_SAFE_NO_PAD.decode(signature).map_err(|_| bad_key())?;
         Ok(STANDARD.encode(raw))
     }

@@ -72,7 +72,7 @@ fn claim<'a>(function: &str, arguments: &'a str) -> Option<(&'a str, &'a str)> {
 
     let outer = outside_brackets(arguments, &tokens);
     let commas: Vec<&Token> = outer.iter().filter(|token| token.text(arguments) == ",").collect();
-    // the `!` of `!a && b` does not negate the whole
+    // The `!` of `!a && b` does not negate the whole.
     let is_one_operand = outer.iter().skip(1).all(|token| match token.kind {
         TokenKind::Operator => matches!(token.text(arguments), "." | "?." | "::"),
         kind => kind != TokenKind::Whitespace,

@@ -43,7 +43,7 @@ fn serialize(run: &Run, value: &impl Serialize, indent: &str) -> Result<String> 
 
     match written {
         Ok(()) => String::from_utf8(writer.text).map_err(not_written),
-        // the writer fails only after the deadline
+        // The writer fails only after the deadline.
         Err(error) if error.is_io() => Err(stop_error(run)),
         Err(error) => Err(not_written(error)),
     }
@@ -194,7 +194,7 @@ pub(super) mod natives {
     fn stringify(run: &Run, value: Dynamic, indent: Option<INT>) -> Result<String> {
         let indent = integer_in_range(indent.unwrap_or_default(), 0, MAX_INDENT, "indent")?;
 
-        // serde passes on only a message, so the error for a value without a JSON form is kept here
+        // serde passes on only a message, so the error for a value without a JSON form is kept here.
         let not_json = RefCell::new(None);
         let text = serialize(run, &AsJson::new(&value, &not_json), &" ".repeat(indent));
         not_json.into_inner().map_or(text, Err)

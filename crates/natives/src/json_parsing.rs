@@ -16,7 +16,7 @@ pub(crate) fn parse_text(run: &Run, text: &[u8]) -> Result<Dynamic> {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     let parsed = JsonParser::new(&run.control, MAX_DEPTH).parse(text);
 
-    // the parser also fails when the deadline passes
+    // The parser also fails when the deadline passes.
     parsed.map_err(|error| match run.control.check_run() {
         Err(stop) => stop.into(),
         Ok(()) => malformed(error.to_string()),

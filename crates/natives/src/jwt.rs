@@ -208,7 +208,7 @@ pub(super) mod natives {
         let key = Key::parse(&bytes(&key, "the key")?)?;
         let token = split(token)?;
 
-        // a missing `alg` is rejected like any unknown algorithm
+        // A missing `alg` is rejected like any unknown algorithm.
         let named = token.header["alg"].as_str().unwrap_or_default();
         let (name, signed_with) = self::algorithm(named)?;
         let allowed = match algorithm {
@@ -271,7 +271,7 @@ pub(super) mod natives {
     /// assert::equal(jwt::decode("secret", token).iss, "arangodb");
     /// ```
     fn server_token(secret: &str) -> Result<String> {
-        // only validates the secret, as a server does
+        // This only validates the secret, as a server does.
         JwtSecret::new(secret.as_bytes())
             .map_err(|error| NativeError::arango(error.kind(), ErrorCode::BadParameter, error.to_string()))?;
 

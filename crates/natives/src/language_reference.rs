@@ -214,7 +214,7 @@ mod tests {
             assert!(!doc.summary.is_empty() && !doc.summary.contains("```"), "{doc:?}");
         }
 
-        // signatures must not contain Rust types
+        // Signatures must not contain Rust types.
         let unusual = docs.iter().find(|doc| doc.signature.as_str().contains("Result"));
         assert!(unusual.is_none(), "{unusual:?}");
     }

@@ -197,7 +197,7 @@ fn server_row(tree: &Tree, server: &Server<'_>, shards: &Replicas<'_>, logs: &Re
 }
 
 fn shard_rows(run: &Run, tree: &Tree) -> Result<Array> {
-    // a group may have thousands of shards, so its successors and its lock are computed once
+    // A group may have thousands of shards, so its successors and its lock are computed once.
     let mut groups: HashMap<&str, (Vec<&str>, bool)> = HashMap::new();
     let mut rows = Array::new();
     for shard in tree.shards() {

@@ -126,12 +126,12 @@ impl NativeDoc {
             }
 
             let mut text = line.trim();
-            // the first blank line ends the summary
+            // The first blank line ends the summary.
             if text.is_empty() && doc.signature.is_empty() {
                 part = &mut doc.description;
             }
 
-            // a long signature continues on the next line
+            // A long signature continues on the next line.
             if doc.signature.is_empty()
                 && let Some(head) = text.strip_prefix('`')
                 && head.starts_with(&start)
@@ -144,7 +144,7 @@ impl NativeDoc {
 
             let is_code = text.starts_with('`') && text.ends_with('`') && text.contains('(');
             if doc.signature.is_empty() && is_code {
-                // functions with several names have a signature for each
+                // Functions with several names have a signature for each.
                 let mut signatures = text.trim_matches('`').split("`, `");
                 let first = signatures.clone().next().unwrap_or_default();
                 let own = signatures.find(|signature| signature.starts_with(&start));
@@ -152,7 +152,7 @@ impl NativeDoc {
                 continue;
             }
 
-            // a Markdown heading, as the comments of Rhai's own functions have them
+            // This skips Markdown headings, which the comments of Rhai's own functions have.
             if text.starts_with('#') {
                 continue;
             }

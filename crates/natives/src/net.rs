@@ -134,7 +134,7 @@ pub(super) mod natives {
         };
 
         let path = run.permitted_path(path.as_ref(), FinalSymlink::Keep)?;
-        // fails if the file exists, which may belong to a running server
+        // This fails if the file exists, which may belong to a running server.
         Ok(UnixListener::bind(&path).is_ok() && path.remove_file().is_ok())
     }
 

@@ -198,7 +198,7 @@ pub(super) mod natives {
             .duration_since(SystemTime::UNIX_EPOCH)
             .unwrap_or_default();
 
-        // the low 32 bits of the time
+        // These are the low 32 bits of the time.
         let mut bytes = now.as_secs().to_be_bytes()[4..].to_vec();
         bytes.extend(secure_bytes(run, 8)?);
         Ok(URL_SAFE_NO_PAD.encode(bytes))

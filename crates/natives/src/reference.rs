@@ -85,7 +85,7 @@ pub fn register_metadata(engine: &mut Engine) {
 
 /// Sorts by namespace and name, and merges overloads.
 fn merge_overloads(docs: &mut Vec<NativeDoc>) {
-    // of several overloads, the documented one comes first and is kept
+    // Of several overloads, the documented one comes first and is kept.
     docs.sort_by_key(|doc| (doc.namespace.clone(), doc.name.clone(), doc.summary.is_empty()));
     docs.dedup_by(|later, kept| later.namespace == kept.namespace && later.name == kept.name);
 }
@@ -101,7 +101,7 @@ pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
         return named;
     }
 
-    // the name in a signature, such as `log.term` or `logs::create`; arangosh's objects have such names, too
+    // Look for the name in a signature, such as `log.term` or `logs::create`. arangosh's objects have such names too.
     let mut own = docs.iter().filter(|doc| !doc.namespace.starts_with("arangosh/"));
     if let Some(doc) = own.find(|doc| doc.signature.callee == query) {
         return vec![doc];
@@ -144,13 +144,13 @@ pub fn module_reference(module: &str) -> &'static [NativeDoc] {
 
 fn read_module(module: &str) -> Vec<NativeDoc> {
     let mut engine = Engine::new_raw();
-    // a raw engine has a lower expression depth than the host's
+    // A raw engine has a lower expression depth than the host's.
     engine.set_max_expr_depths(0, 0);
     let Some(ast) = stdlib::module_source(module).and_then(|text| engine.compile(text).ok()) else {
         return Vec::new();
     };
 
-    // the engine lists closures as public functions
+    // The engine lists closures as public functions.
     let mut docs = ast
         .iter_functions()
         .filter(|function| function.access.is_public() && !function.name.starts_with(CLOSURE_PREFIX))

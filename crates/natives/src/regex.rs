@@ -48,7 +48,7 @@ fn with_ascii_classes(pattern: &str) -> Result<String, ast::Error> {
     let Ok(classes) = ast::visit(&tree, AsciiClasses::default());
 
     let mut ascii = pattern.to_owned();
-    // from the end, so that the offsets of the earlier classes stay valid
+    // Start from the end, so that the offsets of the earlier classes stay valid.
     for (span, class) in classes.into_iter().rev() {
         ascii.replace_range(span.start.offset..span.end.offset, class);
     }
@@ -181,7 +181,7 @@ fn for_each_match(
         run.control.check_run()?;
         let Some(whole) = captures.get(0) else { break };
 
-        // matches are in order: each character is counted once
+        // The matches are in order, so each character is counted once.
         characters += text[counted..whole.start()].chars().count();
         counted = whole.start();
 
@@ -295,7 +295,7 @@ pub(super) mod natives {
                 }
             }
 
-            // the engine checks sizes only after the call; 0 means no limit
+            // The engine checks sizes only after the call. A limit of 0 means no limit.
             if max_bytes > 0 && replaced.len() > max_bytes {
                 let size = "Length of string".to_owned();
                 let error = EvalAltResult::ErrorDataTooLarge(size, ctx.call_position());

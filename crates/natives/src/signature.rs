@@ -18,7 +18,7 @@ impl Signature {
     /// Splits a signature into its parts. Accepts any text, because the comments of scripts are read, too.
     pub fn parse(text: &str) -> Self {
         let (callee, rest) = text.split_once('(').unwrap_or((text, ""));
-        // the last parenthesis need not end the parameters: the result may be `()`
+        // The last parenthesis need not end the parameters: the result may be `()`.
         let (list, result) = match rest.rsplit_once(") -> ") {
             Some((list, result)) => (list, Some(result)),
             None => (rest.rsplit_once(')').map_or(rest, |(list, _)| list), None),

@@ -50,7 +50,7 @@ pub fn next_line(run: &Run) -> Result<Option<String>> {
             continue;
         }
 
-        // unbuffered and byte by byte, so that the input after the line is left for the next reader
+        // Read byte by byte without a buffer, so that the input after the line is left for the next reader.
         let mut byte = [0];
         match nix::unistd::read(&input, &mut byte) {
             Ok(0) if bytes.is_empty() => return Ok(None),
@@ -90,7 +90,7 @@ impl EchoOff {
 
 impl Drop for EchoOff {
     fn drop(&mut self) {
-        // fails only when the terminal is gone
+        // This fails only when the terminal is gone.
         let _ = tcsetattr(io::stdin(), SetArg::TCSANOW, &self.before);
     }
 }
@@ -286,7 +286,7 @@ pub(super) mod natives {
         run.write(prompt);
         let _echo_off = EchoOff::begin();
         let password = next_line(run)?.unwrap_or_default();
-        // the newline that the user typed was not echoed
+        // The newline that the user typed was not echoed.
         run.write("\n");
         Ok(password)
     }

@@ -45,7 +45,7 @@ fn date_time(run: &Run, timestamp: Option<Dynamic>) -> Result<OffsetDateTime> {
         return Err(out_of_range(seconds));
     }
 
-    // whole microseconds: the precision of a float for current timestamps
+    // Round to whole microseconds, which is the precision of a float for current timestamps.
     let micros = (seconds * 1e6).round() as i128;
     OffsetDateTime::from_unix_timestamp_nanos(micros.saturating_mul(1000)).map_err(|_| out_of_range(seconds))
 }
@@ -60,7 +60,7 @@ fn out_of_range(seconds: FLOAT) -> NativeError {
 fn call_within_deadline(ctx: &Call, run: &Run, action: &FnPtr) -> EngineResult<Dynamic> {
     let value = action.call_within_context(ctx, ())?;
 
-    // a pause ends at the deadline without an error
+    // A pause ends at the deadline without an error.
     run.control
         .check()
         .map_err(|stop| NativeError::from(stop).into_engine_error(ctx.call_position()))?;

@@ -25,7 +25,7 @@ pub(crate) fn read_credentials(run: &Run, options: &CallOptions) -> Result<Optio
     if let Some(path) = options.string("jwt_secret_file")? {
         let path = resolve(run, &path)?;
         let secret = if path.is_dir() {
-            // there is at least one secret, and the first one signs
+            // There is at least one secret, and the first one signs.
             JwtSecret::from_folder(&path).map(|mut secrets| secrets.swap_remove(0))
         } else {
             JwtSecret::from_file(&path)

@@ -22,10 +22,10 @@ pub fn spawn_detached(name: &str, work: impl FnOnce() + Send + 'static) -> io::R
 /// # Errors
 /// The thread cannot be started.
 pub fn spawn_detached_with(thread: Builder, work: impl FnOnce() + Send + 'static) -> io::Result<ThreadId> {
-    // keeps the thread from ending before its handle has been dropped
+    // The channel keeps the thread from ending before its handle has been dropped.
     let (detaching, detached) = sync_channel::<()>(0);
     let handle = thread.spawn(move || {
-        // returns when `detaching` is dropped
+        // This returns when `detaching` is dropped.
         let _ = detached.recv();
         work();
     })?;
@@ -46,7 +46,7 @@ pub fn run_detached<T: Send + 'static, E>(
     remaining: impl Fn() -> Result<Duration, E>,
     failed: impl Fn(io::Error) -> E,
 ) -> Result<T, E> {
-    // shared, so that it can be taken back if the thread does not start
+    // The work is shared, so that it can be taken back if the thread does not start.
     let work = Arc::new(Mutex::new(Some(work)));
     let shared = Arc::clone(&work);
     let (sender, receiver) = sync_channel(1);
@@ -54,13 +54,13 @@ pub fn run_detached<T: Send + 'static, E>(
     let run = move || {
         let work = lock(&shared).take();
         if let Some(work) = work {
-            // the caller may have stopped waiting
+            // The caller may have stopped waiting.
             let _ = sender.send(work());
         }
     };
 
     if spawn_detached(name, run).is_err() {
-        // without a new thread the work runs on this one
+        // Without a new thread the work runs on this one.
         let unsent = lock(&work).take();
         if let Some(work) = unsent {
             return Ok(work());

@@ -36,7 +36,7 @@ impl ForeignProcess {
 #[cfg(target_os = "linux")]
 fn proc_stat(pid: Pid) -> Option<(u64, ForeignStatus)> {
     let stat = crate::proc_stat::ProcessStat::of(pid.as_raw());
-    // zombies have ended
+    // A zombie counts as a process that has ended.
     let stat = stat.filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
     let status = match stat.state {
         'T' | 't' => ForeignStatus::Stopped,

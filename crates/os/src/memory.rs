@@ -141,7 +141,7 @@ struct Reading {
 impl Reading {
     fn now(page_bytes: u64) -> Option<Self> {
         let text = std::fs::read_to_string("/proc/self/statm").ok()?;
-        // the fields begin with the total, resident and shared pages; see `proc_pid_statm(5)`
+        // The fields begin with the total, resident and shared pages; see `proc_pid_statm(5)`.
         let pages = |index| text.split(' ').nth(index)?.parse::<u64>().ok();
         let resident = pages(1)?.saturating_sub(pages(2)?) * page_bytes;
         Some(Self {
@@ -196,13 +196,13 @@ impl MemoryAccount {
         let faults = reading.faults.saturating_sub(last.faults).max(1);
         let own_faults = std::mem::take(&mut self.new_faults).min(faults);
 
-        // one fault can map a huge page
+        // One fault can map a huge page.
         let taken = (faults * self.page_bytes).max(reading.resident.saturating_sub(last.resident));
         let returned = last.resident + taken - reading.resident;
-        // the run's share of the memory is its share of the page faults
+        // The run's share of the memory is its share of the page faults.
         let own = (u128::from(taken) * u128::from(own_faults) / u128::from(faults)) as u64;
 
-        // before the first reading of a run, the process may have grown for other reasons
+        // Before the first reading of a run, the process may have grown for other reasons.
         let growth = self
             .growth
             .map_or(own, |growth| growth + taken)
@@ -218,7 +218,7 @@ impl MemoryAccount {
             return Ok(());
         }
 
-        // an excess is reported once, as an error that the script can catch; going far beyond the limit ends the run
+        // An excess is reported once, as an error that the script can catch; going far beyond the limit ends the run.
         self.has_unreported_excess |= self.exceeded_at.is_none();
         let exceeded_at = *self.exceeded_at.get_or_insert(self.touched);
         let has_ignored_error = self.touched.saturating_sub(exceeded_at) > self.limit / 4;
@@ -229,9 +229,9 @@ impl MemoryAccount {
     }
 
     fn is_exceeded(&self, growth: u64) -> bool {
-        // the allocator may keep memory that an earlier run has freed, which must not fail a modest run
+        // The allocator may keep memory that an earlier run has freed, which must not fail a modest run.
         let is_over_limit = self.held > self.limit && self.held - self.held_before_run > self.limit / 4;
-        // several runs grow at once, or memory freed by other runs hides this run's growth
+        // This applies when several runs grow at once, or when memory freed by other runs hides this run's growth.
         let fills_process = growth / 2 > self.limit && self.touched > self.limit / 4;
         is_over_limit || fills_process
     }

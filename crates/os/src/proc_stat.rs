@@ -39,11 +39,11 @@ impl ProcessStat {
     }
 
     fn parse(line: &[u8]) -> Option<Self> {
-        // the second field is the name in parentheses, which may contain any byte
+        // The second field is the name in parentheses, which may contain any byte.
         let after_name = str::from_utf8(line.rsplit(|byte| *byte == b')').next()?).ok()?;
         let fields: Vec<&str> = after_name.split_whitespace().collect();
 
-        // numbered as in the manual page
+        // The fields are numbered as in the manual page.
         let field = |number: usize| fields.get(number - 3)?.parse::<u64>().ok();
         let ticks_per_second = system_setting(SysconfVar::CLK_TCK)? as f64;
         Some(Self {

@@ -45,7 +45,7 @@ impl Origins {
         let mut by_offset = BTreeMap::new();
         for (offset, origin) in &self.by_offset {
             while let Some((span, replacement)) = edits.next_if(|(span, _)| span.end <= *offset) {
-                // an edit keeps the line breaks
+                // An edit keeps the line breaks.
                 let replaced = text.get(span.start..span.end).unwrap_or_default();
                 added += replacement.len() + replaced.matches('\n').count();
                 removed += replaced.len();

@@ -217,7 +217,7 @@ impl Reader<'_> {
     }
 
     fn for_statement(&self, node: Node<'_>) -> StmtKind {
-        // the grammar has an empty statement for a part that is left out
+        // The grammar has an empty statement for a part that is left out.
         let init = node
             .child_by_field_name("initializer")
             .filter(|init| init.kind() != "empty_statement");

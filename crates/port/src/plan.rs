@@ -138,7 +138,7 @@ impl Plan {
             let is_misread = if is_function {
                 IMPLICIT_CALLS.contains(&name) || suite.is_some_and(|suite| suite.would_run(name))
             } else {
-                // closures do not capture a variable that has the name of a function
+                // Closures do not capture a variable that has the name of a function.
                 function_names.contains(name)
             };
 
@@ -237,7 +237,7 @@ fn plain_function<'a>(scopes: &Scopes<'a>, exports: &Exports, id: BindingId) -> 
     let function = scopes.function_of(id).filter(|_| scopes.is_top_level(id))?;
     let name = &scopes.bindings[id].name;
 
-    // a `fn` is exported under its own name
+    // A `fn` is exported under its own name.
     let keeps_name = exports.names_of(name).all(|export| is_written_as(scopes, name, export));
     (scopes.is_called_plainly(id) && keeps_name).then_some(function)
 }

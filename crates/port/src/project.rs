@@ -260,7 +260,7 @@ impl Project<'_> {
             Target::Missing(name) => return Some(Required::Missing(name.clone())),
         };
 
-        // an import runs the module at once, so it can only stand where the `require` is certain to be reached
+        // An import runs the module at once, so it can only stand where the `require` is certain to be reached.
         Some(
             match interface.filter(|_| !request.is_load && request.is_top_level(scopes)) {
                 Some(interface) => Required::Module(Module {

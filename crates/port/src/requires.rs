@@ -275,7 +275,7 @@ fn import_path(file: &FilePath, folder: &FilePath, module_folder: Option<&PathBu
     let name = module_folder
         .and_then(|base| file.strip_prefix(base).ok())
         .map(|name| name.to_string_lossy());
-    // if the standard library has a module of this name, the import would load that module instead of this file
+    // If the standard library has a module of this name, the import would load that module instead of this file.
     if let Some(name) = name.filter(|name| stdlib::module_source(name).is_none()) {
         return name.into_owned();
     }

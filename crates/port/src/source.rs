@@ -71,7 +71,7 @@ impl Source {
         let mut copied = 0;
         for (span, replacement) in edits {
             text.push_str(self.between(copied, span.start));
-            // the line breaks of the replaced part stay, so that findings keep their line numbers
+            // The line breaks of the replaced part stay, so that findings keep their line numbers.
             text.extend(self.of(span).matches('\n'));
             text.push_str(&replacement);
             copied = span.end;

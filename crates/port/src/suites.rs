@@ -60,7 +60,7 @@ pub(crate) fn flatten(program: &mut Program) -> Option<Suite> {
     };
     let (mut moved, members) = statements_and_members(function)?;
 
-    // the statements of the suite now run where it is declared, and not where it is called
+    // The statements of the suite now run where it is declared, and not where it is called.
     let is_movable = suite_at <= run_at
         && (body.iter().take(run_at).skip(suite_at + 1).all(Stmt::is_inert) || moved.iter().all(Stmt::is_inert));
 

@@ -18,7 +18,7 @@ pub(crate) fn unwrap(program: &mut Program) -> Option<Span> {
         return None;
     };
 
-    // a `return` would end the file
+    // A `return` would end the file.
     let is_last = at + 1 == program.body.len();
     if !is_last && (has_return(&program.body[at]) || body.iter().any(has_return)) {
         return None;

@@ -180,7 +180,7 @@ fn pad_blob(ctx: Call, blob: &mut Blob, length: INT, value: INT) -> EngineResult
 /// Extends a string to `length` characters by repeating `with`.
 fn pad_text(ctx: &Call, text: &mut Text, length: INT, with: &str) -> EngineResult<()> {
     call(ctx, "pad", |run| {
-        // one character takes up to four bytes
+        // One character takes up to four bytes.
         let missing = checked_length(length, 4)?.saturating_sub(text.chars().count());
         let mut characters = with.chars().cycle();
         let text = text.make_mut();

@@ -97,7 +97,7 @@ struct Callback<'a, const N: usize> {
 
 impl<'a, const N: usize> Callback<'a, N> {
     fn new(ctx: &'a Call<'a>, caller: &'static str, pointer: &'a FnPtr) -> Self {
-        // only for closures, since the overload of a named function can depend on the type of each element
+        // This is done only for closures, since the overload of a named function can depend on each element's type.
         let own_file = ctx.iter_namespaces().next().filter(|_| pointer.is_anonymous());
         let is_defined = |arity: &usize| {
             let parameters = pointer.curry().len() + arity;

@@ -118,7 +118,7 @@ impl NativeContext {
         if !self.count_output(text.len()) {
             return;
         }
-        // the sink runs without the lock, so that it can write or replace the output itself
+        // The sink runs without the lock, so that it can write or replace the output itself.
         let sink = Arc::clone(&lock(&self.output));
         sink(text);
     }

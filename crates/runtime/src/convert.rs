@@ -99,11 +99,11 @@ impl Serialize for AsJson<'_> {
             }
         }
 
-        // all other values are small or rare, and are converted first
+        // All other values are small or rare, and are converted first.
         match to_json_within(self.value, self.levels) {
             Ok(json) => json.serialize(serializer),
             Err(error) => {
-                // the error of a serializer can only hold a message
+                // The error of a serializer can only hold a message.
                 self.error.replace(Some(error));
                 Err(S::Error::custom("not JSON"))
             }

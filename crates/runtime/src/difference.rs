@@ -328,7 +328,7 @@ fn describe_strings(actual: &str, expected: &str) -> String {
     }
 
     let skipped = index.saturating_sub(CONTEXT_CHARS);
-    // the common part is measured with its escape sequences, and without its closing quote
+    // The common part is measured with its escape sequences, and without its closing quote.
     let indent = " ".repeat(excerpt(&common, skipped, index).chars().count() - 1);
 
     let [actual_length, expected_length] = [actual, expected].map(|text| text.chars().count());

@@ -68,7 +68,7 @@ pub fn build_module(namespace: &'static str, manifests: impl Iterator<Item = &'s
 fn add_overloads(module: &mut Module, namespace: &'static str, native: &'static FnManifestEntry, types: &[TypeId]) {
     let optional: Vec<_> = types.iter().filter_map(|id| optional_type(*id)).collect();
     if optional.is_empty() && !types.contains(&TypeId::of::<Dynamic>()) {
-        // the fast path; all other calls take the fallback
+        // This is the fast path. All other calls take the fallback.
         let func = RhaiFunc::StaticPlugin { func: native.func() };
         registration(native).set_into_module_raw(module, types, func);
     }
@@ -131,10 +131,10 @@ impl Fallback {
     fn register(self, module: &mut Module) {
         let mut types = vec![TypeId::of::<Dynamic>(); self.types.len()];
         if self.is_method() {
-            // a method for any receiver would hide the methods of this name that other types have
+            // A method for any receiver would hide the methods of this name that other types have.
             types[0] = self.types[0];
         }
-        // without parameters, the fast path takes every call
+        // Without parameters, the fast path takes every call.
         if self.optional.is_empty() && types.is_empty() {
             return;
         }
@@ -170,7 +170,7 @@ impl Fallback {
     /// Returns the `argument.type` error for the value at `index`.
     fn type_error(&self, index: usize, value: &Dynamic) -> NativeError {
         let full_name = format!("{}::{}", self.namespace, self.native.name());
-        // arguments count from 1, without the receiver of a method
+        // Arguments count from 1, without the receiver of a method.
         let number = if self.is_method() { index } else { index + 1 };
         let (expected, found) = (type_id_with_article(self.types[index]), type_with_article(value));
         let mut message = format!("argument {number} of {full_name} must be {expected}, not {found}");

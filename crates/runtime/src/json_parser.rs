@@ -43,7 +43,7 @@ impl<'d> JsonParser<'d> {
 
     /// Returns a string, sharing memory with a recent equal one. Most values in an agency occur many times.
     pub fn string(&self, text: &str) -> ImmutableString {
-        // only the last eight bytes are hashed; a collision costs no more than an allocation
+        // Only the last eight bytes are hashed; a collision costs no more than an allocation.
         let end = text
             .bytes()
             .rev()
@@ -62,7 +62,7 @@ impl<'d> JsonParser<'d> {
     /// Parses a whole text.
     pub fn parse(&self, text: &[u8]) -> serde_json::Result<Dynamic> {
         let mut parser = serde_json::Deserializer::from_slice(text);
-        // the visitor checks the depth: the parser's own limit is lower
+        // The visitor checks the depth, because the parser's own limit is lower.
         parser.disable_recursion_limit();
         let value = self.deserialize(&mut parser)?;
         parser.end().map(|()| value)

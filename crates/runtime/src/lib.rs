@@ -20,7 +20,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tests prepare files"))]
 #![allow(unreachable_pub, reason = "`#[export_module]` exports pub functions only")]
 
-// for the paths that `#[natives]` generates
+// The paths that `#[natives]` generates need this name.
 extern crate self as agencysh_runtime;
 
 /// Returns an `argument.invalid` error with a formatted message.

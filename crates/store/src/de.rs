@@ -30,7 +30,7 @@ fn as_unsigned(value: &Value) -> Option<u64> {
     match value {
         Value::Int(int) => u64::try_from(*int).ok(),
         Value::UInt(uint) => Some(*uint),
-        // exact up to 2^53, like all numbers of JavaScript
+        // A double is exact up to 2^53, like all numbers in JavaScript.
         Value::Double(double) if double.fract() == 0.0 && (0.0..9e15).contains(double) => Some(*double as u64),
         _ => None,
     }

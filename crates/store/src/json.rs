@@ -46,7 +46,7 @@ pub fn parse(text: &[u8]) -> serde_json::Result<Value> {
 pub fn deserialize<'de, S: DeserializeSeed<'de>>(text: &'de [u8], seed: S) -> serde_json::Result<S::Value> {
     let text = text.strip_prefix(UTF8_BYTE_ORDER_MARK).unwrap_or(text);
     let mut deserializer = serde_json::Deserializer::from_slice(text);
-    // serde_json's limit of 128 levels is below the agency's
+    // serde_json's limit of 128 levels is below the agency's.
     deserializer.disable_recursion_limit();
 
     let value = seed.deserialize(&mut deserializer)?;
@@ -83,7 +83,7 @@ pub fn parse_lenient(text: &[u8], cancel: CancelCheck<'_>) -> Result<Value, Leni
     };
 
     let value = deserialize(text, visitor);
-    // a cancelled visitor fails like malformed JSON, so cancellation is checked first
+    // A cancelled visitor fails like malformed JSON, so cancellation is checked first.
     if cancel().is_break() {
         return Err(LenientParseError::Cancelled);
     }
@@ -122,7 +122,7 @@ impl JsonComplexity {
         while let Some(byte) = bytes.next() {
             match byte {
                 b'"' => {
-                    // skips the string; the byte after a backslash does not end it
+                    // Skip the string. The byte after a backslash does not end it.
                     while bytes.find(|byte| matches!(byte, b'"' | b'\\')) == Some(&b'\\') {
                         bytes.next();
                     }
@@ -148,7 +148,7 @@ pub fn has_too_many_values(text: &[u8]) -> bool {
         return false;
     }
 
-    // the fast count includes separators in strings, so it is only an upper bound
+    // The fast count includes separators in strings, so it is only an upper bound.
     let separators = text.iter().filter(|byte| matches!(byte, b',' | b'[' | b'{')).count();
     separators >= MAX_VALUES && JsonComplexity::measure(text).values > MAX_VALUES
 }
@@ -157,7 +157,7 @@ pub fn has_too_many_values(text: &[u8]) -> bool {
 pub fn to_string(value: &Value) -> String {
     let mut text = Vec::new();
     write(value, &mut text);
-    // the output is ASCII
+    // The output is ASCII.
     String::from_utf8_lossy(&text).into_owned()
 }
 
@@ -165,7 +165,7 @@ pub fn to_string(value: &Value) -> String {
 /// fraction, other doubles with the shortest exact notation.
 pub fn write(value: &Value, text: &mut Vec<u8>) {
     let mut serializer = serde_json::Serializer::with_formatter(text, AgencyFormatter);
-    // never fails: the output is in memory, and all keys are strings
+    // This never fails, because the output is in memory and all keys are strings.
     let _ = value.serialize(&mut serializer);
 }
 

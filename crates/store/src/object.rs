@@ -132,7 +132,7 @@ impl Object {
 
     /// Keys and values in byte order of the keys.
     pub fn iter(&self) -> impl Iterator<Item = (&Arc<str>, &Value)> {
-        // the two iterators have different types; chaining two options avoids a box
+        // The two iterators have different types; chaining two options avoids a box.
         let (vector, tree) = match &self.0 {
             ObjectStorage::Vector(children) => (Some(children.iter().map(|(k, v)| (k, v))), None),
             ObjectStorage::Tree(children) => (None, Some(children.iter())),
@@ -237,7 +237,7 @@ impl PartialEq for Object {
         match (&self.0, &other.0) {
             _ if self.ptr_eq(other) => true,
             (ObjectStorage::Vector(a), ObjectStorage::Vector(b)) => a == b,
-            // skips shared subtrees
+            // This comparison skips shared subtrees.
             (ObjectStorage::Tree(a), ObjectStorage::Tree(b)) => a == b,
             _ => self.len() == other.len() && self.iter().eq(other.iter()),
         }
@@ -256,7 +256,7 @@ impl FromIterator<(Arc<str>, Value)> for Object {
         let mut children: Vec<_> = children.into_iter().collect();
         // The agency writes its keys in order, so most parsed objects need no sorting.
         if !children.is_sorted_by(|(a, _), (b, _)| a < b) {
-            // the sort is stable, and `dedup_by` keeps the first of equal keys
+            // The sort is stable, and `dedup_by` keeps the first of equal keys.
             children.reverse();
             children.sort_by(|(a, _), (b, _)| a.cmp(b));
             children.dedup_by(|(a, _), (b, _)| a == b);

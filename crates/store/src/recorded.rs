@@ -16,7 +16,7 @@ pub fn is_entry(object: &Object) -> bool {
 /// The tree in an agent's state, in a response of `read` or `stores`, or the recorded value itself.
 pub fn extract_tree(recorded: &Value) -> Option<Value> {
     let mut value = recorded;
-    // the first element is the tree, others are stores
+    // The first element is the tree, and the others are stores.
     while let Some([first, ..]) = value.as_array() {
         if first.as_object().is_some_and(is_entry) {
             return None;

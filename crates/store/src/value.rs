@@ -130,14 +130,14 @@ impl From<u64> for Value {
 
 impl From<serde_json::Value> for Value {
     fn from(json: serde_json::Value) -> Self {
-        // never fails: every JSON value is a `Value`
+        // This never fails, because every JSON value is a `Value`.
         Self::deserialize(json).unwrap_or_default()
     }
 }
 
 impl From<&Value> for serde_json::Value {
     fn from(value: &Value) -> Self {
-        // never fails: all keys are strings
+        // This never fails, because all keys are strings.
         serde_json::to_value(value).unwrap_or_default()
     }
 }
@@ -343,7 +343,7 @@ pub(crate) fn intern(text: &str) -> Arc<str> {
             _ => Arc::clone(slot.insert(text.into())),
         }
     });
-    // thread-local storage is not available while the thread exits
+    // Thread-local storage is not available while the thread exits.
     shared.unwrap_or_else(|_| text.into())
 }
 

@@ -51,7 +51,7 @@ pub fn format(text: &str) -> Result<String, FormatError> {
         }
         index += 1;
         if token.opens_interpolation(text) {
-            // the code in a string stays as it is
+            // The code in a string stays as it is.
             index += formatter.interpolation(&tokens[index..])?;
         }
     }
@@ -139,7 +139,7 @@ impl Formatter<'_> {
     fn close_bracket(&mut self, close: Token) -> Result<Bracket, FormatError> {
         self.statements.pop();
         let open = self.brackets.pop().filter(|open| {
-            // use the last character, because `#{` and `?[` are opening brackets too
+            // Use the last character, because `#{` and `?[` are opening brackets too.
             let last = open.token.text(self.text).as_bytes().last();
             matches!(
                 (last, close.text(self.text)),
@@ -168,7 +168,7 @@ impl Formatter<'_> {
             self.output.extend(std::iter::repeat_n("    ", self.line_indent));
         } else {
             match self.space(token) {
-                // comments at the end of lines may be aligned
+                // Comments at the end of lines may be aligned.
                 _ if token.kind == TokenKind::Comment && !blank.is_empty() => {
                     self.output.push_str(blank);
                 }
@@ -183,7 +183,7 @@ impl Formatter<'_> {
     fn remember_code(&mut self, token: Token) {
         let text = token.text(self.text);
         let is_prefix = !self.ends_operand();
-        // an operator after a block may begin the next statement
+        // An operator after a block may begin the next statement.
         let is_after_block = self
             .previous_code
             .is_some_and(|previous| previous.text(self.text) == "}");
@@ -261,7 +261,7 @@ impl Formatter<'_> {
         for line in lines {
             let content = line.trim_start();
             let blanks = line[..line.len() - content.len()].chars().count();
-            // blanks beyond the column of the quote are part of the string
+            // Blanks beyond the column of the quote are part of the string.
             let kept = if blanks > old_column {
                 new_column + blanks - old_column
             } else {
@@ -277,7 +277,7 @@ impl Formatter<'_> {
     /// Indentation of a line that begins with this token, which closes no bracket.
     fn indent(&self, token: Token, rest: &[Token]) -> usize {
         let base = self.brackets.last().map_or(0, |open| open.indent + 1);
-        // comments belong to the code after them
+        // Comments belong to the code after them.
         let first = match token.kind {
             TokenKind::Comment => rest.iter().find(|next| !next.is_trivia()).copied(),
             _ => Some(token),
@@ -304,7 +304,7 @@ impl Formatter<'_> {
                 let statement = self.statements.last().copied().flatten();
                 statement.is_some_and(|start| !["if", "try"].contains(&start.text(self.text)))
             }
-            // the end of a block, or of a map or closure in the middle of an expression
+            // This ends a block, or a map or closure in the middle of an expression.
             "}" => {
                 let may_begin = ["-", "+", "!", "|", "||", ",", ";"].contains(&first_text);
                 first.kind == TokenKind::Operator && !may_begin

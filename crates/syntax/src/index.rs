@@ -201,7 +201,7 @@ impl ScriptIndex {
             .rposition(|declaration| declaration.is_function() && declaration.full_range.contains(&offset));
 
         self.declarations.iter().rev().filter(move |declaration| {
-            // a function sees only its own variables, and imports
+            // A function sees only its own variables, and imports.
             let is_accessible = declaration.function == function || declaration.is_import();
             !declaration.is_function() && declaration.scope.contains(&offset) && is_accessible
         })
@@ -283,7 +283,7 @@ impl ScriptIndex {
     pub fn argument_count(&self, name: &Range<usize>) -> Option<usize> {
         let open = self.code.partition_point(|token| token.end <= name.end);
         let (_, close) = self.brackets.iter().find(|(start, _)| *start == open)?;
-        // a trailing comma begins no further argument
+        // A trailing comma begins no further argument.
         let is_list = open + 1 < *close && self.token(close - 1) != ",";
         (self.token(open) == "(").then(|| self.commas_before(open, *close) + usize::from(is_list))
     }

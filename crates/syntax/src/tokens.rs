@@ -71,7 +71,7 @@ const OPERATORS: &[&str] = &[
 /// Splits code into tokens without gaps.
 pub fn tokenize(text: &str) -> Vec<Token> {
     let mut tokens = Vec::new();
-    // number of open braces in each unfinished interpolation
+    // This holds the number of open braces in each unfinished interpolation.
     let mut interpolations: Vec<usize> = Vec::new();
     let mut start = 0;
     while start < text.len() {
@@ -154,7 +154,7 @@ fn next_token(rest: &str) -> Lexeme {
         '(' | '[' | '{' => (TokenKind::Open, 1),
         '#' | '?' if rest.starts_with("#{") || rest.starts_with("?[") => (TokenKind::Open, 2),
         ')' | ']' | '}' => (TokenKind::Close, 1),
-        // the operator `!in`
+        // This is the operator `!in`.
         '!' if rest[1..].starts_with("in") && !rest[3..].starts_with(is_word) => (TokenKind::Operator, 3),
         _ => (TokenKind::Operator, operator_length(rest).unwrap_or(first.len_utf8())),
     };
@@ -226,7 +226,7 @@ fn quoted(rest: &str, quote: char) -> Lexeme {
                 }
             }
             '\n' => return Lexeme::unclosed_string(at),
-            // a doubled quote stands for one
+            // A doubled quote stands for one.
             _ if letter == quote && letters.next_if(|(_, next)| *next == quote).is_none() => {
                 return Lexeme::complete(TokenKind::String, at + 1);
             }
@@ -416,7 +416,7 @@ mod tests {
                 let line = text[..token.start].matches('\n').count() + 1;
                 let column = text[line_start..token.start].chars().count() + 1;
                 let position = Position::new(line as u16, column as u16);
-                // the engine has one token for `()` and for a negative number
+                // The engine has one token for `()` and for a negative number.
                 let is_part =
                     token.kind == TokenKind::Number || token.closes_interpolation(text) || token.text(text) == ")";
                 if !is_part && !known.contains(&position) {

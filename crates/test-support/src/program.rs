@@ -115,7 +115,7 @@ pub fn is_running(pid: Pid) -> bool {
         return false;
     };
 
-    // the state follows the name of the program, which is in parentheses and may contain any character
+    // The state follows the name of the program, which is in parentheses and may contain any character.
     !stat.rsplit(") ").next().unwrap_or_default().starts_with('Z')
 }
 

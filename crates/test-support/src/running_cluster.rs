@@ -112,7 +112,7 @@ impl RunningCluster {
 impl Drop for RunningCluster {
     fn drop(&mut self) {
         if matches!(self.process.try_wait(), Ok(None)) {
-            // not SIGKILL, so that the cluster shuts down its servers and cleans up
+            // Do not use SIGKILL, so that the cluster shuts down its servers and cleans up.
             let pid = pid_of(&self.process);
             kill(pid, Signal::SIGTERM).unwrap();
             self.process.wait().unwrap();

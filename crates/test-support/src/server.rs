@@ -95,7 +95,7 @@ impl MockServer {
         let (log, ended) = (Arc::clone(&requests), Arc::clone(&closed));
 
         std::thread::spawn(move || {
-            // joined, because detaching a thread while it ends can crash: see `spawn_detached`
+            // The threads are joined, because detaching a thread while it ends can crash. See `spawn_detached`.
             let mut threads: Vec<JoinHandle<()>> = Vec::new();
             for (number, stream) in listener.incoming().enumerate() {
                 let Ok(stream) = stream else { return };
@@ -226,7 +226,7 @@ fn serve(
                 return;
             }
             MockResponse::Reset => {
-                // with a linger time of 0, closing the socket sends a reset
+                // With a linger time of 0, closing the socket sends a reset.
                 let linger = nix::libc::linger {
                     l_onoff: 1,
                     l_linger: 0,

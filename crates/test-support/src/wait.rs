@@ -35,7 +35,7 @@ pub fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
 /// if another test gets its port.
 #[track_caller]
 pub fn wait_closed(mut connection: TcpStream) {
-    // a running server closes it after 15 s
+    // A running server closes the connection after 15 s.
     let timeout = connection.set_read_timeout(Some(Duration::from_secs(10)));
     let read = timeout
         .and_then(|()| connection.read(&mut [0]))

@@ -51,7 +51,7 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
     while let Some(line) = lines.next() {
         let text = line.trim_start();
         if let Some(language) = text.strip_prefix("```") {
-            // a block in a list is indented
+            // A block in a list is indented.
             let indentation = &line[..line.len() - text.len()];
             let body = lines.by_ref().take_while(|line| line.trim() != "```");
             blocks.push(Block {
@@ -216,7 +216,7 @@ impl Terminal {
     }
 
     fn start(&self, command: &str) -> Process {
-        // unlike a pipe, a file needs no reader while a command runs in the background
+        // Unlike a pipe, a file needs no reader while a command runs in the background.
         let log = NamedTempFile::new().unwrap();
         let child = Command::new("sh")
             .args(["-c", command])

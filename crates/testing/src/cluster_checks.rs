@@ -198,7 +198,7 @@ mod tests {
             let mut snapshot = StateSnapshot::default();
             snapshot.faults.unknown_points.insert("s".to_owned(), error);
 
-            // it is reported even though it has not changed since before the file ran
+            // The error is reported even though it has not changed since before the file ran.
             let remaining = snapshot.added_since(&snapshot);
             let (failures, notes) = remaining.incomplete_checks();
             assert_eq!(

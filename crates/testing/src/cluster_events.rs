@@ -53,7 +53,7 @@ impl LogPosition {
         };
 
         let mut recorder = EventRecorder::default();
-        // the recorder starts at the last revision before the test, so that it merges no events across tests
+        // The recorder starts at the last revision before the test, so that it merges no events across tests.
         let mut earlier = None;
         let mut revisions: Vec<Revision> = Vec::new();
         let mut has_begin = false;

@@ -76,14 +76,14 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), DiscoveryError
     for entry in std::fs::read_dir(folder).map_err(unreadable)? {
         let entry = entry.map_err(unreadable)?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        // without `./`, as the path becomes the name of the file in reports and filters
+        // Leave out `./`, as the path becomes the name of the file in reports and filters.
         let path = if folder == Path::new(".") {
             PathBuf::from(&name)
         } else {
             entry.path()
         };
 
-        // links to directories are not followed, because they may form a cycle
+        // Links to directories are not followed, because they may form a cycle.
         if entry.file_type().map_err(unreadable)?.is_dir() {
             if !name.starts_with('.') && !SKIPPED_FOLDERS.contains(&name.as_str()) {
                 collect(&path, files)?;
@@ -104,7 +104,7 @@ fn is_suite_to_run(path: &Path) -> bool {
 
     let translation = path.with_extension("rhai");
     let is_replaced = translation.is_file() && newer_original(&translation).is_none();
-    // not every host has the translator
+    // Not every host has the translator.
     cfg!(feature = "javascript") && !is_replaced && is_ported_suite(path)
 }
 
@@ -128,11 +128,11 @@ pub fn is_ported_suite(path: &Path) -> bool {
         return false;
     }
 
-    // an include file (`NAME.inc`) may run tests too, but only when a suite loads it
+    // An include file (`NAME.inc`) may run tests too, but only when a suite loads it.
     let is_loaded_part = is_script && has_extension(&path.with_extension(""), "inc");
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     match text_of(&path.with_extension("js")) {
-        // the file is included so that it is visibly refused instead of being overlooked
+        // The file is included so that it is visibly refused instead of being overlooked.
         Some(_) if name.starts_with(TEST_MODULE_PREFIX) => true,
         Some(source) if is_javascript_suite(&source) || is_mocha_spec(path, &source) => true,
         _ => is_script && !is_loaded_part && text_of(path).is_some_and(is_rhai_suite),
@@ -157,7 +157,7 @@ fn text_of(path: &Path) -> Option<String> {
 ///
 /// This looks at the text only, so that a suite with a syntax error is found and fails.
 fn is_javascript_suite(source: &str) -> bool {
-    // ignore comment lines
+    // Ignore comment lines.
     let code: Vec<&str> = source
         .lines()
         .map(str::trim_start)
@@ -182,7 +182,7 @@ fn is_mocha_spec(path: &Path, source: &str) -> bool {
 
 /// A suite imports jsunity or mocha, and has tests or runs some while it is loaded.
 fn is_rhai_suite(text: String) -> bool {
-    // most files need not be parsed
+    // Most files need not be parsed.
     if !FRAMEWORK_MODULES.iter().any(|path| text.contains(path)) {
         return false;
     }

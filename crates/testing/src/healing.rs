@@ -61,10 +61,10 @@ pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, Heal
 fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
     cluster.heal()?;
 
-    // a crash is reported separately, and its traces must be kept
+    // A crash is reported separately, and its traces must be kept.
     let mut servers = cluster.servers()?;
     servers.retain(|server| !before.down.contains(&server.name) && server.state != State::Crashed);
-    // the other servers cannot start without the agents, and any suspended server may block a start
+    // The other servers cannot start without the agents, and any suspended server may block a start.
     servers.sort_by_key(|server| (server.state != State::Suspended, server.role != Role::Agent));
 
     let mut actions = Vec::new();
@@ -83,7 +83,7 @@ fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<St
     }
 
     for Server { name, .. } in &servers {
-        // the test's failure points cannot be distinguished from the fixture's
+        // The test's failure points cannot be distinguished from the fixture's.
         if before.unknown_points.contains_key(name) {
             actions.push(format!("could not check the failure points of {name}"));
             continue;
@@ -112,7 +112,7 @@ pub(crate) fn escape_segment(text: &str) -> String {
 fn check_health(agency: &AgencyClient, servers: &[Server]) -> Result<(), HealingError> {
     let health = agency.get(paths::HEALTH)?.unwrap_or_default();
     for server in servers {
-        // agents have no health record
+        // Agents have no health record.
         let status = server.id.as_deref().and_then(|id| health[id]["Status"].as_str());
         if let Some(status) = status
             && status != "GOOD"

@@ -130,7 +130,7 @@ impl StateSnapshot {
         for (database, collections) in members(at(paths::PLAN_COLLECTIONS)) {
             for (id, collection) in members(collections) {
                 let name = collection["name"].as_str().unwrap_or(id);
-                // system collections come and go with their database
+                // System collections come and go with their database.
                 if !name.starts_with('_') {
                     snapshot.add("collections", format!("the collection {database}/{name}"));
                 }
@@ -145,7 +145,7 @@ impl StateSnapshot {
             }
         }
 
-        // test markers are meant to stay, whoever wrote them, because they give a later dump its timeline
+        // Test markers are meant to stay, whoever wrote them, because they give a later dump its timeline.
         for (key, value) in members(at(paths::TEST_MARKERS)) {
             if value.get("Begin").is_none() && value.get("End").is_none() {
                 snapshot.add("marks", format!("the key Testing/{key}"));

@@ -131,7 +131,7 @@ impl FileOptions {
                     self.launch.insert((*option).to_owned(), count);
                 }
             }
-            // the runner needs the secret for its own requests
+            // The runner needs the secret for its own requests.
             ("server.jwt-secret", secret) => drop(self.launch.insert("jwt_secret".to_owned(), secret)),
             ("server.jwt-secret-keyfile", file) => drop(self.launch.insert("jwt_secret_file".to_owned(), file)),
             (_, Value::Array(values)) => values.into_iter().try_for_each(|value| self.add(name, value))?,
@@ -202,11 +202,11 @@ pub(crate) fn run_setup(
     let cluster = host
         .cluster()
         .ok_or_else(|| failed_restart("there are none".to_owned()))?;
-    // this starts a new run, so that the restart has its own time limit
+    // This starts a new run, so that the restart has its own time limit.
     host.connect(settings.time_limit_from_now().for_host(&host.context().control))?;
     restart(&cluster, options, is_recovery).map_err(|error| failed_restart(with_causes(&error)))?;
 
-    // this only waits until the servers are healthy: failure points set by their options stay active
+    // This only waits until the servers are healthy: failure points set by their options stay active.
     let faults = cluster_checks::take_snapshot(host).unwrap_or_default().faults;
     healing::heal(host, &faults).map_err(|error| failed_restart(with_causes(&error)))?;
 

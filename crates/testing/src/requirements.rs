@@ -42,7 +42,7 @@ impl ClusterRequirements {
             ..Self::default()
         };
 
-        // the same cluster that ArangoDB's own framework starts
+        // This is the same cluster that ArangoDB's own framework starts.
         if is_ported && requirements.dbservers() + requirements.coordinators() == 0 {
             requirements.options.entry("empty_agency").or_insert(true.into());
         }

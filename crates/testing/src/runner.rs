@@ -105,7 +105,7 @@ impl<'a> Runner<'a> {
         let planned: usize = files.iter().map(|file| self.seed_count(file)).sum();
         let files = self.run_files(&files, observer);
 
-        // if only the last test failed, the run did not end early
+        // If only the last test failed, the run did not end early.
         let has_left_out = (self.settings.fail_fast && files.len() < planned)
             || files.iter().any(|file| file.has_skips_for(StopReason::FailFast));
         let stopped = self.interruption().or(has_left_out.then_some(StopReason::FailFast));
@@ -151,14 +151,14 @@ impl<'a> Runner<'a> {
             }
         };
 
-        // files with a shared cluster would disturb each other
+        // Files with a shared cluster would disturb each other.
         let threads = if self.hosts.shares_servers() {
             1
         } else {
             self.settings.jobs
         };
         std::thread::scope(|scope| {
-            // the calling thread is one of the workers
+            // The calling thread is one of the workers.
             for _ in 1..threads.min(planned) {
                 scope.spawn(work);
             }
@@ -228,7 +228,7 @@ impl<'a> Runner<'a> {
         let result = match self.skip_reason().or_else(|| file.skip_reason.clone()) {
             Some(reason) => skipped_file(file, self.empty_result(file, seed), &reason),
             None => {
-                // a panic in the runner must not affect other files
+                // A panic in the runner must not affect other files.
                 let run = AssertUnwindSafe(|| self.run_with_seed(file, seed, observer));
                 catch_unwind(run)
                     .unwrap_or_else(|panic| panicked_file(file, self.empty_result(file, seed), panic_error(&*panic)))
@@ -256,7 +256,7 @@ impl<'a> Runner<'a> {
 
     /// Files with selected tests, and files that cannot be read.
     fn select(&self, files: &[PathBuf], selection: &Selection) -> Vec<TestFile> {
-        // shards are cut from the sorted files, so that they do not depend on the order of the arguments
+        // Shards are cut from the sorted files, so that they do not depend on the order of the arguments.
         let mut sorted: Vec<&PathBuf> = files.iter().collect();
         sorted.sort();
 

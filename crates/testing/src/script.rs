@@ -120,7 +120,7 @@ impl TestScript {
         let (text, functions) = compile(&*host, path)?;
         let call = |name: &str| host.call(name, Code::Function(name, Vec::new()), settings.time_limit_from_now());
 
-        // the user chose running servers for this run, so a default requirement is no reason to skip the file
+        // The user chose running servers for this run, so a default requirement is no reason to skip the file.
         let mut requirements = if hosts.shares_servers() {
             ClusterRequirements::default()
         } else {

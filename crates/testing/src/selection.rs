@@ -163,7 +163,7 @@ impl Selection {
             .as_ref()
             .is_none_or(|only| only.iter().any(|name| name == file || name.starts_with(&file_prefix)));
 
-        // in the names of added tests, `test` need not be followed by an underscore
+        // In the names of added tests, `test` need not be followed by an underscore.
         let prefix = TEST_PREFIX.trim_end_matches('_');
         let any_test = format!("{file_prefix}{prefix}");
         let names: Vec<&str> = path_suffixes(&any_test).chain([prefix, any_test.as_str()]).collect();

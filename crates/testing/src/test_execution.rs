@@ -25,7 +25,7 @@ impl FileHost<'_> {
         loop {
             let begin = TestStart::now(&self.host);
             let mut unsupported = inherited.clone();
-            // a failure point of an earlier test counts even if this one clears it
+            // A failure point of an earlier test counts even if this one clears it.
             unsupported.extend(Clusters::take_unsupported(self.host.context()));
             let began_supported = unsupported.is_empty();
             // A test draws the same numbers in every attempt, and also when it runs alone.
@@ -35,7 +35,7 @@ impl FileHost<'_> {
             if !passed && began_supported && result.failures.iter().any(|failure| failure.precedes_unsupported) {
                 result.notes.extend(unsupported_after_failure(unsupported));
             } else if result.skip_reason.is_none() || unsupported != *inherited {
-                // a skip is kept unless the test itself has hit a limitation of the emulator
+                // A skip is kept unless the test itself has hit a limitation of the emulator.
                 result.unsupported = unsupported.into_iter().collect();
             }
             result.attempts += 1;
@@ -49,7 +49,7 @@ impl FileHost<'_> {
                     .push(format!("attempt {} was skipped: {reason}", result.attempts));
             }
 
-            // a crash or an error of a sanitizer fails the test, without a retry
+            // A crash or an error of a sanitizer fails the test, without a retry.
             let incidents = self.new_incidents();
             let notes = FailureNotes::take(self.host.context());
             if !passed || !incidents.is_empty() {
@@ -64,7 +64,7 @@ impl FileHost<'_> {
                 return result;
             }
 
-            // after a timeout, parts of the test may still be running
+            // After a timeout, parts of the test may still be running.
             let is_last = passed || result.timed_out() || result.attempts > self.settings.retries;
             if is_last || !result.unsupported.is_empty() || !self.heal(&mut result) {
                 return result;
@@ -74,7 +74,7 @@ impl FileHost<'_> {
 
     /// Undoes the last attempt's faults, and adds a note to `result`. Returns whether the cluster is healthy again.
     pub(crate) fn heal(&self, result: &mut TestResult) -> bool {
-        // without the earlier state, the test's faults cannot be distinguished from other faults
+        // Without the earlier state, the test's faults cannot be distinguished from other faults.
         if self.last.is_none() && self.host.cluster().is_some() {
             result
                 .notes
@@ -135,7 +135,7 @@ impl FileHost<'_> {
 
         let passed = failures.is_empty();
         if passed {
-            // a flaky test keeps the failures of its earlier attempt
+            // A flaky test keeps the failures of its earlier attempt.
             result.skip_reason = skipped;
         } else {
             result.failures = failures;
@@ -150,7 +150,7 @@ impl FileHost<'_> {
             self.record_cluster(begin, failures.first(), result);
         }
 
-        // the attempt that is running has not been counted yet
+        // The attempt that is running has not been counted yet.
         let is_last =
             result.attempts >= self.settings.retries || failures.iter().any(|failure| failure.error.stop.is_some());
         if has_failed && is_last && self.settings.keep {
@@ -267,7 +267,7 @@ impl FileHost<'_> {
         };
 
         let error = match self.host.call(function, code, limit) {
-            // jsunity and mocha ignore the value of a test
+            // jsunity and mocha ignore the value of a test.
             Ok(_) if phase != Phase::Test || self.script.is_ported => None,
             Ok(value) => false_passes::error_of(function, &value),
             Err(error) => Some(*error),
@@ -277,7 +277,7 @@ impl FileHost<'_> {
             .saturating_sub(debugger.time_paused().saturating_sub(paused_before));
 
         let failure = error.map(|mut error| {
-            // an error without a location is shown at the declaration of the function
+            // An error without a location is shown at the declaration of the function.
             error.location = error.location.or_else(|| Some(declared?.location.clone()));
             self.host.failure(phase, error, self.settings)
         });
@@ -297,7 +297,7 @@ fn verdict(result: &TestResult, passed: bool) -> Verdict {
         Verdict::Failed
     };
 
-    // a retry means that an attempt has failed, and only a pass can make up for that
+    // A retry means that an attempt has failed, and only a pass can make up for that.
     match (result.attempts, of_attempt) {
         (1, verdict) => verdict,
         (_, Verdict::Passed) => Verdict::Flaky,

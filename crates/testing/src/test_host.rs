@@ -52,7 +52,7 @@ impl TestHost {
         let (mut is_ended, mut panic) = (false, None);
         let mut on_pause = || {
             registry.serve_awaited_suite(|suite| {
-                // a panic must not unwind past the script that waits
+                // A panic must not unwind past the script that waits.
                 let counts = catch_unwind(AssertUnwindSafe(|| run_suite(suite))).unwrap_or_else(|payload| {
                     panic = Some(payload);
                     None
@@ -92,10 +92,10 @@ impl TestHost {
         let context = self.context();
         context.extension::<TimeoutTrace>().begin_run();
         failure_order::begin(context);
-        // if this call times out, the error must not show what an earlier call was waiting for
+        // If this call times out, the error must not show what an earlier call was waiting for.
         self.test_registry().take_interrupted_wait();
 
-        // a panic in an added function or a hook fails one test; the host remains usable
+        // A panic in an added function or a hook fails one test; the host remains usable.
         let run = AssertUnwindSafe(|| self.run(code, limit.for_host(&context.control)));
         match catch_unwind(run).map_err(|panic| panic_error(&*panic))? {
             Ok(Completion::Returned(value)) => Ok(value),
@@ -126,7 +126,7 @@ impl TestHost {
             message += &format!(", waiting in {}", call.function);
         }
 
-        // after a `try` around the call, the error's location is where the script continued
+        // After a `try` around the call, the error's location is where the script continued.
         let location = call.and_then(|call| call.location);
         if let Some(location) = location.filter(|location| !location.source.starts_with(SOURCE_PREFIX)) {
             error.location = Some(location);

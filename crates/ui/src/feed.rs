@@ -72,7 +72,7 @@ impl Feed {
                 // A source gives up on rejected credentials. That may be temporary, as during a secret rotation.
                 while control.check().is_ok() {
                     self.append_revisions(source);
-                    // the condition of the loop notices a stop
+                    // The condition of the loop notices a stop.
                     let _ = control.sleep(DIAGNOSIS_INTERVAL);
                 }
             });

@@ -70,7 +70,7 @@ impl History {
     /// Adds a revision if it changes something. If it is not newer, say after the agency was replaced, it gets the next
     /// index.
     pub(crate) fn append(&mut self, revision: &Revision) {
-        // an error is impossible, as nothing cancels the comparison
+        // An error is impossible, as nothing cancels the comparison.
         let changes = diff_trees(&self.tree, &revision.tree, &|| ControlFlow::Continue(()));
         let changes = changes.unwrap_or_default();
         if changes.is_empty() {

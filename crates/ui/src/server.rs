@@ -74,7 +74,7 @@ impl WebServer {
             .build()?;
         listener.set_nonblocking(true)?;
         let listener = {
-            // registering a socket needs the context of a runtime
+            // Registering a socket needs the context of a runtime.
             let _context = runtime.enter();
             tokio::net::TcpListener::from_std(listener)?
         };
@@ -136,7 +136,7 @@ fn is_this_machine(host: &HeaderValue) -> bool {
 }
 
 async fn page(State(state): State<Arc<ServerState>>) -> Response {
-    // browsers ignore `frame-ancestors` in a `<meta>` element, so it is not part of the page's own policy
+    // Browsers ignore `frame-ancestors` in a `<meta>` element, so it is not part of the page's own policy.
     let policy = format!("{}; frame-ancestors 'none'", state.page.policy);
     let mut response = Html(state.page.html.clone()).into_response();
     if let Ok(policy) = HeaderValue::from_str(&policy) {
@@ -221,12 +221,12 @@ fn event(update: &Update) -> Event {
         Update::Events(events) => Event::default().event("events").data(json(events)),
         Update::Diagnosis(number) => Event::default().event("diagnosis").data(json(number)),
         Update::Outage(gap) => Event::default().event("outage").data(json(gap)),
-        // browsers drop an event without data
+        // Browsers drop an event without data.
         Update::Reload => Event::default().event("reload").data("null"),
     }
 }
 
 fn json(value: &impl Serialize) -> String {
-    // never fails: all keys in the updates are strings
+    // This never fails, because all keys in the updates are strings.
     serde_json::to_string(value).unwrap_or_default()
 }

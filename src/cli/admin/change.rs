@@ -280,7 +280,7 @@ impl CommandContext<'_> {
             return Ok(ChangeOutcome::Applied);
         }
 
-        // the path only improves the message, so an error is ignored
+        // The path only improves the message, so an error is ignored.
         let changed = client
             .preview(std::slice::from_ref(transaction))
             .map(|preview| preview.failed)

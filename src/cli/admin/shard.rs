@@ -119,7 +119,7 @@ pub(super) fn run(context: &CommandContext<'_>, command: &ShardCommand) -> Nativ
             change,
             ..
         } => {
-            // without --abort, all three are required
+            // Without --abort, all three are required.
             let [shard, from, to] = [shard, from, to].map(|name| name.as_deref().unwrap_or_default());
             context.change(
                 change,

@@ -34,7 +34,7 @@ pub(super) fn normalize_args(args: Vec<OsString>, names: &OptionNames) -> Result
             "-h" => "help",
             _ => match text.strip_prefix("--") {
                 Some(option) => option,
-                // an invalid argument is reported by clap
+                // An invalid argument is reported by clap.
                 None if text.starts_with('-') => {
                     result.push(arg);
                     continue;

@@ -50,7 +50,7 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
         outputs.push(Output::unfiltered(LogDestination::Stderr));
     }
 
-    // each output has its own filter, as a global one could not select topics
+    // Each output has its own filter, as a global one could not select topics.
     let mut handles = Vec::new();
     let mut layers: Vec<BoxedLayer> = Vec::new();
     for output in outputs {
@@ -66,12 +66,12 @@ pub(super) fn init(specs: &[String], outputs: &[String], file: Option<&Path>) ->
     layers.push(MessageLayer(messages.clone()).with_filter(filter).boxed());
     handles.push((handle, all));
 
-    // fails only if there is a subscriber already; the process installs one
+    // This fails only if there is a subscriber already, and the process installs just one.
     let _ = set_global_default(Registry::default().with(layers));
 
     let control = LogControl::new(levels, move |levels| {
         for (handle, output) in &handles {
-            // fails only if the subscriber is gone; it lives as long as the process
+            // This fails only if the subscriber is gone, but it lives as long as the process.
             let _ = handle.reload(output.filter(levels));
         }
     });
@@ -109,7 +109,7 @@ struct MessageText(String);
 
 impl Visit for MessageText {
     fn record_debug(&mut self, field: &Field, value: &dyn Debug) {
-        // writing to a string cannot fail
+        // Writing to a string cannot fail.
         let _ = match field.name() {
             "message" => write!(self.0, "{value:?}"),
             name => write!(self.0, " {name}={value:?}"),
@@ -147,7 +147,7 @@ struct Output {
 impl Output {
     fn unfiltered(destination: LogDestination) -> Self {
         let mut max_levels = TopicLevels::default();
-        // fails only for an unknown topic
+        // This fails only for an unknown topic.
         let _ = max_levels.set("all", LogLevel::Trace);
         Self {
             destination,

@@ -73,7 +73,7 @@ pub(super) fn run(args: Vec<OsString>) -> ExitCode {
     let result = options::parse(args).and_then(|(options, ignored)| {
         serve(&options, &ignored).inspect_err(|error| {
             if options.daemon {
-                // stderr is closed in the background
+                // In the background, stderr is closed.
                 tracing::error!("{}", with_causes(&**error));
             }
         })
@@ -81,7 +81,7 @@ pub(super) fn run(args: Vec<OsString>) -> ExitCode {
     let Err(error) = result else { return ExitCode::OK };
 
     if let Some(error) = error.downcast_ref::<clap::Error>() {
-        // a closed output is not an error
+        // A closed output is not an error.
         let _ = super::secrets::print_masked(error);
         return ExitCode(u8::try_from(error.exit_code()).unwrap_or(ExitCode::USAGE.0));
     }
@@ -198,7 +198,7 @@ fn serve(options: &ArangodOptions, ignored: &[String]) -> StartResult<()> {
     }
 
     if options.auto_upgrade || options.check_version {
-        // the starter and the operator wait for this exit before they start the server again
+        // The starter and the operator wait for this exit before they start the server again.
         let option = if options.auto_upgrade {
             "auto-upgrade"
         } else {
@@ -302,7 +302,7 @@ fn storage(options: &ArangodOptions) -> Storage {
 }
 
 fn agent(options: &ArangodOptions, setup: ServerSetup, unsupported: UnsupportedRecorder) -> AgentProcess {
-    // id and pool are determined at the start
+    // The id and the pool are determined at the start.
     let mut config = AgentConfig::new("", setup.endpoint, Vec::new());
     config.storage = storage(options);
     config.authentication = setup.authentication;
@@ -390,7 +390,7 @@ fn shut_down() -> ! {
 /// Raises the limit of open files, and so of connections, as far as the system allows.
 fn raise_open_files_limit() {
     if let Ok((_, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
-        // if this fails, idle connections are just closed earlier
+        // If this fails, idle connections are just closed earlier.
         let _ = setrlimit(Resource::RLIMIT_NOFILE, hard, hard);
     }
 }

@@ -310,7 +310,7 @@ pub(super) fn parse(args: Vec<OsString>) -> StartResult<(ArangodOptions, Vec<Str
         .filter_map(|arg| Some((arg.get_long()?.to_owned(), may_omit_value(arg))))
         .collect();
 
-    // arangod's other options are accepted as hidden arguments, so that its command lines work unchanged
+    // arangod's other options are accepted as hidden arguments, so that its command lines work unchanged.
     let mut ignored = Vec::new();
     for line in KNOWN_OPTIONS.lines().skip(1) {
         let (name, is_flag) = line.strip_suffix(" flag").map_or((line, false), |name| (name, true));

@@ -17,7 +17,7 @@ pub(super) enum SwitchError {
 
 /// Changes to a group and a user, each given by name or number.
 pub(super) fn switch_user(user: Option<&str>, group: Option<&str>) -> Result<(), SwitchError> {
-    // the group comes first: an unprivileged user may not change it
+    // The group comes first, because an unprivileged user may not change it.
     if let Some(name) = group {
         switch("--gid", name, find_group(name), set_group)?;
     }

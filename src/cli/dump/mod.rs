@@ -146,7 +146,7 @@ pub(super) fn print(options: &GlobalOptions, value: Value, lines: impl FnOnce() 
 }
 
 fn diff(options: &GlobalOptions, before: &Tree, after: &Tree) -> ExitCode {
-    // an error is impossible, as nothing stops the comparison
+    // An error is impossible, as nothing stops the comparison.
     let changes = diff_trees(before, after, &never_stop).unwrap_or_default();
     let rows = serde_json::to_value(&changes).unwrap_or_default();
     let code = print(options, rows, || changes.iter().map(change_line).collect());
@@ -170,7 +170,7 @@ fn change_line(change: &TreeChange) -> String {
 
 /// A value as JSON, truncated.
 pub(super) fn short_json(value: &Tree) -> String {
-    // never fails: the value is JSON already
+    // This never fails, because the value is JSON already.
     truncated(&serde_json::to_string(value).unwrap_or_default(), MAX_VALUE_CHARS)
 }
 

@@ -240,7 +240,7 @@ impl Progress {
         let line = escape_control_characters(&line(progress));
         let line: String = line.chars().take(width.saturating_sub(1)).collect();
         self.has_line = true;
-        // a closed stderr is not an error
+        // A closed stderr is not an error.
         let _ = write!(std::io::stderr(), "\r{line}\x1b[K");
     }
 

@@ -79,7 +79,7 @@ fn overview(program: &Command) -> StyledStr {
     let width = program.get_subcommands().map(|command| command.get_name().len()).max();
     let width = width.unwrap_or_default();
 
-    // writing to a string does not fail
+    // Writing to a string does not fail.
     let mut text = StyledStr::new();
     for group in COMMAND_GROUPS {
         let _ = write!(text, "{header}{}:{header:#}", group.heading);
@@ -117,7 +117,7 @@ pub(super) fn shared_option_names(command: &Command, path: &str) -> Vec<&'static
 }
 
 fn option_groups(command: &Command, path: &str) -> &'static [OptionGroup] {
-    // a command such as `shard` only leads to its subcommands, which show their options
+    // A command such as `shard` only leads to its subcommands, which show their options.
     if command.is_subcommand_required_set() {
         return &[];
     }
@@ -245,7 +245,7 @@ pub(super) fn similar_command(word: &str) -> Option<String> {
     });
     let known: Vec<(&str, String)> = commands.chain(related).chain(subcommands).collect();
 
-    // an exact match wins, then a command with a typo, then any other word with a typo
+    // An exact match wins, then a command with a typo, then any other word with a typo.
     let words = known.iter().map(|(known, _)| *known);
     let best = words
         .clone()

@@ -145,7 +145,7 @@ fn every_command_has_examples_that_parse() {
     }
 
     for words in command_lines(&examples(OVERVIEW_EXAMPLES)) {
-        // an unknown command would parse as the name of a script
+        // An unknown command would parse as the name of a script.
         assert_eq!(parse(&words, &program), words[1]);
     }
 }

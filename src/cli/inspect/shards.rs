@@ -226,7 +226,7 @@ fn select(
         collection
             .shards
             .retain(|shard| shard.replicas.iter().any(|replica| replica.server == server));
-        // the shard with the worst problem may just have been filtered out
+        // The shard with the worst problem may just have been filtered out.
         if is_of_shard {
             collection.problem = collection.shards.iter().filter_map(|shard| shard.problem).min();
             collection.harm = collection.problem.map(|index| overview.problems[index].finding.impact);

@@ -118,7 +118,7 @@ pub(super) fn run(options: &GlobalOptions, args: &PortOptions) -> CommandResult 
 fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batch>> {
     let mut roots = BTreeSet::new();
     let mut groups: BTreeMap<ModuleSettings, Vec<PathBuf>> = BTreeMap::new();
-    // all files of a directory have the same settings
+    // All files of a directory have the same settings.
     let mut of_folder: HashMap<Option<PathBuf>, ModuleSettings> = HashMap::new();
     for path in paths {
         let sources = files_below(path, "js").map_err(|error| {
@@ -152,7 +152,7 @@ fn translate(paths: &[PathBuf], builder: &HostBuilder) -> CommandResult<Vec<Batc
         )
         .expect("nothing stops this translation");
 
-        // a file that is a root of another batch gets the settings of its own project
+        // A file that is a root of another batch gets the settings of its own project.
         files.retain(|file| file.is_root || (!roots.contains(&file.source) && modules.insert(file.source.clone())));
         batches.push(Batch {
             builder,

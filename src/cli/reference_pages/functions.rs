@@ -140,7 +140,7 @@ fn namespace_page(namespace: &str) -> Page {
 }
 
 fn add_function(page: &mut Page, function: &NativeDoc) {
-    // the book's search matches the start of a word, and would not find `read_lines` in `fs::read_lines`
+    // The book's search matches the start of a word, and would not find `read_lines` in `fs::read_lines`.
     page.block(&format!("## `{}`", function.name));
     if !function.signature.is_empty() {
         page.code("text", function.signature.as_str());

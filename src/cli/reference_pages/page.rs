@@ -85,7 +85,7 @@ fn characters(text: &str) -> Vec<(char, bool)> {
     let all: Vec<char> = text.chars().collect();
     let mut marked = Vec::new();
 
-    // a span ends with as many backticks as it began with
+    // A span ends with as many backticks as it began with.
     let mut opening_length = None;
     for run in all.chunk_by(|left, right| left == right) {
         if run[0] == '`' {
@@ -104,7 +104,7 @@ fn characters(text: &str) -> Vec<(char, bool)> {
 fn wrap(markdown: &str, marker: &str, indent: &str) -> String {
     let characters = characters(&markdown.trim().replace('\n', " "));
 
-    // at the start of a line, words such as `-`, `>` or `1.` would begin a list or a quote
+    // At the start of a line, words such as `-`, `>` or `1.` would begin a list or a quote.
     let may_begin_line = |next: char| next.is_alphabetic() || matches!(next, '`' | '[' | '(' | '"');
     let words = characters.chunk_by(|&last, &(next, _)| last != (' ', false) || !may_begin_line(next));
 

@@ -171,7 +171,7 @@ impl Highlighter for LineHelper {
 
     fn highlight_char(&self, _: &str, _: usize, kind: CmdKind) -> bool {
         self.is_entered.set(kind == CmdKind::ForcedRefresh);
-        // typing may change the colours of other tokens, and moving the cursor may change the colours of brackets
+        // Typing may change the colours of other tokens, and moving the cursor may change the colours of brackets.
         true
     }
 }

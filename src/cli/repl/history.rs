@@ -49,13 +49,13 @@ impl History {
             return;
         }
 
-        // an error in the editor's own history has no consequences
+        // An error in the editor's own history has no consequences.
         let _ = editor.add_history_entry(entry.trim_end());
 
         let Some(file) = &self.file else { return };
         let appended = self.stored.add(&mask_source(entry.trim_end())).and_then(|_| {
             self.stored.append(file)?;
-            // an existing file may be readable by others
+            // An existing file may be readable by others.
             Ok(std::fs::set_permissions(file, Permissions::from_mode(OWNER_ONLY))?)
         });
         if let Err(error) = appended {

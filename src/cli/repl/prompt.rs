@@ -48,7 +48,7 @@ impl Prompt {
         let shared = Arc::clone(&status);
         let (summary, for_thread) = (target.clone(), probe.clone());
 
-        // without the thread the prompt shows the target only
+        // Without the thread the prompt shows the target only.
         let thread = std::thread::Builder::new()
             .name("agencysh-prompt".to_owned())
             .spawn(move || refresh_status(&requests, &for_thread, &summary, &shared));
@@ -68,7 +68,7 @@ impl Prompt {
     /// Requests the status of the agency in the background; the text shows it once it is known.
     pub(super) fn request_status(&self) {
         if let Some(refresh) = &self.refresh {
-            // the thread lives as long as this sender
+            // The thread lives as long as this sender.
             let _ = refresh.send(());
         }
     }
@@ -168,7 +168,7 @@ impl Prompt {
 /// Fetches the status for each request, until the prompt is dropped.
 fn refresh_status(requests: &Receiver<()>, probe: &TargetProbe, target: &TargetSummary, shared: &Mutex<AgencyStatus>) {
     while requests.recv().is_ok() {
-        // one response serves all pending requests
+        // One response serves all pending requests.
         while requests.try_recv().is_ok() {}
         let status = fetch_status(probe, target);
         *lock(shared) = status;

@@ -433,7 +433,7 @@ impl<'o> EntryRunner<'o> {
             Err(error) => {
                 self.code = ExitCode::FAILED;
                 if error.is_interrupted() {
-                    // the terminal has printed ^C in this line
+                    // The terminal has printed ^C in this line.
                     output::eprintln("");
                 }
                 self.reporter.host_error(&error);

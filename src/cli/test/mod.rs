@@ -82,7 +82,7 @@ pub(super) fn run(options: &GlobalOptions, args: &TestArgs) -> CommandResult {
         let selection = args.selection(&paths, &files, failed.as_ref(), options);
         run_files(options, args, &paths, builder, servers.clone(), &files, &selection)?;
 
-        // the directory may have been removed
+        // The directory may have been removed.
         match watch.wait(|| paths.files(&permissions).unwrap_or_default()) {
             Some(changed) => files = changed,
             None => return Ok(ExitCode::INTERRUPTED),
@@ -111,7 +111,7 @@ fn run_files(
     let cancel = runner.cancel_handle();
     let (first, second) = (cancel.clone(), cancel.clone());
     interrupt::on_ctrl_c_with_cleanups(move || first.cancel(), move || second.abort_cleanups());
-    // with --watch, Ctrl-C may have come between two runs
+    // With --watch, Ctrl-C may have come between two runs.
     if interrupt::is_pressed() {
         cancel.cancel();
     }
@@ -191,7 +191,7 @@ fn begin_reports(
         .collect();
     let jsonl = jsonl.map_err(|problem| UsageError::option("--report", problem))?;
 
-    // a report on stdout must not be mixed with readable text
+    // A report on stdout must not be mixed with readable text.
     let to_stderr = args.report.iter().any(|report| report.file.is_none());
     let repeat = RepeatCommand::new(argv, args, args.failed || paths.names_tests());
     let text = TextReport::new(options, args, repeat, to_stderr, limit);

@@ -269,7 +269,7 @@ impl TestArgs {
                 self.jobs.map_or(defaults.jobs, NonZeroUsize::get)
             },
             timeout: self.test_timeout.unwrap_or(defaults.timeout),
-            // a time that cannot be represented is never reached
+            // A time that cannot be represented is never reached.
             ends_at: options.deadline.and_then(|limit| Instant::now().checked_add(limit)),
             retries: self.retries,
             seeds: self.seeds,

@@ -88,7 +88,7 @@ impl TestPaths {
         let mut messages = Vec::new();
         for file in files {
             let result = results.iter().find(|result| result.file == *file);
-            // the tests of a file that could not be loaded are not known
+            // The tests of a file that could not be loaded are not known.
             if result.is_some_and(|result| {
                 !result.failures.is_empty() || !result.unsupported_phases.is_empty() || result.skip_reason.is_some()
             }) {
@@ -128,7 +128,7 @@ fn entry(argument: &Path) -> CommandResult<(PathBuf, Option<String>)> {
         return Ok((argument.to_owned(), None));
     }
 
-    // both a path and the name of an added test may contain the separator
+    // Both a path and the name of an added test may contain the separator.
     let mut splits = text
         .match_indices("::")
         .map(|(at, _)| (Path::new(&text[..at]), &text[at + 2..]));

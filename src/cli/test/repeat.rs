@@ -36,7 +36,7 @@ impl RepeatCommand {
         while let Some(argument) = arguments.next() {
             let option = argument.split('=').next().unwrap_or_default();
             if SELECTING_OPTIONS.contains(&option) || (option == "--filter" && names_tests) {
-                // without `=`, the value is the next argument
+                // Without `=`, the value is the next argument.
                 if option == argument {
                     arguments.next();
                 }

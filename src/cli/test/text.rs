@@ -70,13 +70,13 @@ impl TextReport {
 
     /// Calls `run`. Meanwhile the last line of a terminal shows what is running.
     pub(super) fn with_progress<T>(&self, run: impl FnOnce() -> T) -> T {
-        // the reader of a pipe, such as `tee`, may write to the same terminal at any time
+        // The reader of a pipe, such as `tee`, may write to the same terminal at any time.
         if !stdout().is_terminal() || !stderr().is_terminal() || output::is_dumb_terminal() {
             return run();
         }
 
         let result = std::thread::scope(|scope| {
-            // nothing is sent: dropping the sender ends the thread
+            // Nothing is sent: dropping the sender ends the thread.
             let (_running, ended) = channel::<()>();
             scope.spawn(move || {
                 while ended.recv_timeout(PROGRESS_INTERVAL) == Err(RecvTimeoutError::Timeout) {

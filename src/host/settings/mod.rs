@@ -113,7 +113,7 @@ impl HostSettings {
     /// # Errors
     /// A setting is unknown or has the wrong type.
     pub(crate) fn from_json(object: &Value) -> Result<Self, SettingsError> {
-        // serde would also accept an array with the values in the order of the fields
+        // serde would also accept an array with the values in the order of the fields.
         match object {
             Value::Object(members) => serde_path_to_error::deserialize(members).map_err(malformed),
             _ => Err(SettingsError::Invalid("the settings must be a JSON object".to_owned())),

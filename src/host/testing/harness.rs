@@ -95,7 +95,7 @@ impl Harness {
             Ok(true) => 0,
             Ok(false) => EXIT_FAILED,
             Err(error) => {
-                // if this fails, there is still the exit code
+                // If this fails, there is still the exit code.
                 let _ = writeln!(output, "error: {}", agencysh_natives::with_causes(&*error));
                 EXIT_FAILED
             }
@@ -282,7 +282,7 @@ impl Observer for HarnessReporter<'_> {
             _ => return,
         };
         let mut output = lock(&self.output);
-        // the exit code reports failures even if the output is closed
+        // The exit code reports failures even if the output is closed.
         let _ = output.write_all(text.as_bytes()).and_then(|()| output.flush());
     }
 }

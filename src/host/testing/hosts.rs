@@ -151,7 +151,7 @@ impl ScriptHost for RecordingHost {
         let timeout = Some(timeout);
         let result = match code {
             Code::File(path, text, on_pause) => {
-                // the host needs the modules and the lines that belong to a translation
+                // The host needs the modules and the lines that belong to a translation.
                 let text = if is_javascript(path) {
                     host.script_text(path)
                 } else {

@@ -88,7 +88,7 @@ impl LaunchOverrides {
     pub(super) fn keep_cluster(&self, requirements: &ClusterRequirements, host: &Host) {
         if let Some(idle) = &self.idle_clusters
             && let Ok(options) = self.options(requirements, &host.context)
-            // a crash would end the script of the first host
+            // A crash would end the script of the first host.
             && options.on_crash == OnCrash::Report
             && let Ok(cluster) = host.cluster()
             && cluster.prepare_reuse()
@@ -131,7 +131,7 @@ impl LaunchOverrides {
             .check()
             .map_err(|error| NativeError::internal(SKIPPED_KIND, error.to_string()))?;
 
-        // the backend of the overrides is not the file's choice, so it needs no permission
+        // The backend of the overrides is not the file's choice, so it needs no permission.
         if self.backend.is_some() {
             chosen.backend = BackendKind::Embedded;
         }
@@ -152,7 +152,7 @@ impl IdleClusters {
         let mut clusters = lock(&self.0);
         let oldest = (clusters.len() == MAX_IDLE_CLUSTERS).then(|| clusters.remove(0));
         clusters.push((options, cluster));
-        // the oldest cluster may need some time to stop, so the lock is released first
+        // The oldest cluster may need some time to stop, so the lock is released first.
         drop(clusters);
         drop(oldest);
     }

@@ -18,7 +18,7 @@ const DEFAULT_AUTHORIZATION = "Basic " + crypto::base64_encode("root:");
 /// VelocyPack unless JSON is forced. A status of 400 or more adds `errorNum` and `errorMessage`.
 /// Errors: `arango.unreachable`, `arango.timeout` and other transport errors.
 fn raw(method, path, body, headers) {
-    // arangosh sends any value as its text, even null
+    // arangosh sends any value as its text, even null.
     let headers = values::headers(js::map_values(values::given_or(headers, #{}), |value| js::text(value)));
     if !arango::has_credentials() {
         headers.authorization = headers.authorization ?? global::DEFAULT_AUTHORIZATION;
@@ -34,7 +34,7 @@ fn raw(method, path, body, headers) {
         "POST" => arango::post_raw(path, body, headers),
         "PUT" => arango::put_raw(path, body, headers),
     };
-    // there is no status without a response; `check` throws the transport error
+    // There is no status without a response; `check` throws the transport error.
     if response.code == 0 {
         arango::check(response);
     }
@@ -83,7 +83,7 @@ fn checked(result) {
         return result;
     }
     if js::truthy(result.error) {
-        // the error object of a proxy has neither number nor status
+        // The error object of a proxy has neither number nor status.
         let has_error_body = js::truthy(js::get(result, "parsedBody.errorNum"));
         throw js::arango_error(if has_error_body { result.parsedBody } else { result });
     }

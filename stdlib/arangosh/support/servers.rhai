@@ -56,7 +56,7 @@ fn matching(role, server) {
 ///
 /// `servers::instance_with_pid(pid: integer) -> Server | ()`
 fn instance_with_pid(pid) {
-    // a script that signals a process of its own must not start the run's servers
+    // A script that signals a process of its own must not start the run's servers.
     if js::is_empty(global::HANDLES) {
         return;
     }

@@ -35,7 +35,7 @@ fn m72_a_dump_is_created_after_the_scripts_deadline_which_stays_in_force() {
         &server.url,
         r#"
         time::set_deadline(0.01);
-        // throws if the deadline has already passed
+        // This throws if the deadline has already passed.
         try { sleep(60); } catch {}
         let kind = "";
         try { dump::agency(a, #{ output: dir }); } catch (error) { kind = error.kind; }

@@ -32,7 +32,7 @@ fn md101_a_dump_has_the_tree_of_each_agent_and_a_manifest() {
     let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let client = cluster.agency().unwrap();
     client.set("Test/dump", 17.into()).unwrap();
-    // followers apply the write after the next heartbeat
+    // Followers apply the write after the next heartbeat.
     cluster.control().sleep(Duration::from_secs(2)).unwrap();
 
     let leader = client.leader().unwrap().id;
@@ -276,7 +276,7 @@ fn m13_a_dump_has_no_secrets_of_the_run() {
     let secret = "sesame/open\"now";
     let auth = ClientAuth::secret(JwtSecret::new(secret.as_bytes()).unwrap());
 
-    // a server that returns its request headers
+    // This server returns the headers of the request.
     let echoing = MockServer::start(move |request| {
         let token = request.header("authorization").unwrap().to_owned();
         let body = serde_json::json!({

@@ -106,7 +106,7 @@ fn h22_the_body_of_an_error_is_stored_on_request() {
 
 #[test]
 fn h22_large_bodies_are_identical_with_every_framing() {
-    // a multiplicative hash, so that misplaced parts of the body do not look alike
+    // The bytes come from a multiplicative hash, so that misplaced parts of the body do not look alike.
     let body: Vec<u8> = (0..3_000_000_u32)
         .map(|n| (n.wrapping_mul(2_654_435_761) >> 24) as u8)
         .collect();

@@ -76,7 +76,7 @@ impl Caller {
             self.directory.path().join("file").to_string_lossy().into_owned(),
         );
         if script.contains("body") {
-            // just more than a socket buffers (4 MiB): the time to copy the body counts towards the delay
+            // This is just more than a socket buffers (4 MiB), as the time to copy the body counts towards the delay.
             scope.push("body", Blob::from(vec![b'x'; 5 << 20]));
         }
 
@@ -91,13 +91,13 @@ impl Caller {
                     assert_eq!(response["code"].as_int(), Ok(500), "{response:?}");
                     assert_eq!(response["transport_error"].to_string(), "timeout", "{response:?}");
                 }
-                // on a busy machine the deadline may have passed before the request
+                // On a busy machine the deadline may have passed before the request.
                 (StopCause::ScriptDeadline | StopCause::InterruptAsDeadline, Err(error))
                     if error.to_string().contains("deadline.script") => {}
                 (_, other) => panic!("{script} by {cause:?}: {other:?}"),
             }
         });
-        // a stopped download leaves no file
+        // A stopped download leaves no file.
         assert_eq!(std::fs::read_dir(self.directory.path()).unwrap().count(), 0, "{script}");
     }
 
@@ -172,7 +172,7 @@ fn h24_an_incomplete_tls_handshake() {
     let caller = Caller::new();
     caller.assert_all_stop(&silent().replace("http://", "https://"), CALLS);
 
-    // the header of a handshake record, whose bytes arrive slowly
+    // The server sends the header of a handshake record, whose bytes then arrive slowly.
     let slow = trickle(b"\x16\x03\x03\x40\x00\x02", b"\0", SLOW).replace("http://", "https://");
     caller.assert_all_stop(&slow, &["http::get(url)"]);
 }

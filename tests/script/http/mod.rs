@@ -71,7 +71,7 @@ fn assert_times_out(url: &str, script: &str, part: &str) {
         with_doubled_timeout(300, attempt, |outcome| outcome.0.as_ref().is_ok_and(is_timeout));
     assert!(response.as_ref().is_ok_and(is_timeout), "{script}: {response:?}");
     assert!(elapsed >= limit - Duration::from_millis(10), "{script}: {elapsed:?}");
-    // less than the default timeout of 10 s
+    // The margin is less than the default timeout of 10 s.
     assert!(elapsed < limit + Duration::from_secs(8), "{script}: {elapsed:?}");
 }
 
@@ -422,7 +422,7 @@ fn h25_every_framing_is_read_and_large_bodies_are_rejected() {
         let bytes: &[u8] = match request.target.as_str() {
             "/chunked" => b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n",
             "/close" => b"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nabcde",
-            // the limit is 1 GiB
+            // The limit is 1 GiB.
             _ => b"HTTP/1.1 200 OK\r\nContent-Length: 1073741825\r\n\r\nabcde",
         };
         MockResponse::RawClose(bytes.to_vec())

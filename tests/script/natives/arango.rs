@@ -173,7 +173,7 @@ fn respond_once(listener: TcpListener) -> JoinHandle<()> {
         let response = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}";
         stream.write_all(response.as_bytes()).unwrap();
 
-        // a process that another test is starting holds copies of both sockets until its `exec`
+        // A process that another test is starting holds copies of both sockets until its `exec`.
         stream.shutdown(Shutdown::Write).unwrap();
         let address = listener.local_addr().unwrap();
         drop(listener);
@@ -217,7 +217,7 @@ fn a5_an_unreachable_server_is_code_0_and_works_again_when_it_is_back() {
 #[test]
 fn a5_a_request_is_retried_only_before_it_was_sent() {
     let server = server(|request| match request.target.as_str() {
-        // the server closes the connection after its response
+        // The server closes the connection after its response.
         "/_db/_system/last" => MockResponse::RawClose(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nab".to_vec()),
         "/_db/_system/swallow" => MockResponse::RawClose(Vec::new()),
         _ => respond_json(200, "{}"),
@@ -245,7 +245,7 @@ fn a5_a_request_is_retried_only_before_it_was_sent() {
         "put_raw(`/swallow`, `x`)",
         "get_raw(`/swallow`)",
     ] {
-        // on a reused connection
+        // This makes the next request use an existing connection.
         engine.assert_true("arango::get_raw(`/warm`).code == 200");
         let before = api_requests(&server).len();
         let response = map(&engine, &format!("arango::{verb}"));

@@ -84,7 +84,7 @@ fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: S
         let outcome = engine.try_eval(script).map(drop);
         let stopped = Instant::now();
         if cause == StopCause::Interrupt && outcome.is_ok() {
-            // the call was complete before the interrupt
+            // The call was complete before the interrupt.
             return Duration::MAX;
         }
 
@@ -109,7 +109,7 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
         _ => MockResponse::Hang,
     });
 
-    // takes much longer to parse than to send
+    // This takes much longer to parse than to send.
     let large = format!("[{}0]", "0,".repeat(2_000_000));
     let current = server(move |request| match request.target.as_str() {
         "/_db/_system/trickle" => MockResponse::Trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 99999\r\n\r\n".to_vec()),
@@ -135,7 +135,7 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
             // 50 ms, plus a margin for a busy machine
             let tolerance = Duration::from_millis(350);
 
-            // the shortest delay counts, as other load on the machine only adds time
+            // The shortest delay counts, as other load on the machine only adds time.
             let mut delay = Duration::MAX;
             for _ in 0..10 {
                 delay = delay.min(stop_delay(script, &current, hanging, cause));

@@ -40,7 +40,7 @@ fn a_redirect_from_https_to_http_is_not_followed_with_credentials_or_a_body() {
         let error = http().send(request.clone(), &RunControl::default()).unwrap_err();
         assert_eq!(error.kind(), "http.plaintext_auth", "{request:?}: {error}");
 
-        // also after a redirect within TLS
+        // The same holds after a redirect within TLS.
         let request = Request {
             url: redirecting_to(&url),
             ..request
@@ -114,7 +114,7 @@ fn tokens_for_agents_with_tls_are_not_sent_to_agents_without() {
     }
     assert!(plain.requests().is_empty(), "{:?}", plain.requests());
 
-    // explicitly listed endpoints are trusted
+    // Explicitly listed endpoints are trusted.
     assert_eq!(connect(&[&secure, &plain.url]).get("x").unwrap(), Some(value!(1)));
 }
 

@@ -137,7 +137,7 @@ fn agency_responses_have_a_size_limit() {
         .map(|call| (&large, call))
         .chain(calls[..2].iter().map(|call| (&many, call)));
     for (server, call) in cases {
-        // reading 16 million values takes long on a busy machine
+        // Reading 16 million values takes long on a busy machine.
         let error = call(&client_within(&[&server.url], 100_000));
         assert_eq!(error.kind(), "http.too_large", "{error}");
     }

@@ -47,7 +47,7 @@ fn s1_every_server_is_registered_and_good() {
 fn s2_no_id_is_returned_twice() {
     let cluster = TestCluster::with_members(3, 1);
 
-    // coordinators take the ids of new logs from the same counter
+    // Coordinators take the ids of new logs from the same counter.
     let (mut ids, mut creations) = (Vec::new(), Vec::new());
     for _ in 0..3 {
         creations.push(cluster.spawn_request("POST", "/_db/d/_api/log", json!({ "waitForReady": false }), None));

@@ -113,7 +113,7 @@ fn s59_committed_entries_survive_a_term_without_leader() {
         written.push((inserted.result()["index"].as_u64().unwrap(), json!({ "n": n })));
     }
 
-    // no server may be elected for a while
+    // No server may be elected for a while.
     log.forbid_leaders();
     log.empty_term();
     log.wait("the empty term on all participants", |state| {
@@ -163,7 +163,7 @@ fn s60_a_log_is_ready_when_the_create_request_returns() {
 
     wait_until("reboot ids of all participants", || has_safe_reboot_ids(&log));
 
-    // they are updated when a participant is replaced
+    // They are updated when a participant is replaced.
     let old = log.follower();
     let new = cluster
         .dbservers()

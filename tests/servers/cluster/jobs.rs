@@ -121,7 +121,7 @@ fn s44_a_job_stays_pending_until_it_can_finish() {
     cluster.control.suspend(&others[0]).unwrap();
     cluster.wait_status(&others[0], "FAILED");
 
-    // the change of flags comes first and needs all three servers
+    // The change of flags comes first and needs all three servers.
     let operations = json!([{ "operation": "set-leader", "participant": others[1] }]);
     let id = reconfigure(&log, json!(log.id), &operations);
     log.wait("a pending commit", |state| state.commit_status().is_some());

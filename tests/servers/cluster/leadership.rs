@@ -43,7 +43,7 @@ fn s15_an_invalid_leader_in_target_is_reported() {
     });
     assert_eq!(state.plan, before);
 
-    // leaders are changed before flags: with both at once it would become leader first
+    // Leaders are changed before flags: with both at once it would become leader first.
     log.edit_and_wait(|target| {
         target.as_object_mut().unwrap().remove("leader");
         target["participants"][&follower] = json!({ "allowedAsLeader": false });
@@ -74,7 +74,7 @@ fn s16_a_term_without_a_leader_causes_an_election() {
     assert_eq!(before.changes_to(&state), (2, 1, names(&["LeaderElection"])));
 
     log.wait_established();
-    // a quorum acknowledged the empty term first; the last server may be too late
+    // A quorum acknowledged the empty term first; the last server may be too late.
     let attended = servers.iter().filter(|server| {
         let values = recorder.values(&format!("{}/localStatus/{server}", log.path("Current")));
         values
@@ -83,7 +83,7 @@ fn s16_a_term_without_a_leader_causes_an_election() {
     });
     assert!(attended.count() >= 2);
 
-    // the leader in Target takes over after the election
+    // The leader in Target takes over after the election.
     let new_leader = log.follower();
     let version = log.edit_target(|target| target["leader"] = json!(new_leader));
     log.wait_converged(version);
@@ -150,7 +150,7 @@ fn s19_changes_of_target_wait_for_a_leader() {
     let cluster = TestCluster::with_members(4, 0);
     let servers = cluster.dbservers();
 
-    // no server may be elected, so that there is no leader
+    // No server may be elected, so that there is no leader.
     let log = cluster.create_log(&servers[..3], |_| {});
     log.wait_established();
     log.forbid_leaders();
@@ -165,7 +165,7 @@ fn s19_changes_of_target_wait_for_a_leader() {
         target["config"]["waitForSync"] = json!(true);
     });
 
-    // another log goes through several rounds in the meantime
+    // Another log goes through several rounds in the meantime.
     let other = cluster.create_log(&servers[..3], |_| {});
     other.wait_established();
     assert_eq!(log.state().plan, before);

@@ -82,7 +82,7 @@ fn s7_the_effective_write_concern_reaches_the_soft_write_concern() {
     assert_eq!(state.generation(), 1 + updates as u64);
     assert!(updates == 0 || updates == 2, "{:?}", state.trace());
 
-    // again after a new term
+    // The same state is reached again after a new term.
     log.empty_term();
     log.wait("write concern 3 again", |state| state.term() > 2 && reached(state));
 }
@@ -115,7 +115,7 @@ fn s8_too_few_participants_are_reported_or_establish_no_leader() {
     assert_eq!(state.current["supervision"]["assumedWriteConcern"], 3);
     log.wait("no status report", |state| state.reports().is_empty());
 
-    // a third participant is sufficient
+    // A third participant is sufficient.
     log.edit_and_wait(|target| target["participants"][&servers[2]] = json!({}));
 }
 
@@ -175,7 +175,7 @@ fn s10_a_log_without_target_is_executed_and_not_supervised() {
     let state = log.wait_established();
     assert_eq!(state.current.get("supervision"), None);
 
-    // flags set by a script are not reverted
+    // Flags set by a script are not reverted.
     let path = format!("participantsConfig/participants/{}/allowedInQuorum", servers[1]);
     log.edit_plan(&[
         (&path, json!({ "op": "set", "new": false })),
@@ -225,7 +225,7 @@ fn s11_deleting_a_target_removes_the_log_for_good() {
         "{before:?} {after:?}"
     );
 
-    // late reports do not restore it
+    // Late reports do not restore it.
     let other = cluster.create_log(&cluster.dbservers(), |_| {});
     other.wait_established();
     assert!(is_removed(&log.state()));

@@ -33,7 +33,7 @@ fn s32_a_participant_is_added() {
     assert_eq!(state.plan["participantsConfig"]["participants"][&servers[3]], flags);
     assert_eq!(committed_flags(&state, &servers[3]), flags);
 
-    // the first report of a new participant can come after the convergence
+    // The first report of a new participant can come after the convergence.
     log.wait_established();
 }
 

@@ -58,7 +58,7 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
     assert_eq!(write_to(&cluster, &new, "kept"), 200);
     assert_eq!(stored(&cluster, &old), Value::Null);
 
-    // servers in the majority partition find the new leader
+    // Servers in the majority partition find the new leader.
     wait_for("a heartbeat", || {
         let path = format!("/arango/Sync/ServerStates/{}", cluster.dbservers()[0]);
         let body = json!([[path]]);
@@ -95,7 +95,7 @@ fn acknowledged_writes_survive_random_partitions() {
     let cluster = TestCluster::start(simulated::options(3, 0, 0));
     let ids = cluster.ids(Role::Agent);
     let stop = Arc::new(AtomicBool::new(false));
-    // a client for each timeout, with a counter named after it
+    // Each timeout has a client, with a counter named after it.
     let counting = [100, 1000, 3000].map(|millis| {
         let urls = cluster.control.agent_urls().unwrap();
         let endpoints = urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
@@ -118,7 +118,7 @@ fn acknowledged_writes_survive_random_partitions() {
             2 => partition(&cluster, &[&[&ids[0]], &[&ids[1]]]),
             _ => cluster.control.heal().unwrap(),
         }
-        // some partitions are too short for an election
+        // Some partitions are too short for an election.
         sleep(Duration::from_millis([50, 400, 1500][round % 3]));
     }
     stop.store(true, Ordering::SeqCst);
@@ -156,7 +156,7 @@ fn a_dbserver_partitioned_from_the_agents_fails_and_recovers() {
     assert_eq!(values, ["GOOD", "BAD", "FAILED"]);
     assert_eq!(cluster.status(&cluster.dbservers()[1]), "GOOD");
 
-    // it still responds to clients, with an outdated state
+    // It still responds to clients, with an outdated state.
     assert_eq!(own_reboot_id(), json!(1));
     cluster.control.heal().unwrap();
     cluster.wait_status(&server, "GOOD");
@@ -172,7 +172,7 @@ fn a_second_partition_replaces_the_first() {
     cluster.wait_status(&server, "GOOD");
     assert_eq!(cluster.send_to_coordinator("GET", "/_api/version", None).status, 200);
 
-    // the request may be retried later, so it must be harmless
+    // The request may be retried later, so it must be harmless.
     let request = cluster.spawn_request(
         "PUT",
         "/_admin/cluster/maintenance",
@@ -218,7 +218,7 @@ fn a_restarted_server_keeps_its_partition_and_a_new_one_joins_the_rest() {
     let agent = cluster.ids(Role::Agent)[0].clone();
     partition(&cluster, &[&["dbserver1", &agent]]);
 
-    // otherwise it would not reach the agent
+    // The server keeps its partition, as it would not reach the agent otherwise.
     cluster.control.restart("dbserver1").unwrap();
     cluster.wait_status(&cluster.dbservers()[0], "GOOD");
     cluster.wait_status(&cluster.dbservers()[1], "FAILED");
@@ -238,7 +238,7 @@ fn a_restarted_agent_is_still_partitioned() {
         Some(cluster.agency_leader()).filter(|leader| *leader != old)
     });
 
-    // it cannot win an election, and the others still have their leader
+    // It cannot win an election, and the others still have their leader.
     cluster.control.restart(&old).unwrap();
     sleep(Duration::from_secs(10));
     assert_eq!(
@@ -268,7 +268,7 @@ fn invalid_partitions_are_rejected() {
     cluster.wait_status(&server, "FAILED");
     assert_eq!(cluster.status(&cluster.dbservers()[1]), "GOOD");
 
-    // a partition without groups replaces the earlier one, and empty groups separate nothing
+    // A partition without groups replaces the earlier one, and empty groups separate nothing.
     partition(&cluster, &[]);
     cluster.wait_status(&server, "GOOD");
     partition(&cluster, &[&[], &[]]);

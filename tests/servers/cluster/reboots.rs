@@ -86,7 +86,7 @@ fn s23_the_reboot_ids_of_others_change_nothing() {
     });
     bump(&cluster, &servers[3]);
 
-    // a later log with the same servers is complete
+    // A later log with the same servers is complete.
     cluster.create_log(&servers, |_| {}).wait_established();
     cluster.control.suspend(&servers[3]).unwrap();
     cluster.wait_status(&servers[3], "FAILED");

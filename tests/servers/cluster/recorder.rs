@@ -16,7 +16,7 @@ pub(crate) struct Recorder<'a> {
 
 impl<'a> Recorder<'a> {
     pub(crate) fn start(client: &'a AgencyClient) -> Self {
-        // a poll from index 0 returns a snapshot
+        // A poll from index 0 returns a snapshot.
         let poll = client.poll(0, Duration::ZERO).unwrap();
         let tree = Store::from_value(Node::from(poll.snapshot.unwrap()));
         Self {

@@ -83,7 +83,7 @@ fn s50_a_removal_waits_for_failover() {
     log.wait_established();
     let leader = log.leader();
 
-    // a term without a leader keeps all participants until a server may be elected
+    // A term without a leader keeps all participants until a server may be elected.
     log.forbid_leaders();
     stop(&cluster, &leader);
     log.wait("no leader", |state| state.leader().is_none());
@@ -94,7 +94,7 @@ fn s50_a_removal_waits_for_failover() {
         None,
     );
 
-    // the supervision and other requests are not blocked
+    // The supervision and other requests are not blocked.
     let others: Vec<String> = cluster.dbservers().into_iter().filter(|id| *id != leader).collect();
     cluster.create_log(&others, |_| {}).wait_established();
     removal.assert_pending();

@@ -73,14 +73,14 @@ impl Collection<'_> {
     #[track_caller]
     fn assert_replicated(&self, count: u64) {
         wait_until("all planned servers are in sync", || {
-            // the leader comes first; the order of the followers does not matter
+            // The leader comes first; the order of the followers does not matter.
             let (mut planned, mut in_sync) = (self.planned(), self.listed("servers"));
             planned[1..].sort();
             in_sync[1..].sort();
             planned == in_sync
         });
 
-        // the followers of a log learn of a commit with the next message
+        // The followers of a log learn of a commit with the next message.
         simulated::sleep(SECOND);
         let servers = self.planned();
         for server in &servers {
@@ -275,7 +275,7 @@ fn ds39_ds56_writes_are_refused_below_the_write_concern() {
         cluster.control.kill(&follower).unwrap();
         cluster.wait_status(&follower, "FAILED");
         if database == "_system" {
-            // the write that makes the leader drop the follower
+            // This write makes the leader drop the follower.
             assert_eq!(c.send("PUT", "/a", json!({})).status, 202);
         }
 
@@ -553,7 +553,7 @@ fn c7_4_a_satellite_collection_leaves_a_failed_server_and_returns_to_it() {
     let cluster = TestCluster::with_members(3, 1);
     let c = Collection::create(&cluster, "_system", json!({ "replicationFactor": "satellite" }));
 
-    // first a follower, then the leader
+    // First a follower fails, and then the leader.
     for (position, count) in [(1, 1), (0, 2)] {
         let server = c.planned().remove(position);
         cluster.control.suspend(&server).unwrap();

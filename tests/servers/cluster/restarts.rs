@@ -127,7 +127,7 @@ fn run(seed: u64) -> Option<usize> {
     let tree = Value::from(snapshot.tree.get("/arango").unwrap());
     let before = with_leader(&tree, &down);
 
-    // of the sets of one or two servers that may restart, take the one that leads most
+    // Of the sets of one or two servers that may restart, take the one that leads most.
     let servers = cluster.dbservers();
     let running = || servers.iter().filter(|id| !down.contains(id));
     let sets = running().flat_map(|first| running().map(move |second| [first.clone(), second.clone()]));

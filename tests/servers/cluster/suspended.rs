@@ -39,7 +39,7 @@ fn s24_a_suspended_server_becomes_bad_and_then_failed() {
     let recorder = Recorder::start(&cluster.client);
     cluster.control.suspend(&server).unwrap();
 
-    // in the first rounds that come more than 5 s and 10 s after the one that has seen its last heartbeat
+    // The status changes in the first rounds more than 5 s and 10 s after the one that saw the last heartbeat.
     let ((), until_bad) = timed(|| cluster.wait_status(&server, "BAD"));
     let ((), until_failed) = timed(|| cluster.wait_status(&server, "FAILED"));
     assert_eq!(
@@ -167,7 +167,7 @@ fn s27_a_resumed_server_becomes_a_follower() {
         None
     );
 
-    // except when Target names it as the leader
+    // A server that returns does lead again if Target names it as the leader.
     fail(&cluster, &[&second]);
     let third = log.wait("a third leader", |state| {
         state.leader().is_some_and(|id| id != second) && state.is_established()
@@ -201,7 +201,7 @@ fn s28_an_election_needs_a_quorum_of_clean_participants_or_all_participants() {
         state.term() == 2 && state.leader().is_none() && lacks_quorum(state)
     });
 
-    // one of the two is back, but may lack committed entries
+    // One of the two is back, but may lack committed entries.
     resume(&cluster, &others[0]);
     log.wait("its participation in the election", |state| {
         state.current["localStatus"][&others[0]]["term"] == 2 && lacks_quorum(state)
@@ -310,7 +310,7 @@ fn s31_maintenance_mode_postpones_all_actions() {
     let plan = log.state().plan;
     log.edit_target(|target| target["participants"][&other] = json!({ "allowedInQuorum": false }));
 
-    // longer than the grace period
+    // This is longer than the grace period.
     sleep(Duration::from_secs(30));
     assert_eq!((cluster.status(&leader).as_str(), log.state().plan), ("GOOD", plan));
 

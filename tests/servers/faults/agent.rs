@@ -135,7 +135,7 @@ pub fn is_leader(config: &Value) -> bool {
 fn get(address: &str, path: &str) -> Option<Value> {
     static CLIENT: LazyLock<ureq::Agent> = LazyLock::new(|| {
         let timeout = Some(Duration::from_secs(10));
-        // not `timeout_global`, with which ureq detaches a thread for each request: see `spawn_detached`
+        // This avoids `timeout_global`, with which ureq detaches a thread for each request: see `spawn_detached`.
         let config = ureq::Agent::config_builder().timeout_connect(timeout);
         config
             .timeout_recv_response(timeout)

@@ -158,7 +158,7 @@ fn reordered_writes(events: &[Event]) -> Vec<String> {
     }
     boundaries.sort_by_key(|(time, ..)| *time);
 
-    // of the writes that have ended so far, the one with the highest index
+    // Of the writes that have ended so far, this is the one with the highest index.
     let mut newest: Option<&Event> = None;
     let mut violations = Vec::new();
     for (_, is_begin, event) in boundaries {

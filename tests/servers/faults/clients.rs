@@ -43,7 +43,7 @@ impl Clients {
 
         let mut threads = Vec::new();
         for (position, timeout) in group.timeouts.iter().enumerate() {
-            // the clients begin with different agents
+            // The clients begin with different agents.
             let mut endpoints = group.endpoints.clone();
             endpoints.rotate_left(position % group.endpoints.len());
 
@@ -71,7 +71,7 @@ impl Clients {
         self.budget.close();
         for thread in self.threads.drain(..) {
             let result = thread.join();
-            // the panic message has been printed already
+            // The panic message has been printed already.
             assert!(result.is_ok() || thread::panicking(), "a client panicked");
         }
     }
@@ -87,7 +87,7 @@ pub fn connect(endpoints: Vec<Endpoint>, timeout: Duration) -> AgencyClient {
     let options = ClientOptions {
         endpoints,
         timeout,
-        // agents restart within this time
+        // Agents restart within this time.
         connect_timeout: timeout,
         ..ClientOptions::default()
     };
@@ -277,7 +277,7 @@ pub fn result_of(error: &ClientError) -> OperationResult {
         ClientError::NoLeader { .. }
         | ClientError::RedirectLoop { .. }
         | ClientError::Unreachable { .. }
-        // only of reads: a write whose connection is reset has an unknown outcome
+        // This comes only from reads: a write whose connection is reset has an unknown outcome.
         | ClientError::ConnectionReset { .. }
         | ClientError::Timeout { .. }
         | ClientError::Rejected { .. }

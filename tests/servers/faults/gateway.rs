@@ -66,7 +66,7 @@ impl Network {
             return forward();
         }
 
-        // the request is delivered at once, late, or never
+        // The request is delivered at once, late, or never.
         match self.draw(5) {
             0 | 1 => drop(forward()),
             2 | 3 => self.late.lock().unwrap().push(LateRequest {
@@ -77,7 +77,7 @@ impl Network {
             _ => {}
         }
 
-        // the client cannot tell which of these has happened
+        // The client cannot tell which of these has happened.
         match self.draw(4) {
             0 => MockResponse::RawClose(Vec::new()),
             1 => respond(502, &[], "<html>Bad Gateway</html>"),

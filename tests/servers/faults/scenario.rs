@@ -95,7 +95,7 @@ impl Scenario {
             self.monitor.process_changed(*agent);
             self.cluster.agents[*agent].send_kill();
         }
-        // only after all signals, so that the agents die at once
+        // The agents are reaped only after all signals, so that they die at once.
         for agent in agents {
             self.cluster.agents[*agent].reap();
         }

@@ -106,7 +106,7 @@ fn an_agent_can_be_restarted_after_a_shutdown_request() {
         send("DELETE", &format!("{url}/_admin/shutdown"), &[], b"").assert_json(200, json!("OK"));
         wait_until("shutdown of the agent", || !agency.ids().contains(&id));
 
-        // it has released its directory and its port
+        // It has released its directory and its port.
         agency.cluster.restart(&id).unwrap();
         assert_eq!(agency.members().len(), 3);
     }

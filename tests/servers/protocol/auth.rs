@@ -53,7 +53,7 @@ fn au1_superuser_tokens_are_accepted_and_the_scheme_ignores_case() {
         200
     );
 
-    // agents need tokens for each other, too, to elect a leader
+    // Agents need tokens for each other, too, to elect a leader.
     wait_for("a successful write", || {
         let authorization = format!("bearer {}", sign(&secret(ACTIVE), "test", None).unwrap());
         agency.members().iter().find_map(|(url, _)| {
@@ -140,7 +140,7 @@ fn au2_authentication_comes_before_all_other_checks() {
         send(method, &format!("{url}{path}"), &[], b"").assert_error(401, 11);
     }
 
-    // an async request without a token is rejected immediately
+    // An async request without a token is rejected immediately.
     let deferred = [("x-arango-async", "store")];
     send(
         "POST",

@@ -17,7 +17,7 @@ fn send_raw(url: &str, bytes: &[u8]) -> String {
     stream.shutdown(std::net::Shutdown::Write).unwrap();
 
     let mut response = Vec::new();
-    // the agent may reset the connection; what has arrived before is the response
+    // The agent may reset the connection; what has arrived before is the response.
     let _ = stream.read_to_end(&mut response);
     String::from_utf8_lossy(&response).into_owned()
 }
@@ -156,7 +156,7 @@ fn the_nesting_depth_is_limited() {
     assert_eq!(agency.post_raw("write", &nested(100_000)).status, 400);
     assert_eq!(agency.read("/"), json!({}));
 
-    // the deepest possible tree: a deep value at the end of a long path
+    // This is the deepest possible tree: a deep value at the end of a long path.
     let inner: Value = (0..150).fold(json!(1), |value, _| json!({ "v": value }));
     agency.write_once(json!({ path(200): inner }), "deep");
     let response = agency.post("read", &json!([["/"]]));
@@ -195,7 +195,7 @@ struct InputGenerator(u64);
 
 impl InputGenerator {
     fn below(&mut self, end: u64) -> u64 {
-        // a linear congruential generator, whose high bits are the best
+        // This is a linear congruential generator, whose high bits are the best.
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         (self.0 >> 33) % end
     }
@@ -339,11 +339,11 @@ fn every_input_gets_a_response() {
             possible.contains(&response.status) || is_malformed_inquiry,
             "{round} {endpoint} {body}"
         );
-        // panics unless the body is JSON
+        // This panics unless the body is JSON.
         response.json();
     }
 
-    // all accepted writes are committed
+    // All accepted writes are committed.
     let index = agency.commit_index();
     let stores = agency.get("/_api/agency/stores").json();
     assert_eq!(stores["spearhead"], stores["read_db"]);

@@ -206,7 +206,7 @@ fn cf4_an_endpoint_announced_to_the_leader_is_replicated() {
         "the log entry has the whole configuration"
     );
 
-    // replication and redirects use the new endpoints
+    // Replication and redirects use the new endpoints.
     agency.write(json!([[{ "c4": 1 }]]));
     let location = format!("{}/_api/agency/read", agency.url_of(&leader)).replace("127.0.0.1", "localhost");
     wait_until("a redirect to the new endpoint", || {

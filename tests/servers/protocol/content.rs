@@ -44,7 +44,7 @@ fn v1_velocypack_is_read_and_written() {
         .and_then(Value::as_array);
     assert!(matches!(results, Some([Value::Int(1..)])), "{written:?}");
 
-    // equality of values is strict: 1.0 is not 1
+    // Equality of values is strict: 1.0 is not 1.
     let expected = Value::from(json!([{ &key: value }]));
     assert_eq!(post("read", json!([[&key]])), expected);
     assert_eq!(agency.post("read", &json!([[&key]])).json()[0][&key]["text"], "ü");
@@ -128,7 +128,7 @@ fn v1_unsupported_velocypack_types_are_rejected() {
         }
     }
 
-    // an empty body is handled as in JSON
+    // An empty body is handled as in JSON.
     let response = agency.send("POST", "/_api/agency/write", &[SENDS_VELOCYPACK], b"");
     response.assert_message(400, "Expecting array of arrays as body for writes");
 }
@@ -200,11 +200,11 @@ fn v3_error_bodies_follow_accept() {
         assert_eq!((response.status, unpacked(&response)), (status, expected), "{path}");
     }
 
-    // the format of the request does not matter
+    // The format of the request does not matter.
     let response = agency.send("POST", "/_api/agency/write", &[SENDS_VELOCYPACK], b"[[]");
     assert_eq!((response.status, response.header("content-type")), (400, Some(JSON)));
 
-    // an error without a body stays empty
+    // An error without a body stays empty.
     let response = agency.send("POST", "/_api/agency/store", &BOTH, b"\x17");
     assert_eq!((response.status, response.body.len()), (500, 0));
 

@@ -75,7 +75,7 @@ fn dropping_it_aborts_pending_requests() {
     poll.write_all(b"GET /_api/agency/poll?index=99999 HTTP/1.1\r\nHost: x\r\n\r\n")
         .unwrap();
 
-    // another round trip, so that the poll has most likely arrived
+    // After another round trip, the poll has most likely arrived.
     agency.commit_index();
     let begin = Instant::now();
     drop(agency);

@@ -229,7 +229,7 @@ fn e11_async_requests_store_their_responses() {
     send("GET", &job, &[], b"").assert_error(404, 404);
     send("PUT", &job, &[], b"").assert_error(404, 404);
 
-    // errors are stored as well, with their own status
+    // Errors are stored as well, with their own status.
     let write = format!("{leader}/_api/agency/write");
     let response = send("POST", &write, &[("x-arango-async", "store")], b"[]");
     assert_eq!(response.status, 202);
@@ -238,7 +238,7 @@ fn e11_async_requests_store_their_responses() {
     wait_until("the stored error", || send("GET", &job, &[], b"").status == 200);
     send("PUT", &job, &[], b"").assert_message(400, "Empty request");
 
-    // other values of the header are ignored
+    // Other values of the header are ignored.
     let response = send("POST", &write, &[("x-arango-async", "STORE")], b"[]");
     response.assert_message(400, "Empty request");
 

@@ -74,7 +74,7 @@ impl Writer {
         loop {
             match self.post("write", &write).await {
                 Some((200, body)) => return assert_ne!(body["results"], json!([0])),
-                // rejected before it was applied
+                // The write was rejected before it was applied.
                 Some((307, _)) => {}
                 Some((503, body)) if body.get("message").is_some() => {}
                 _ if self.is_applied(key).await => return,

@@ -120,7 +120,7 @@ fn a_new_connection_replaces_the_one_that_is_idle_for_longest() {
 #[test]
 fn a_new_client_gets_503_when_all_connections_are_busy() {
     let (_agency, url) = limited(|limits| limits.max_clients = 2);
-    // the client of these tests may have used one of the two connections, which was idle
+    // The client of these tests may have used one of the two connections, which was idle.
     let _busy = [busy(&url), busy(&url)];
     let rejected = Client::with_request(&url, "/_api/version").read_to_end();
     assert!(rejected.starts_with("HTTP/1.1 503"), "{rejected}");
@@ -179,7 +179,7 @@ fn an_idle_connection_stays_open() {
 
     let mut incomplete = Client::connect(&url);
     incomplete.write("GET");
-    // it began its request after the response to the other one
+    // It began its request after the response to the other one.
     assert_eq!(incomplete.read_to_end(), "");
     idle.get("/_api/version");
     assert!(idle.read_response().starts_with("HTTP/1.1 200"));
@@ -230,7 +230,7 @@ fn a_client_that_does_not_read_its_response_is_disconnected() {
         let client = Client::with_request(&url, "/_api/agency/state");
         wait_for("reset of the connection", || client.0.take_error().unwrap());
 
-        // others are not affected
+        // Others are not affected.
         let read = post("read", r#"[["/big"]]"#)?.json();
         read[0]["big"].as_str().map(str::len)
     };
@@ -249,7 +249,7 @@ fn too_many_polls_are_rejected() {
         Client::with_request(&url, LONG_POLL),
     ];
     let rejected = wait_for("both polls pending", || {
-        // the request below may have come before one of the polls, which was rejected then
+        // The request below may have come before one of the polls, which was rejected then.
         for poll in &mut polls {
             if readable(poll) {
                 *poll = Client::with_request(&url, LONG_POLL);
@@ -266,7 +266,7 @@ fn too_many_polls_are_rejected() {
         "{rejected:?}"
     );
 
-    // a poll for existing entries does not wait
+    // A poll for existing entries does not wait.
     let at_once = send("GET", &format!("{url}/_api/agency/poll?index=1"), &[], b"");
     assert_eq!(at_once.status, 200);
 }
@@ -295,7 +295,7 @@ fn start_job(url: &str, path: &str) -> String {
 
 #[test]
 fn async_requests_are_limited_by_number_and_age() {
-    // one agent per limit, so that no timeout ends the check of another limit
+    // Each limit has its own agent, so that no timeout ends the check of another limit.
 
     let (_agency, url) = limited(|limits| limits.max_jobs = 1);
     start_job(&url, LONG_POLL);
@@ -325,7 +325,7 @@ fn http2_clients_have_the_same_limits() {
     let (_agency, url) = limited(|limits| limits.head_timeout = SHORT_TIMEOUT);
     let mut silent = Client::connect(&url);
     silent.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-    // the agent sends its settings, and then closes the connection
+    // The agent sends its settings, and then closes the connection.
     silent.read_to_end();
 }
 
@@ -359,7 +359,7 @@ fn an_unauthenticated_request_gets_its_response_before_the_body() {
         ("/x", "Transfer-Encoding: chunked", 501),
         ("/_api/agency/write", "Content-Length: 1000000", 401),
         ("/_api/agency/write", "Transfer-Encoding: chunked", 401),
-        // agents have no users
+        // Agents have no users.
         ("/_open/auth", "Content-Length: 100", 501),
     ] {
         let mut client = Client::connect(&url);
@@ -387,7 +387,7 @@ fn a_response_is_not_lost_during_a_large_upload() {
     }
 }
 
-// frame types and a flag of HTTP/2 (RFC 9113 §6)
+// These are frame types and a flag of HTTP/2 (RFC 9113 §6).
 const HEADERS: u8 = 1;
 const SETTINGS: u8 = 4;
 const END_HEADERS: u8 = 4;
@@ -409,7 +409,7 @@ fn unauthenticated_http2_requests_get_their_responses_before_the_bodies() {
     const STREAMS: u32 = 50;
     let (_agency, url, authorization) = with_authentication();
 
-    // entries of the static table for POST and http
+    // These are the entries of the static table for POST and http.
     let mut head = vec![0x83, 0x86];
     for (name, value) in [
         (":path", "/x"),
@@ -423,7 +423,7 @@ fn unauthenticated_http2_requests_get_their_responses_before_the_bodies() {
     let mut bytes = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec();
     bytes.extend(http2_frame(SETTINGS, 0, 0, b""));
     for stream in 0..STREAMS {
-        // the streams of a client have odd numbers
+        // The streams of a client have odd numbers.
         bytes.extend(http2_frame(HEADERS, END_HEADERS, 2 * stream + 1, &head));
     }
 

@@ -116,7 +116,7 @@ fn pl5_compacted_index_gives_the_snapshot() {
         agency.write(json!([[{ "l5": { "op": "increment" } }]]));
     }
 
-    // the newest snapshot is at 20, so that 15 is the first retained entry
+    // The newest snapshot is at 20, so that 15 is the first retained entry.
     let old = poll(&agency, "?index=14").json();
     assert_eq!(old["result"]["firstIndex"], json!(0));
     assert!(old["result"]["readDB"].is_object());

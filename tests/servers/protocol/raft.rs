@@ -76,7 +76,7 @@ fn rf3_a_leader_without_a_majority_steps_down() {
     let write = format!("{url}/_api/agency/write");
     send("POST", &write, &[], b"[[{\"f3\":1}]]").assert_message(503, "No leader");
 
-    // it has stepped down: the term increases
+    // It has stepped down: the term increases.
     wait_until("another term", || config(&url)["term"].as_u64() > Some(1));
 }
 
@@ -122,7 +122,7 @@ fn a_lagging_agent_gets_a_snapshot() {
     assert_eq!(committed_tree(&late), committed_tree(&url));
     assert_eq!(get(&late, "state")["log"], get(&url, "state")["log"]);
 
-    // it has a longer log than the third agent, so that it becomes the leader
+    // It has a longer log than the third agent, so that it becomes the leader.
     let (third, _) = agency
         .members()
         .into_iter()
@@ -134,6 +134,6 @@ fn a_lagging_agent_gets_a_snapshot() {
     agency.cluster.restart(&third).unwrap();
     assert_eq!(agency.leader(), late);
 
-    // it knows the client ids from the snapshot
+    // It knows the client ids from the snapshot.
     assert_eq!(agency.post("inquire", &json!(["late-99"])).results(), [101]);
 }

@@ -58,7 +58,7 @@ fn rf4_i6_a_restarted_agency_has_its_former_state() {
     assert!(shown["term"].as_u64() > term, "{shown}");
     assert_eq!(agency.read("/f4"), tree);
 
-    // a new leader appends one entry
+    // A new leader appends one entry.
     let again = state(&leader)["log"].clone();
     let again = again.as_array().unwrap();
     assert_eq!(json!(again[..log.as_array().unwrap().len()]), log);
@@ -79,7 +79,7 @@ fn rf4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
         agency.write(json!([[{ format!("f4/{n}"): n }, {}, format!("f4-{n}")]]));
     }
 
-    // entry 1 is the leader's, 2 the first write
+    // Entry 1 is the leader's, and entry 2 is the first write.
     let shown = config(&agency.leader());
     assert_eq!(shown["commitIndex"], json!(59));
     assert_eq!(
@@ -99,7 +99,7 @@ fn rf4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
     agency.cluster.shutdown().unwrap();
 
     let agency = Agency::start_in(directory.path(), compact_often);
-    // the new leader's entry is 60, at which it compacts again
+    // The new leader's entry is 60, at which it compacts again.
     let leader = agency.leader();
     wait_until("commit of the leader's entry", || agency.commit_index() >= 60);
     assert_eq!(agency.read("/f4"), tree);
@@ -116,7 +116,7 @@ fn rf4_entries_before_the_newest_snapshot_are_returned_but_not_persisted() {
 
 #[test]
 fn rf4_a_restarted_follower_catches_up() {
-    // with entries, and with a snapshot
+    // The follower catches up once with entries, and once with a snapshot.
     for (writes, rule) in [
         (30, CompactionRule::default()),
         (80, CompactionRule { step: 10, keep: 15 }),
@@ -142,7 +142,7 @@ fn rf4_a_restarted_follower_catches_up() {
         assert_eq!(committed_tree(&url), committed_tree(&agency.leader()));
         assert_eq!(config(&url)["configuration"]["startup"], json!("persistence"));
 
-        // the new entries are persisted, too
+        // The new entries are persisted, too.
         agency.cluster.stop(&follower).unwrap();
         agency.cluster.restart(&follower).unwrap();
         wait_until("the follower in sync again", || {
@@ -269,7 +269,7 @@ fn agency_to_be_killed() {
     };
     let agency = Agency::start_in(Path::new(&directory), compact_often);
     println!("agents: {}", agency.cluster.agent_urls().unwrap().join(" "));
-    // exits with the parent process at the latest
+    // This process exits with its parent at the latest.
     let _ = std::io::stdin().read_to_end(&mut Vec::new());
 }
 
@@ -342,7 +342,7 @@ fn write_until_killed(
                 known.push(key);
                 done.fetch_add(1, Ordering::Relaxed);
             }
-            // not applied: this agent is not the leader
+            // The write was not applied, as this agent is not the leader.
             Ok(response) if response.status == 307 => turn += 1,
             Ok(response) if response.status == 503 && response.json().get("message").is_some() => turn += 1,
             _ => {
@@ -373,7 +373,7 @@ fn rf4_acknowledged_writes_survive_the_drop_of_the_agents() {
         let leader = agency.leader();
         let late = thread::spawn(move || {
             let body = br#"[[{"drop":{"op":"increment"}}]]"#;
-            // it races with the drop, and may fail
+            // It races with the drop, and may fail.
             let _ = try_send("POST", &format!("{leader}/_api/agency/write"), &[], body);
         });
         drop(agency);

@@ -133,7 +133,7 @@ fn st2_state_has_the_oldest_snapshot_within_the_log() {
     let state = agency.get("/_api/agency/state").json();
     assert_eq!(state["log"][0]["_key"], json!(format!("{:020}", 15)));
 
-    // there are snapshots at 30 and 40 as well; the one at 10 is older than the log
+    // There are snapshots at 30 and 40 as well; the one at 10 is older than the log.
     assert_eq!(state["compaction"]["_key"], json!(format!("{:020}", 20)));
     assert_eq!(
         state["compaction"]["readDB"][0]["s2"],

@@ -83,13 +83,13 @@ fn client() -> ureq::Agent {
         .http_status_as_error(false)
         .max_redirects(0)
         .max_redirects_will_error(false)
-        // not `timeout_global`, with which ureq detaches a thread for each request: see `spawn_detached`
+        // This avoids `timeout_global`, with which ureq detaches a thread for each request: see `spawn_detached`.
         .timeout_connect(timeout)
         .timeout_send_body(timeout)
         .timeout_recv_response(timeout)
         .timeout_recv_body(timeout)
         .allow_non_standard_methods(true)
-        // the tests use self-signed certificates
+        // The tests use self-signed certificates.
         .tls_config(TlsConfig::builder().disable_verification(true).build())
         .build()
         .new_agent()
@@ -235,7 +235,7 @@ impl Agency {
             .collect();
 
         Self::try_start(agents, move |config| {
-            // the launcher has chosen new ids; replace them by those in the directories
+            // The launcher has chosen new ids; replace them by those in the directories.
             let own_index = config.pool.iter().position(|(id, _)| *id == config.id).unwrap();
             for ((id, _), persisted) in config.pool.iter_mut().zip(&ids) {
                 id.clone_from(persisted);
@@ -298,7 +298,7 @@ impl Agency {
 
     /// Returns the id of the agent that serves clients; of several, that with the highest term.
     pub fn current_leader_id(&self) -> Option<String> {
-        // a single agent always leads, and may reject requests
+        // A single agent always leads, and may reject requests.
         if self.cluster.servers().unwrap().len() == 1 {
             return self.ids().pop();
         }
@@ -344,7 +344,7 @@ impl Agency {
     pub fn send(&self, method: &str, path: &str, headers: &[(&str, &str)], body: &[u8]) -> Response {
         wait_for("a response of the leader", || {
             let response = send(method, &format!("{}{path}", self.leader()), headers, body);
-            // a 503 with a `message` comes before the request is handled; one with an error object may come after
+            // A 503 with a `message` comes before the request is handled; one with an error object may come after.
             let rejected =
                 response.status == 307 || (response.status == 503 && response.json().get("message").is_some());
             (!rejected).then_some(response)

@@ -167,7 +167,7 @@ fn incomplete_handshakes_do_not_block_other_clients() {
     let silent: Vec<TcpStream> = (0..64).map(|_| connect(&url)).collect();
     let mut halves: Vec<TcpStream> = (0..8).map(|_| connect(&url)).collect();
     for half in &mut halves {
-        // an incomplete header of a TLS record
+        // This is an incomplete header of a TLS record.
         half.write_all(&[22, 3, 1, 2, 0, 1]).unwrap();
     }
 

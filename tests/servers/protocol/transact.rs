@@ -98,7 +98,7 @@ fn tx4_malformed_items() {
     forbidden.assert_error(403, 403);
     assert_eq!(agency.read(&key), json!({}));
 
-    // a third element that is not a string is ignored; earlier items stay applied
+    // A third element that is not a string is ignored; earlier items stay applied.
     let response = agency.post("transact", &json!([[{ &key: 1 }, {}, 7], []]));
     assert_eq!(response.status, 400);
     assert_eq!(agency.post("transact", &json!([[&key]])).json(), json!([{ &key: 1 }]));

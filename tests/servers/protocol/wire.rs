@@ -107,7 +107,7 @@ fn e2_head_is_rejected_without_a_body() {
         connection.write(format!("HEAD {path} HTTP/1.1\r\nHost: x\r\n\r\n").as_bytes());
         let head = connection.read_head();
         head.assert_status(if path == "/nothing" { 501 } else { 405 });
-        // a body would be read as the start of this response
+        // A body would be read as the start of this response.
         connection.send(READ, &[], b"[[]]").assert_status(200);
     }
 }

@@ -117,11 +117,11 @@ fn w10_structural_error_ends_the_chunk_unless_it_is_last() {
     assert_eq!(agency.read("/"), json!({ "a": 1 }));
     assert_eq!(agency.commit_index(), before);
 
-    // nor is it in the speculative state
+    // The rejected write is not in the speculative state either.
     let lingering = agency.post("write", &json!([[{ "e": 1 }, { "c": { "oldEmpty": true } }]]));
     assert_eq!(lingering.status, 200);
 
-    // earlier chunks stay applied: 25 transactions each with `wait_for_sync`
+    // Earlier chunks stay applied; each has 25 transactions with `wait_for_sync`.
     let mut transactions: Vec<Value> = (0..60).map(|n| json!([{ format!("f/{n}"): n }])).collect();
     transactions[55] = json!([{ "g": 1 }, 7]);
     let response = agency.post("write", &json!(transactions));

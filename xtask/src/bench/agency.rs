@@ -25,7 +25,7 @@ pub(super) fn throughput(bench: &Bench) -> Result<Vec<Row>> {
     let etcd = Etcd::start(bench, "throughput-etcd")?;
     let duration = Duration::from_secs_f64(bench.size.load_seconds);
 
-    // the writes come first, so that the reads find values
+    // The writes come first, so that the reads find values.
     let write = Operation::Write {
         value: &"x".repeat(VALUE_BYTES),
     };

@@ -48,10 +48,10 @@ fn add_collections(tree: &mut Value, count: usize) -> Option<()> {
         .clone();
 
     let mut users = users.clone();
-    // the copies have other shards than the prototype of the system collections
+    // The copies have other shards than the prototype of the system collections.
     users.as_object_mut()?.remove("distributeShardsLike");
 
-    // each collection takes one id for itself and one for each shard
+    // Each collection takes one id for itself and one for each shard.
     let ids = (FIRST_ID..).step_by(1 + SHARDS);
     for (number, id) in ids.take(count).enumerate() {
         let mut planned = users.clone();

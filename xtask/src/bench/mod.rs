@@ -165,7 +165,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         versions.join(", ")
     );
 
-    // after a failure the directory remains, with the logs of the servers
+    // After a failure the directory remains, with the logs of the servers.
     Ok(bench.sh.remove_path(&bench.folder)?)
 }
 
@@ -176,7 +176,7 @@ fn prepare(options: &Options) -> Result<Bench> {
         None => workspace::build_program(&sh, "dist")?,
     };
 
-    // not in the system's temporary directory: that may be in memory, where fsync costs nothing
+    // This avoids the system's temporary directory, which may be in memory, where fsync costs nothing.
     let folder = workspace::target_dir().join("bench");
     sh.remove_path(&folder)?;
     sh.create_dir(&folder)?;

@@ -126,7 +126,7 @@ pub(super) fn dump(bench: &Bench) -> Result<Vec<Row>> {
     let Bench { sh, program, .. } = bench;
     let tree = large_tree::file(bench)?;
 
-    // the servers of the tree do not exist, and the supervision must not start to replace them
+    // The servers of the tree do not exist, and the supervision must not start to replace them.
     let options = ["--from", &tree.to_string_lossy(), "--supervision-grace-period", "3600"];
     let agency = Agency::start(bench, "dump", &options)?;
     let topology = agency.topology_file();
@@ -156,7 +156,7 @@ fn dump_requests(bench: &Bench, agency: &Agency) -> Result<Vec<String>> {
     let mut requests = Vec::new();
 
     for (index, address) in agency.addresses().iter().enumerate() {
-        // a follower would redirect a read
+        // A follower would redirect a read.
         let tree = if index == leader { "read" } else { "stores" };
 
         for route in ["config", "state", tree] {

@@ -233,7 +233,7 @@ impl Store for Etcd {
 impl Drop for Etcd {
     fn drop(&mut self) {
         for member in 0..self.processes.len() {
-            // a failure must not keep the other members running
+            // A failure must not keep the other members running.
             let _ = self.kill(member);
         }
     }

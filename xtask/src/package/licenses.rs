@@ -18,7 +18,7 @@ pub(super) fn write(sh: &Shell, package: &str, folder: &Path) -> Result<()> {
     let packages = metadata["packages"].as_array().context("Cargo lists no packages")?;
 
     let mut page = String::from("This software contains these crates. Their source code is at https://crates.io.\n\n");
-    // most crates have the very same text of the Apache licence
+    // Most crates have the very same text of the Apache licence.
     let mut crates_by_text: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for package in packages.iter().filter(|package| package["source"].is_string()) {
         let field = |name: &str| {

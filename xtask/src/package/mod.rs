@@ -153,7 +153,7 @@ impl Packager<'_> {
     fn tar(&self, folder: &Path, archive: &Path) -> Cmd<'_> {
         let tar = cmd!(self.sh, "tar -cf {archive} -C {folder}");
         if !self.platform.is_linux() {
-            // the tar of macOS lacks the options below, and would add a file `._NAME` for extended attributes
+            // The tar of macOS lacks the options below, and would add a file `._NAME` for extended attributes.
             return tar.env("COPYFILE_DISABLE", "1");
         }
 

@@ -45,7 +45,7 @@ fn build(packager: &Packager) -> Result<PathBuf> {
     let object = objects.join(format!("name_services-{triple}.o"));
     cmd!(sh, "{compiler} -O2 -fPIC -c xtask/package/name_services.c -o {object}").run()?;
 
-    // with `--target`, the flags do not apply to build scripts and macros, which cannot be static
+    // With `--target`, the flags do not apply to build scripts and macros, which cannot be static.
     let flags = format!("{} {STATIC_FLAGS}", sh.var("RUSTFLAGS").unwrap_or_default());
     let linker = format!("target.{triple}.linker='{compiler}'");
     cmd!(

@@ -43,7 +43,7 @@ fn library() -> &'static Library {
             .arg("--target-dir")
             .arg(folder.parent().unwrap());
 
-        // variables that cargo sets for tests would make build scripts run again
+        // Variables that cargo sets for tests would make build scripts run again.
         let prefixes = ["CARGO_PKG_", "CARGO_MANIFEST_", "CARGO_BIN_", "CARGO_CRATE_NAME"];
         for (name, _) in std::env::vars_os() {
             if prefixes.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {

@@ -64,7 +64,7 @@ impl ConversionError {
             Self::Unsupported { problem, path } => {
                 let mut text = name.to_owned();
                 for step in path.iter().rev() {
-                    // writing to a string cannot fail
+                    // Writing to a string cannot fail.
                     let _ = match step {
                         Step::Index(index) => write!(text, "[{index}]"),
                         Step::Key(key) => write!(text, "[{key:?}]"),
@@ -126,7 +126,7 @@ fn convert<T: FromPython>(
     if object.is_none() {
         return Ok(T::null());
     }
-    // before `int`, of which `bool` is a subclass
+    // This is checked before `int`, of which `bool` is a subclass.
     if let Ok(flag) = object.cast::<PyBool>() {
         return Ok(T::flag(flag.is_true()));
     }

@@ -79,7 +79,7 @@ impl<'a> Parser<'a> {
             // `NOT IN` is the only operator of two tokens
             self.accept("NOT");
             self.advance();
-            // operators of equal precedence associate to the left
+            // Operators of equal precedence associate to the left.
             let tighter = operator.precedence() + 1;
             rest.push((operator, self.nested(|parser| parser.binary(tighter, in_keyword))?));
         }
@@ -195,7 +195,7 @@ impl<'a> Parser<'a> {
         if self.is_at_collection() {
             let name = self.read_collection()?;
             self.query.collection_operand.get_or_insert(name);
-            // never evaluated: `execute` rejects the query first
+            // This is never evaluated, because `execute` rejects the query first.
             return Ok(Expression::Constant(Value::Null));
         }
 

@@ -66,9 +66,9 @@ impl<'a> Parser<'a> {
             _ => return Err(self.unexpected("RETURN or another operation")),
         };
 
-        // one LET may have several assignments
+        // One LET may have several assignments.
         loop {
-            // the keyword, or the comma
+            // This skips the keyword or the comma.
             self.advance();
             let operation = parse(self)?;
             let has_more = matches!(operation, Operation::Let(_)) && self.peek_reserved(0) == ",";
@@ -93,7 +93,7 @@ impl<'a> Parser<'a> {
             Operation::ForArray(self.expression()?)
         };
 
-        // what looked like a range may have been the depth of a traversal
+        // The expression that looked like a range may have been the depth of a traversal.
         self.reject_direction()?;
         if let Some(word) = ["SEARCH", "OPTIONS"].iter().find(|word| self.is_word(0, word)) {
             return unsupported(format!("FOR with {word}"));
@@ -121,7 +121,7 @@ impl<'a> Parser<'a> {
         self.expect("=")?;
         let value = self.expression()?;
 
-        // declared last, so that the value cannot refer to the variable
+        // The variable is declared last, so that the value cannot refer to it.
         self.scope.declare(variable)?;
         Ok(Operation::Let(value))
     }

@@ -175,7 +175,7 @@ fn trim(bytes: &[u8]) -> &[u8] {
 }
 
 fn is_invisible(letter: char) -> bool {
-    // zero-width characters, direction marks and the byte order mark
+    // These are the zero-width characters, the direction marks and the byte order mark.
     let has_no_width = matches!(letter, '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}');
     letter.is_whitespace() || letter.is_control() || has_no_width
 }
@@ -185,7 +185,7 @@ fn is_invisible(letter: char) -> bool {
 fn is_blank(secret: &[u8]) -> bool {
     match std::str::from_utf8(secret) {
         Ok(text) => text.chars().all(is_invisible),
-        // the byte order marks of UTF-16
+        // These are the byte order marks of UTF-16.
         Err(_) => matches!(secret, b"\xff\xfe" | b"\xfe\xff"),
     }
 }

@@ -152,7 +152,7 @@ fn decode(token: &str, secrets: &[JwtSecret]) -> Result<Map<String, Value>, Toke
         return Err(TokenError::Invalid);
     }
 
-    // the library checks the signature only: `exp` is optional, and is checked below without leeway
+    // The library checks the signature only: `exp` is optional, and is checked below without leeway.
     let mut validation = Validation::new(header.alg);
     validation.required_spec_claims.clear();
     validation.validate_exp = false;

@@ -26,7 +26,7 @@ impl AgencyClient {
     pub fn subscribe(&self, paths: &[&str]) -> ChangeSubscription {
         let paths = paths.iter().map(|path| absolute_path(path)).collect();
 
-        // a poll that ends without a response must not change this client's idea of the leader
+        // A poll that ends without a response must not change this client's idea of the leader.
         let client = self.with_control(self.control().clone());
         ChangeSubscription {
             client,
@@ -45,7 +45,7 @@ impl ChangeSubscription {
     /// # Errors
     /// The run was stopped. The script's own deadline ends the wait without an error.
     pub fn wait(&mut self, timeout: Duration) -> Result<bool, Stop> {
-        // cloned so that its `RunControl` can be borrowed while `poll` changes `self`
+        // The client is cloned so that its `RunControl` can be borrowed while `poll` changes `self`.
         let client = self.client.clone();
         let control = client.control();
         control.check()?;

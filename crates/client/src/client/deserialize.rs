@@ -21,7 +21,7 @@ impl AgencyClient {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
         let response = finish(self.send_read(&paths, &self.budget()))?;
 
-        // the result is the only element of an array
+        // The result is the only element of an array.
         let result = response.body.trim_ascii().strip_prefix(b"[");
         let result = result.and_then(|result| result.strip_suffix(b"]"));
         let result = result.ok_or_else(|| response.rejected_or_invalid(WRONG_RESULT_COUNT))?;

@@ -109,7 +109,7 @@ fn fenced(items: &[Value], term: u64) -> Option<Vec<Value>> {
     let mut items = items.to_vec();
     for item in items.iter_mut().filter(|item| client_id(item).is_some()) {
         let preconditions = item[1].as_object_mut()?;
-        // a path has one precondition, and the caller's must not be replaced
+        // A path has one precondition, and the caller's must not be replaced.
         if preconditions.contains_key(TERM_PATH) {
             return None;
         }
@@ -142,11 +142,11 @@ impl AgencyClient {
                     return Err(unknown_outcome(client_ids(items), *source));
                 }
                 Err(error) if done.results.is_empty() => return Err(error),
-                // earlier items may have been applied
+                // Earlier items may have been applied.
                 Err(error) => return Err(unknown_outcome(client_ids(items), error)),
             };
 
-            // the first status other than 200 becomes the status of the whole request
+            // The first status other than 200 becomes the status of the whole request.
             if done.status == 200 {
                 done.status = step.status;
             }
@@ -248,7 +248,7 @@ impl AgencyClient {
         let highest = received.results.iter().filter_map(Value::as_u64).max();
         self.update_fence(|fence| fence.index = fence.index.max(highest.unwrap_or(0)));
 
-        // an applied write shows that the fence still held for all writes before it
+        // An applied write shows that the fence still held for all writes before it.
         let decided = decided(&received.results);
         let last_write_failed = items[decided..].iter().any(|item| client_id(item).is_some());
         if received.status == 200 || !last_write_failed || fence.term.is_none() {
@@ -277,13 +277,13 @@ impl AgencyClient {
     ) -> Result<Option<Progress>> {
         let Sent { call, items, fence, .. } = *sent;
         let ids = client_ids(items);
-        // an error object comes from the agent itself, so the agent has finished with the request
+        // An error object comes from the agent itself, so the agent has finished with the request.
         let is_answered = matches!(
             cause,
             ClientError::NoLeader { .. } | ClientError::Rejected { error_num: Some(_), .. }
         );
 
-        // the inquiry gets extra time if none is left, unless the agent was silent: more time rarely helps then
+        // The inquiry gets extra time if none is left, unless the agent was silent: more time rarely helps then.
         let is_silent = matches!(cause, ClientError::Timeout { .. });
         let min_timeout = if is_silent {
             Duration::ZERO
@@ -321,7 +321,7 @@ impl AgencyClient {
 
             let is_complete = results.len() == ids.len();
             if is_complete || is_final {
-                // a write that the inquiry does not find may have been applied, and compacted since
+                // A write that the inquiry does not find may have been applied, and compacted since.
                 let is_certain = is_complete && !has_failed || self.retains(fence.index, &budget).await?;
                 let status = if has_failed { 412 } else { 200 };
                 return Ok(is_certain.then_some(Progress { status, results }));
@@ -354,7 +354,7 @@ impl AgencyClient {
             return Ok(fence);
         }
 
-        // a wrong term only makes the write fail once
+        // A wrong term only makes the write fail once.
         let config = self.get_json(CONFIG_PATH, budget).await?;
         let index = config["commitIndex"].as_u64().unwrap_or(0);
         Ok(*lock(&self.inner.fence).insert(Fence {

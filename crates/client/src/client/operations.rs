@@ -172,7 +172,7 @@ impl AgencyClient {
     fn swap(&self, path: &str, old: Option<&Value>, change: Transaction) -> Result<bool> {
         let condition = match old {
             None => json!({"oldEmpty": true}),
-            // agents treat a missing key as an empty object
+            // Agents treat a missing key as an empty object.
             Some(old) if *old == json!({}) => json!({"old": {}, "oldEmpty": false}),
             Some(old) => json!({"old": old}),
         };

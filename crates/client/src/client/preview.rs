@@ -132,7 +132,7 @@ fn replaced_node<'a>(store: &Store, path: &'a str) -> &'a str {
 /// Unlike `diff_trees`, distinguishes `1` from `1.0`, and returns only paths that can be written to.
 fn exact_changes(path: &str, before: Option<&Value>, after: Option<&Value>, changes: &mut Vec<TreeChange>) {
     match (before, after) {
-        // an empty key cannot be addressed by a path
+        // An empty key cannot be addressed by a path.
         (Some(Value::Object(before)), Some(Value::Object(after))) if before.get("") == after.get("") => {
             for (key, before, after) in before.diff(after) {
                 exact_changes(&format!("{path}/{key}"), before, after, changes);
@@ -190,7 +190,7 @@ fn add_lost_contents(path: &str, old: &Value, new: Option<&Value>, lost: &mut BT
         }
     } else if let Some(old) = old.as_array() {
         let new = new.and_then(Value::as_array).unwrap_or_default();
-        // an element that has only moved is not lost
+        // An element that has only moved is not lost.
         let loses_element = old
             .iter()
             .zip(new)
@@ -231,7 +231,7 @@ fn guarded(transaction: &Transaction, before: &Store) -> Json {
             continue;
         }
         let node = replaced_node(before, path);
-        // a condition that is not an object already states the value
+        // A condition that is not an object already states the value.
         if let Json::Object(condition) = preconditions.entry(node).or_insert_with(|| json!({})) {
             for (operator, argument) in members(&unchanged(before.get(node))) {
                 condition.entry(operator.clone()).or_insert_with(|| argument.clone());
@@ -255,7 +255,7 @@ fn is_raised_version(change: &TreeChange) -> bool {
 
 /// Builds [`Preview::undo`].
 fn undo(changes: &[TreeChange], after: &Store) -> Option<Json> {
-    // if a version was raised to announce other changes, the undo has to raise it again
+    // If a version was raised to announce other changes, the undo has to raise it again.
     let has_other_changes = !changes.iter().all(is_raised_version);
 
     let mut undo = Transaction::new();

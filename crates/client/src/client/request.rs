@@ -30,7 +30,7 @@ impl AgencyClient {
     pub fn send(&self, request: &AgencyRequest<'_>) -> Result<Response> {
         let call = self.api_call(request)?;
         finish(self.request(&call, &self.budget())).map_err(|error| match error {
-            // there are no client ids to inquire with, so the underlying error is more useful
+            // There are no client ids to inquire with, so the underlying error is more useful.
             ClientError::UnknownOutcome { source, .. } => *source,
             other => other,
         })
@@ -89,7 +89,7 @@ impl AgencyClient {
             body: body.unwrap_or_default(),
             headers,
             is_idempotent,
-            // the caller gets every response but a redirect and "no leader"
+            // The caller gets every response but a redirect and "no leader".
             accepts_status: |status| !matches!(status, 307 | 503),
             ..ApiCall::get(target)
         })

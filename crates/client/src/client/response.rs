@@ -122,7 +122,7 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
     let is_final = match status {
         200..=299 => true,
         _ if (call.accepts_status)(status) => true,
-        // these carry results: a failed precondition, a reserved path, client ids that are not found
+        // These carry results: a failed precondition, a reserved path, or client ids that are not found.
         412 => call.is_write(),
         403 => call.target == WRITE_PATH,
         404 => call.target == INQUIRE_PATH && response.has("results"),
@@ -163,10 +163,10 @@ pub(super) fn classify(call: &ApiCall<'_>, auth: &ClientAuth, response: Response
                 message,
             })
         }
-        // a gateway may send another message after it has passed the request on
+        // A gateway may send another message after it has passed the request on.
         503 if response.error_object()["message"] == "No leader" => Attempt::Retry(AttemptError::NoLeader(None)),
         _ if is_temporary_status(status) => Attempt::MaybeExecuted(match response.rejection() {
-            // an agent that has lost its leadership
+            // This comes from an agent that has lost its leadership.
             ClientError::Rejected {
                 error_num: Some(number),
                 message,
@@ -204,7 +204,7 @@ pub(crate) fn excerpt(body: &[u8]) -> String {
     if body.is_empty() {
         return "an empty body".to_owned();
     }
-    // a character has up to four bytes
+    // A character has up to four bytes.
     let beginning = String::from_utf8_lossy(&body[..body.len().min(4 * MAX_EXCERPT_CHARS)]);
     format!("'{}'", truncated(&beginning, MAX_EXCERPT_CHARS).escape_debug())
 }

@@ -143,7 +143,7 @@ impl AgencyClient {
     /// or may be executed later.
     pub(super) async fn request(&self, call: &ApiCall<'_>, budget: &RetryBudget<'_>) -> Result<Response> {
         let endpoints = &self.inner.endpoints;
-        // redirects add endpoints, which must not raise the limit
+        // Redirects add endpoints, which must not raise the limit.
         let max_redirects = endpoints.all().len() + 2;
         let mut redirects = 0;
         let mut redirected_by = None;
@@ -151,7 +151,7 @@ impl AgencyClient {
         let mut only_unreachable = true;
         let mut lacks_leader = false;
 
-        // earlier requests of the operation may have reached an agent
+        // Earlier requests of the operation may have reached an agent.
         let elapsed_before = budget.elapsed();
         let mut previous_error = None;
         loop {
@@ -169,7 +169,7 @@ impl AgencyClient {
                 }
                 Attempt::Rejected(error) => {
                     if matches!(error, ClientError::Http(_)) {
-                        // the next request may find another leader
+                        // The next request may find another leader.
                         endpoints.rotate(&endpoint);
                     }
                     return Err(error);
@@ -210,7 +210,7 @@ impl AgencyClient {
                 only_unreachable && budget.elapsed() - elapsed_before >= self.inner.options.connect_timeout;
 
             error = match error {
-                // other agents named this one as the leader
+                // Other agents named this one as the leader.
                 AttemptError::Http(source) if follower.is_some() && !source.may_have_arrived() => {
                     AttemptError::NoLeader(Some(source))
                 }
@@ -269,7 +269,7 @@ impl AgencyClient {
             Some(known) => endpoints.promote(known),
             None if self.inner.options.learn_leaders => endpoints.promote(location),
             None => {
-                // another agent may name a known leader next time
+                // Another agent may name a known leader next time.
                 endpoints.rotate(from);
                 return Err(ClientError::RedirectUnknown {
                     endpoint: from.url(),
@@ -307,7 +307,7 @@ impl AgencyClient {
         let mut url = endpoint.url() + call.target;
         if let Some(end) = call.poll_until {
             let wait = end.saturating_duration_since(self.runtime().now());
-            // rounded up to milliseconds, so that the poll does not end early
+            // The wait is rounded up to milliseconds, so that the poll does not end early.
             let seconds = (wait.as_secs_f64() * 1000.0).ceil() / 1000.0;
             url.push_str(&format!("&timeout={seconds}"));
             timeout += wait;
@@ -344,7 +344,7 @@ impl AgencyClient {
 
         Ok(match result {
             Ok(mut response) => {
-                // the HTTP client cannot tell the prefix from the rest of the path
+                // The HTTP client cannot tell the prefix from the rest of the path.
                 response.endpoint = endpoint.clone();
                 classify(call, &self.inner.options.auth, response)
             }

@@ -170,7 +170,7 @@ impl AgencyClient {
             config,
         };
 
-        // an agent is behind a forwarded port if it does not respond at its own address in the pool
+        // An agent is behind a forwarded port if it does not respond at its own address in the pool.
         let member = members.iter().find(|agent| Some(&*agent.id) == contact.id())?;
         let address = self.pool_endpoint(member).ok().filter(|address| address != follower)?;
         let call = ApiCall {

@@ -248,7 +248,7 @@ impl AgencyClient {
         };
         let endpoint = Endpoint::parse(&agent.endpoint).map_err(|error| invalid(&error.to_string()))?;
 
-        // a server must not direct the client to a socket on this machine
+        // A server must not direct the client to a socket on this machine.
         if matches!(endpoint, Endpoint::Unix { .. }) && !self.inner.options.endpoints.contains(&endpoint) {
             return Err(invalid("a Unix socket that is not among the configured endpoints"));
         }

@@ -15,7 +15,7 @@ pub(super) fn encode_request(request: Request, body: &[u8]) -> Request {
 
     match json::parse(body) {
         Ok(value) => request.header("content-type", MEDIA_TYPE).body(vpack::encode(&value)),
-        // sent as it is, so that the agent rejects it with the same error as from any other client
+        // The body is sent as it is, so that the agent rejects it with the same error as for any other client.
         Err(_) => request.header("content-type", "application/json").body(body),
     }
 }

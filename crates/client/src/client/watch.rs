@@ -98,7 +98,7 @@ impl AgencyClient {
             return Ok(result);
         }
 
-        // malformed JSON has a more specific error
+        // Malformed JSON has a more specific error.
         response.json()?;
         Err(response.rejected_or_invalid("no poll result"))
     }
@@ -120,10 +120,10 @@ impl AgencyClient {
         let total = self.budget_for(timeout);
         let max_timeout = self.timeout();
 
-        // each request has its usual timeout, and ends with the watch
+        // Each request has its usual timeout, and ends with the watch.
         let budget = |minimum: Duration| self.budget_for(total.remaining().max(minimum).min(max_timeout));
         let first_read = if timeout.is_zero() { max_timeout } else { Duration::ZERO };
-        // the index is read before the value, so that no change between the two requests is missed
+        // The index is read before the value, so that no change between the two requests is missed.
         let mut next = match self.commit_index(&budget(first_read)) {
             Err(ClientError::NotAnAgent { .. }) => {
                 return self.watch_by_reading(&path, &total, changed);
@@ -143,7 +143,7 @@ impl AgencyClient {
                 return Ok(false);
             }
 
-            // the last poll gets little extra time, so that the watch ends on time
+            // The last poll gets little extra time, so that the watch ends on time.
             let wait = self.inner.control.clamp(left.min(MAX_POLL_TIMEOUT));
             let (slack, limit) = if left > wait + POLL_GRACE {
                 (POLL_GRACE, max_timeout.max(wait + POLL_GRACE).min(left))
@@ -159,7 +159,7 @@ impl AgencyClient {
             };
 
             if poll.commit_index < next {
-                // backs off from agents that do not wait
+                // This backs off from agents that do not wait.
                 if polling.elapsed() < IMMEDIATE_RESPONSE_TIME && !finish(idle.backoff()).map_err(ClientError::from)? {
                     return Ok(false);
                 }
@@ -263,12 +263,12 @@ pub fn json_excerpt(value: &Value) -> String {
 /// Returns whether the value at a path may have changed, given a poll from index `next` on.
 pub(super) fn may_have_changed(poll: &PollResult, next: u64, path: &str) -> bool {
     match poll.first_index {
-        // a new agency, or a leader that is still catching up
+        // This may be a new agency, or a leader that is still catching up.
         None => poll.commit_index.saturating_add(1) < next,
         Some(first) if first == next && has_all_entries(poll, next) => {
             poll.log.iter().any(|entry| affects(entry, path))
         }
-        // a snapshot, or entries are missing
+        // The response is a snapshot, or entries are missing.
         Some(_) => true,
     }
 }

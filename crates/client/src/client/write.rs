@@ -40,7 +40,7 @@ impl AgencyClient {
         let client_ids: Vec<String> = transactions
             .iter()
             .map(|transaction| match transaction.client_id() {
-                // agents do not store empty ids
+                // Agents do not store empty ids.
                 None | Some("") => new_client_id(self.runtime()),
                 Some(id) => {
                     origin = IdOrigin::Caller;

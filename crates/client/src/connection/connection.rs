@@ -121,7 +121,7 @@ impl Connection {
         let start = control.environment().now();
         let remaining = || settings.timeout.saturating_sub(control.environment().since(start));
 
-        // a header set by the caller replaces the connection's credentials
+        // A header set by the caller replaces the connection's credentials.
         let given = if request.headers.iter().any(|(name, _)| name == "authorization") {
             None
         } else {
@@ -137,7 +137,7 @@ impl Connection {
                         return Ok(response);
                     }
                 }
-                // the new token may have expired already
+                // The new token may have expired already.
                 self.credentials.current().or_else(|| given.clone())
             }
             _ => given,
@@ -207,7 +207,7 @@ impl Connection {
 
         let response = self.http.send(request, control)?;
 
-        // parsing a large body may outlast the deadline, so it runs on a thread that can be abandoned
+        // Parsing a large body may outlast the deadline, so it runs on a thread that can be abandoned.
         if response.body.len() < LARGE_BODY_BYTES {
             return ServerResponse::new(response);
         }
@@ -285,7 +285,7 @@ impl ConnectionOptions {
     pub fn parse(configured_address: &str) -> Result<Self, EndpointError> {
         let configured_address = configured_address.trim();
         let options = Self::new(Endpoint::parse(configured_address)?);
-        // the part before an @ may be a password, and the address is shown
+        // The part before an @ may be a password, and the address is shown.
         if configured_address.contains('@') {
             return Ok(options);
         }

@@ -110,7 +110,7 @@ impl Connections {
         };
 
         let identity = (self.salt, connection.endpoint().to_string(), credentials);
-        // never fails: the parts are strings and bytes
+        // This never fails, because the parts are strings and bytes.
         hex::encode(Md5::digest(serde_json::to_vec(&identity).unwrap_or_default()))
     }
 }

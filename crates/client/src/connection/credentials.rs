@@ -38,7 +38,7 @@ impl Credentials {
     /// The response has no token.
     pub(super) fn store_login(&self, response: &ServerResponse, user: &Auth, endpoint: &Endpoint) -> Result<bool> {
         let auth = match response.status {
-            // the server has no login
+            // The server has no login.
             404 | 501 => user.clone(),
             200..300 => match response.member("jwt").and_then(serde_json::Value::as_str) {
                 // A server without authentication has no tokens. It still notes the user, for example in its queries.

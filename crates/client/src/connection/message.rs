@@ -79,7 +79,7 @@ impl ServerRequest {
 
         let mut headers = self.headers;
         set_default_header(&mut headers, "accept", accepted);
-        // by default the transport requests compressed responses
+        // By default the transport requests compressed responses.
         let encodings = if settings.compress == Some(true) {
             "gzip, deflate"
         } else {

@@ -174,7 +174,7 @@ impl HttpClient {
             if endpoint.is_http2() && endpoint.serves(&location) && location.starts_with("http") {
                 location.replace_range(.."http".len(), "h2");
             }
-            // the body is read to its end, so that the connection can be reused
+            // The body is read to its end, so that the connection can be reused.
             receive(response, endpoint.clone(), String::new(), None, request.max_body_bytes)?;
             if followed == request.max_redirects {
                 return Err(HttpError::TooManyRedirects {
@@ -187,12 +187,12 @@ impl HttpClient {
                 format!("{} redirects to {}", logged_url(&request.url), logged_url(&location))
             });
             followed += 1;
-            // each redirect has its own connect timeout
+            // Each redirect has its own connect timeout.
             start = control.environment().now();
             redirected_by = Some(endpoint);
             request.url = location;
 
-            // the caller's headers were meant for the first server; only the type of a body is kept
+            // The caller's headers were meant for the first server; only the type of a body is kept.
             request
                 .headers
                 .retain(|(name, _)| name.eq_ignore_ascii_case("content-type") && !request.body.is_empty());
@@ -265,7 +265,7 @@ impl HttpClient {
             let value = HeaderValue::try_from(authorization(auth));
             headers.insert(header::AUTHORIZATION, value.map_err(|error| invalid(error.into()))?);
         }
-        // the host in the URL only encodes the path of the socket
+        // The host in the URL only encodes the path of the socket.
         if matches!(endpoint, Endpoint::Unix { .. }) {
             headers
                 .entry(header::HOST)
@@ -361,7 +361,7 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
             Err(error) => return Err(translate(error.into(), url)),
         };
 
-        // a small compressed body can expand to a large one
+        // A small compressed body can expand to a large one.
         remaining = remaining
             .checked_sub(amount as u64)
             .ok_or_else(|| HttpError::TooLarge {
@@ -373,7 +373,7 @@ fn copy(reader: &mut dyn Read, sink: &mut dyn Write, limit: u64, url: &str) -> R
             source,
         })?;
 
-        // decompression can go on without a read from the socket, which would check the `RunControl`
+        // Decompression can go on without a read from the socket, which would check the `RunControl`.
         current_request::remaining(HttpPhase::Read)?;
     }
 }
@@ -457,7 +457,7 @@ fn decoder<'r>(encoding: &[u8], mut compressed: impl Read + 'r) -> std::io::Resu
 fn translate(error: ureq::Error, url: &str) -> HttpError {
     let endpoint = current_request::endpoint_name();
     match error {
-        // errors of our own connector and transport come back as `Other`
+        // Errors of our own connector and transport come back as `Other`.
         ureq::Error::Other(inner) => match inner.downcast::<HttpError>() {
             Ok(ours) => *ours,
             Err(other) => HttpError::Protocol {

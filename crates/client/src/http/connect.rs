@@ -46,7 +46,7 @@ pub(super) fn transport() -> UreqResult<PollingTransport> {
 fn open() -> Result<TcpStream> {
     let mut last_error = Error::new(ErrorKind::NotFound, "the name has no address");
     match current_request::endpoint() {
-        // blocks while the server's backlog is full
+        // This blocks while the server's backlog is full.
         Some(Endpoint::Unix { path }) => {
             let connected = run_until_deadline(|| UnixStream::connect(path))?;
             return connected
@@ -93,7 +93,7 @@ fn addresses(host: &str, port: u16) -> Result<Vec<SocketAddr>> {
 }
 
 fn connect(address: SocketAddr) -> Result<TcpStream> {
-    // a remote handshake may take longer than one poll interval, so it runs in one piece on another thread
+    // A remote handshake may take longer than one poll interval, so it runs in one piece on another thread.
     if !address.ip().is_loopback() {
         let timeout = current_request::remaining(HttpPhase::Connect)?;
         let connected = run_until_deadline(move || TcpStream::connect_timeout(&address, timeout))?;

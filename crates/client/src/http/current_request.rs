@@ -82,7 +82,7 @@ pub(super) fn endpoint_name() -> String {
 /// # Errors
 /// [`HttpError::Timeout`] if no time is left, and [`HttpError::Stopped`] if the run was stopped.
 pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
-    // cloned, because the wait hook of the `RunControl` may send a request on this thread
+    // The values are cloned, because the wait hook of the `RunControl` may send a request on this thread.
     let request = current(|request| {
         let end = match phase {
             HttpPhase::Connect => request.connect_end,
@@ -95,10 +95,10 @@ pub(super) fn remaining(phase: HttpPhase) -> Result<Duration> {
     };
 
     let now = control.environment().now();
-    // the script's deadline may have changed since the request started
+    // The script's deadline may have changed since the request started.
     let remaining = control.clamp(end.saturating_duration_since(now));
 
-    // checked last: a deadline that left no time must be reported as such
+    // This is checked last, because a deadline that left no time must be reported as such.
     if let Some(stop) = control.check().err().filter(Stop::ends_run) {
         return Err(HttpError::Stopped(stop));
     }

@@ -269,7 +269,7 @@ const UNIX_SUFFIX: &str = ".unix-socket.invalid";
 /// in brackets.
 pub(super) fn parse_address(text: &str) -> Option<(String, Option<u16>)> {
     let text = text.rsplit_once('@').map_or(text, |(_, host)| host);
-    // a scheme without a default port, because `Url` would drop a port that equals the default
+    // The scheme has no default port, because `Url` would drop a port that equals the default.
     let url = Url::parse(&format!("tcp://{}", text.to_ascii_lowercase())).ok()?;
     let host = url.host_str().filter(|host| !host.is_empty())?;
 

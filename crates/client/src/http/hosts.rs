@@ -47,7 +47,7 @@ impl HostPattern {
 
         let domain = text.strip_prefix("*.").unwrap_or(text);
         let (host, port) = match domain.parse::<Ipv6Addr>() {
-            // an IPv6 address without brackets, whose last group would be mistaken for a port
+            // This is an IPv6 address without brackets, whose last group would be mistaken for a port.
             Ok(address) => parse_address(&format!("[{address}]")).ok_or_else(bad)?,
             Err(_) if domain.trim_end().ends_with(':') => return Err(bad()),
             Err(_) => parse_address(domain).ok_or_else(bad)?,

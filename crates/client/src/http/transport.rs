@@ -31,7 +31,7 @@ pub(super) struct PollingTransport {
 
 impl PollingTransport {
     pub(super) fn new(socket: TcpStream) -> std::io::Result<Self> {
-        // short timeouts, so that the `RunControl` is checked between two system calls
+        // The timeouts are short, so that the `RunControl` is checked between two system calls.
         socket.set_read_timeout(Some(POLL_INTERVAL))?;
         socket.set_write_timeout(Some(POLL_INTERVAL))?;
         let buffers = LazyBuffers::new(INPUT_BYTES, OUTPUT_BYTES);
@@ -54,7 +54,7 @@ impl PollingTransport {
         let output = std::mem::take(&mut self.output);
         let mut rest = &output[..];
         while !rest.is_empty() {
-            // with a slow reader, no single write ever times out
+            // With a slow reader, no single write ever times out.
             current_request::remaining(HttpPhase::Write).map_err(to_ureq_error)?;
             match self.socket.write(rest) {
                 Ok(0) => return Err(broken(HttpPhase::Write, ErrorKind::WriteZero.into())),
@@ -81,7 +81,7 @@ impl Transport for PollingTransport {
     }
 
     fn await_input(&mut self, _: NextTimeout) -> UreqResult<bool> {
-        // an early response explains a failed write better than the error
+        // An early response explains a failed write better than the error.
         if !self.output.is_empty()
             && let Err(error) = self.flush_output()
             && self.is_idle()
@@ -97,7 +97,7 @@ impl Transport for PollingTransport {
         }
 
         loop {
-            // with a slow sender, no single read ever times out
+            // With a slow sender, no single read ever times out.
             current_request::remaining(HttpPhase::Read).map_err(to_ureq_error)?;
             let buffer = self.buffers.input_append_buf();
             match self.socket.read(buffer) {

@@ -264,7 +264,7 @@ impl Backend for Attached {
     }
 
     fn crashes(&self, control: &RunControl) -> Result<Vec<Crash>> {
-        // nothing monitors servers of which only the endpoints are known
+        // Nothing monitors servers of which only the endpoints are known.
         self.owner
             .as_ref()
             .map_or(Ok(Vec::new()), |owner| owner.crashes(control))

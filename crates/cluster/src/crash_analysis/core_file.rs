@@ -21,14 +21,14 @@ const SYSTEMD_POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub(crate) fn with_core_files<T>(spawn: impl FnOnce() -> T) -> T {
     use nix::sys::resource::setrlimit;
 
-    // the limit belongs to the whole process; setting it only in the child would need unsafe code
+    // The limit belongs to the whole process; setting it only in the child would need unsafe code.
     static LIMIT: std::sync::Mutex<()> = std::sync::Mutex::new(());
     let _guard = agencysh_os::lock(&LIMIT);
     let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_CORE) else {
         return spawn();
     };
 
-    // if this fails, the report of a crash says that there is no core file
+    // If this fails, the report of a crash says that there is no core file.
     let _ = setrlimit(Resource::RLIMIT_CORE, hard, hard);
     let child = spawn();
     let _ = setrlimit(Resource::RLIMIT_CORE, soft, hard);
@@ -47,7 +47,7 @@ pub(crate) fn dumps_core(signal: i32) -> bool {
 
 /// Finds the core file of a crashed server that ran in `home`. A core held by systemd is copied to `output`.
 pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'_>) -> Result<PathBuf, AnalysisError> {
-    // a core in the server's directory was moved when the server ended
+    // A core in the server's directory was moved when the server ended.
     let prefix = format!("{}_{}_core", crash.server, crash.pid);
     if let Some(moved) = crash.files.iter().find(|file| file_name(file).starts_with(&prefix)) {
         return Ok(moved.clone());
@@ -58,7 +58,7 @@ pub(super) fn find(crash: &Crash, home: &Path, output: &Path, limit: TimeLimit<'
         let core = output.join(prefix);
         return from_systemd(Path::new("coredumpctl"), crash.pid, &core, limit).map(|()| core);
     }
-    // the kernel passes the core to a program, or to a socket
+    // The kernel passes the core to a program, or to a socket.
     if pattern.starts_with(['|', '@']) {
         let handler = pattern[1..].split_whitespace().next().unwrap_or_default().to_owned();
         return Err(AnalysisError::UnknownCoreHandler { handler });
@@ -164,7 +164,7 @@ fn matches(pattern: &str, name: &str, pids: Pids) -> bool {
             matches_after(char::is_ascii_digit, rest, name, pids)
         }
         Some('e' | 'E' | 'f' | 'h') => matches_after(|_| true, rest, name, pids),
-        // the kernel drops unknown fields
+        // The kernel drops unknown fields.
         _ => after(""),
     }
 }
@@ -182,13 +182,13 @@ fn from_systemd(program: &Path, pid: i64, core: &Path, limit: TimeLimit<'_>) -> 
     let waiting = limit.at_most(SYSTEMD_TIMEOUT);
     loop {
         let mut command = Command::new(program);
-        // an older process may have had the same pid
+        // An older process may have had the same pid.
         command.args(["--no-pager", "--since=-1h", "--output"]).arg(core);
         command.args(["dump", &pid.to_string()]);
 
         let status = tool::run(&mut command, &tool::create_output(&messages)?, limit);
         let text = tool::read_output(&messages);
-        // a leftover file does no harm to the analysis
+        // A leftover file does no harm to the analysis.
         let _ = std::fs::remove_file(&messages);
 
         match status {
@@ -277,7 +277,7 @@ mod tests {
         let missing = from_systemd(&program, 17, &core, limit).unwrap_err().to_string();
         assert!(missing.contains("coredumpctl is not installed"), "{missing}");
 
-        // another process writes the script, because a concurrent fork could keep a file that we opened busy
+        // Another process writes the script, because a concurrent fork could keep a file that we opened busy.
         let script = "#!/bin/sh\n[ -e $0.asked ] || { : >$0.asked; exit 1; }\necho $5 $6 >$4";
         let mut write = Command::new("sh");
         write

@@ -59,7 +59,7 @@ impl Debugger {
 
     fn command(self, debuggee: Debuggee<'_>) -> Command {
         let mut command = Command::new(self.name());
-        // downloads of debug information can take minutes
+        // Downloads of debug information can take minutes.
         command.env_remove("DEBUGINFOD_URLS");
 
         match self {
@@ -115,7 +115,7 @@ pub(super) fn threads(
             if let Debuggee::Process(pid) = debuggee
                 && let Ok(pid) = i32::try_from(pid)
             {
-                // a debugger that is killed can leave its SIGSTOP behind
+                // A debugger that is killed can leave its SIGSTOP behind.
                 let _ = kill(Pid::from_raw(pid), Signal::SIGCONT);
             }
             return Err(AnalysisError::DebuggerTimeout {
@@ -135,7 +135,7 @@ pub(super) fn threads(
         return Ok((threads, name));
     }
 
-    // no debugger has run, so the file is empty
+    // No debugger has run, so the file is empty.
     let _ = std::fs::remove_file(file);
     Err(AnalysisError::NoDebugger)
 }

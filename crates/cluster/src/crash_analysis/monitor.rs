@@ -104,7 +104,7 @@ impl IncidentMonitor {
 
             for crash in crashes {
                 let server = servers.iter().find(|server| server.name == crash.server);
-                // the sanitizer report of a crashed server is part of the crash, not a separate incident
+                // The sanitizer report of a crashed server is part of the crash, not a separate incident.
                 let report = reports.remove(&crash.server);
                 incidents.push(self.crash(&crash, server, report.as_deref(), limit));
             }
@@ -149,7 +149,7 @@ impl IncidentMonitor {
             }
         }
 
-        // those that do not respond come first, in case the time runs out
+        // Servers that do not respond come first, in case the time runs out.
         suspects.sort_by_key(|(responds, ..)| *responds);
         suspects
             .iter()
@@ -158,7 +158,7 @@ impl IncidentMonitor {
     }
 
     fn new_crashes(&mut self, cluster: &Cluster) -> Vec<Crash> {
-        // if `cluster up` is gone, nothing records crashes; the next action on the cluster reports its absence
+        // If `cluster up` is gone, nothing records crashes; the next action on the cluster reports its absence.
         let mut crashes = cluster.crashes().unwrap_or_default();
         crashes.retain(|crash| self.crashes.insert((cluster.number(), crash.server.clone(), crash.pid)));
         crashes
@@ -346,7 +346,7 @@ fn is_suspended(pid: u32) -> bool {
 
 /// Returns whether a process is writing its core file or has released its memory. Both happen before its sockets close.
 fn is_ending(pid: u32) -> bool {
-    // a zombie waits for its parent, which may be another process
+    // A zombie waits for its parent, which may be another process.
     let is_alive = process_status(pid, "State:").is_some_and(|state| !state.starts_with('Z'));
     let has_threads = process_status(pid, "Threads:").is_some_and(|threads| threads != "1");
     let is_dumping = process_status(pid, "CoreDumping:").is_some_and(|flag| flag == "1");

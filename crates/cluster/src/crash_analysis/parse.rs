@@ -15,7 +15,7 @@ pub(super) fn gdb(text: &str) -> Vec<Thread> {
 
     let current = between(text, "[Current thread is ", " ").and_then(|number| number.parse().ok());
     for thread in &mut threads {
-        // gdb does not name the only thread
+        // gdb does not name the only thread.
         thread.is_current = thread.number == current.unwrap_or(1);
     }
     threads.sort_by_key(|thread| thread.number);
@@ -41,7 +41,7 @@ fn gdb_frame(line: &str) -> Option<Frame> {
     number.parse::<u32>().ok()?;
 
     let rest = rest.trim();
-    // the address is missing in some frames
+    // The address is missing in some frames.
     let rest = match rest.split_once(" in ") {
         Some((address, call)) if address.starts_with("0x") => call,
         _ => rest,
@@ -49,14 +49,14 @@ fn gdb_frame(line: &str) -> Option<Frame> {
 
     let located = rest.rsplit_once(") at ").or_else(|| rest.rsplit_once(") from "));
     let (call, location) = located.map_or((rest, None), |(call, place)| (call, Some(place)));
-    // the values of the arguments are not printed, so their list has no parentheses
+    // The values of the arguments are not printed, so their list has no parentheses.
     let function = call.rsplit_once(" (").map_or(call, |(function, _)| function);
     Some(Frame::new(function, location))
 }
 
 /// The threads in the output of `thread backtrace all`, with the formats that `debugger` sets.
 pub(super) fn lldb(text: &str) -> Vec<Thread> {
-    // before the command, lldb shows the top frame of each stopped thread
+    // Before the command, lldb shows the top frame of each stopped thread.
     let text = text
         .rsplit_once("(lldb) thread backtrace")
         .map_or("", |(_, output)| output);

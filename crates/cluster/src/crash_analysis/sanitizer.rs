@@ -48,7 +48,7 @@ pub(crate) fn environment(home: &Path) -> [(&'static str, std::ffi::OsString); 4
 /// If an option occurs several times, the last occurrence counts.
 #[cfg(feature = "emulator")]
 fn options(defaults: &str, given: &str, log: &Path) -> String {
-    // the server has another working directory
+    // The server has another working directory.
     let suppressions = given
         .rsplit([':', ',', ' '])
         .find_map(|option| option.strip_prefix("suppressions="))
@@ -57,7 +57,7 @@ fn options(defaults: &str, given: &str, log: &Path) -> String {
         .and_then(|file| std::path::absolute(file).ok())
         .map(|file| format!("suppressions=\"{}\"", file.display()));
 
-    // in quotes, as spaces, commas and colons separate options
+    // The path is quoted, as spaces, commas and colons separate options.
     let log = format!("log_path=\"{}\":log_exe_name=true", log.display());
     let all = [defaults, given, suppressions.as_deref().unwrap_or_default(), &log];
     all.into_iter()
@@ -100,13 +100,13 @@ impl ReportReader {
             if let Ok(text) = read_from(&file, offset)
                 && !text.is_empty()
             {
-                // the name ends with the pid
+                // The name ends with the pid.
                 self.pid = name.rsplit('.').next().and_then(|pid| pid.parse().ok());
                 reports.push(text);
             }
         }
 
-        // in a program with ASan, GCC's UBSan ignores `log_path`
+        // In a program with ASan, GCC's UBSan ignores `log_path`.
         reports.extend(read_from(log, &mut self.log_offset).map(|text| ubsan_lines(&text)));
 
         reports.retain(|report| ERROR_MARKERS.iter().any(|marker| report.contains(marker)));

@@ -147,7 +147,7 @@ pub(super) fn summary(threads: &[Thread], origin: Origin) -> String {
     let has_crashed = origin == Origin::CoreDump;
     let (crashed, others): (Vec<_>, Vec<_>) = threads.iter().partition(|thread| has_crashed && thread.is_current);
     let (idle, mut busy): (Vec<_>, Vec<_>) = others.into_iter().partition(|thread| thread.is_idle());
-    // a thread in a signal handler is probably the one with the fault, so it comes first
+    // A thread in a signal handler is probably the one with the fault, so it comes first.
     busy.sort_by_key(|thread| !thread.handles_signal());
 
     let mut lines = Vec::new();
@@ -158,14 +158,14 @@ pub(super) fn summary(threads: &[Thread], origin: Origin) -> String {
 
     let busy = group_by(busy, |thread| thread.frames.clone());
     for (frames, threads) in busy.iter().take(MAX_STACKS) {
-        // of the innermost runtime frames, only the one that the server called is of interest
+        // Of the innermost runtime frames, only the one that the server called is of interest.
         let own = frames.iter().position(|frame| !frame.is_runtime());
         lines.push(format!("{}:", title(threads)));
         lines.extend(frame_lines(frames, own.unwrap_or_default().saturating_sub(1)));
     }
     lines.extend(omitted(&busy, MAX_STACKS, "other"));
 
-    // a thread that is stuck on a condition variable looks idle, so rare stacks are listed first
+    // A thread that is stuck on a condition variable looks idle, so rare stacks are listed first.
     let mut idle = group_by(idle, idle_place);
     idle.sort_by_key(|(_, threads)| threads.len());
     for (place, threads) in idle.iter().take(MAX_IDLE_LINES) {

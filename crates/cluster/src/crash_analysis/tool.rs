@@ -52,7 +52,7 @@ pub(super) fn run(command: &mut Command, output: &File, limit: TimeLimit<'_>) ->
         .stdin(Stdio::null())
         .stdout(output.try_clone()?)
         .stderr(output.try_clone()?)
-        // lldb has a child process, which must end with it
+        // lldb has a child process, which must end with it.
         .process_group(0)
         .spawn()?;
 
@@ -64,7 +64,7 @@ pub(super) fn run(command: &mut Command, output: &File, limit: TimeLimit<'_>) ->
     }
 
     if let Ok(group) = i32::try_from(child.id()) {
-        // fails if it has ended at this moment
+        // This fails if the process has just ended.
         let _ = killpg(Pid::from_raw(group), Signal::SIGKILL);
     }
     child.wait().map(|_| None)

@@ -65,7 +65,7 @@ impl Processes {
         let started = WatchedCluster::start(options, &|| control.check().is_err(), on_exit);
 
         if let Err(ProcessClusterError::Interrupted) = started {
-            // the next start would mistake the incomplete data for an initialized cluster
+            // The next start would mistake the incomplete data for an initialized cluster.
             if state.temporary.take().is_some() {
                 state.root = None;
             }
@@ -107,7 +107,7 @@ impl Drop for Processes {
         if (has_crashed || !self.options.cleanup)
             && let Some(folder) = state.temporary.take()
         {
-            // logs and data are needed to find the cause
+            // Logs and data are needed to find the cause.
             temporary_folder::keep(folder);
         }
     }

@@ -166,7 +166,7 @@ impl ControlSocket {
 impl Drop for ControlSocket {
     fn drop(&mut self) {
         self.is_closed.store(true, Ordering::SeqCst);
-        // wakes the thread
+        // This wakes the thread.
         let _ = UnixStream::connect(&self.path);
     }
 }
@@ -176,7 +176,7 @@ fn accept(listener: &UnixListener, is_closed: &AtomicBool, requests: &Sender<Pen
     let streams = listener.incoming().take_while(|_| !is_closed.load(Ordering::SeqCst));
     for stream in streams.flatten() {
         let requests = requests.clone();
-        // one thread per connection, so that a slow client blocks no other
+        // Each connection has its own thread, so that a slow client blocks no other.
         let _ = spawn_detached("cluster-request", move || serve(&stream, &requests));
     }
 }
@@ -191,7 +191,7 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
         return;
     }
 
-    // the sender is dropped at the end of this function, which signals that the response has been written
+    // The sender is dropped at the end of this function, which signals that the response has been written.
     let (_written, written) = mpsc::channel();
     let response = match serde_json::from_str(&line) {
         Err(error) => ControlResponse::Refused(format!("invalid request: {error}")),
@@ -208,7 +208,7 @@ fn serve(stream: &UnixStream, requests: &Sender<PendingRequest>) {
     };
 
     if let Ok(text) = serde_json::to_string(&response) {
-        // the client may have disconnected
+        // The client may have disconnected.
         let _ = writeln!(&mut { stream }, "{text}");
     }
 }
@@ -281,7 +281,7 @@ impl WatchedState {
     fn watch(&self, queue: &Receiver<PendingRequest>) {
         loop {
             let request = queue.recv_timeout(POLL_INTERVAL);
-            // also runs without a request, so that crashes are noticed
+            // This also runs without a request, so that crashes are noticed.
             let mut cluster = self.cluster();
             if request.is_ok_and(|request| cluster.handle_request(&request)) {
                 return;
@@ -342,14 +342,14 @@ impl WatchedCluster {
 
 impl Drop for WatchedCluster {
     fn drop(&mut self) {
-        // nobody waits for the response: both channels are disconnected from the start
+        // Nobody waits for the response: both channels are disconnected from the start.
         let down = PendingRequest {
             request: ControlRequest::Down,
             response: mpsc::channel().0,
             written: mpsc::channel().1,
         };
 
-        // fails if the cluster is down already
+        // This fails if the cluster is down already.
         let _ = self.requests.send(down);
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();

@@ -54,7 +54,7 @@ pub fn is_enterprise(program: &Path) -> bool {
 impl Installation {
     /// Asks `program`, an absolute path, for its version, and finds its directories.
     pub(super) fn inspect(program: &Path, launch: &LaunchOptions, interrupted: &dyn Fn() -> bool) -> Result<Self> {
-        // the user's own variables take precedence
+        // The user's own variables take precedence.
         let mut variables = layout::data_variables(program);
         variables.retain(|(name, _)| !is_inherited(name, launch));
 
@@ -103,7 +103,7 @@ impl Installation {
             return;
         }
 
-        // the starter expects a build to be run from the top of its sources, which also covers out-of-tree builds
+        // The starter expects a build to be run from the top of its sources, which also covers out-of-tree builds.
         let folders = layout::program_folders(program);
         let above = folders
             .iter()
@@ -151,7 +151,7 @@ fn version_output(program: &Path, mut command: Command, interrupted: &dyn Fn() -
         problem,
     };
 
-    // as the starter does: without the second option, a message can get lost when the program exits
+    // The starter passes the second option too: without it, a message can get lost when the program exits.
     command.args(["--version", "--log.force-direct=true"]);
     let mut process = ToolProcess::start(command).map_err(not_started)?;
 

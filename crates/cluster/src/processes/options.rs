@@ -123,11 +123,11 @@ impl ClusterOptions {
             },
         });
         if role == Role::Coordinator {
-            // a coordinator cannot know whether more DB-servers are about to start
+            // A coordinator cannot know whether more DB-servers are about to start.
             let factor = OsString::from(system_replication_factor(self.launch.dbservers).to_string());
             defaults.extend(["--cluster.system-replication-factor".into(), factor.clone()]);
 
-            // as in ArangoDB's test runner; emulated servers keep the value 1, as they do when they run in-process
+            // This follows ArangoDB's test runner; emulated servers keep the value 1, as they do in-process.
             if is_real {
                 defaults.extend(["--cluster.default-replication-factor".into(), factor]);
             } else if self.launch.dbservers == 0 || self.contents.is_some() {
@@ -242,7 +242,7 @@ pub fn server_arguments(settings: &ServerSettings) -> Vec<OsString> {
         None => line.add("server.authentication", "false"),
     }
 
-    // a package's configuration file would set the directories and the user of the system service
+    // A package's configuration file would set the directories and the user of the system service.
     line.add("configuration", "none");
     line.add("database.directory", settings.home.join("data"));
     line.add("temp.path", settings.home.join("tmp"));
@@ -298,7 +298,7 @@ impl CommandLine {
             self.add("javascript.module-directory", folder);
         }
         self.add("javascript.app-path", settings.home.join("apps"));
-        // the starter copies the scripts, to survive an upgrade of the package; that would slow down every test
+        // The starter copies the scripts, to survive an upgrade of the package; that would slow down every test.
         self.add("javascript.copy-installation", "false");
 
         let is_frontend = settings.role.is_frontend();
@@ -322,7 +322,7 @@ pub(crate) fn replace_options<T: AsRef<OsStr> + Clone>(old: &[T], new: &[T]) -> 
     let mut arguments = Vec::new();
     let mut is_replaced = false;
     for argument in old {
-        // a value has no name, and is kept or removed together with the option before it
+        // A value has no name, and is kept or removed together with the option before it.
         if let Some(name) = option_name(argument) {
             is_replaced = new_names.contains(&name);
         }

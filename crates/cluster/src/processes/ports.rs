@@ -84,7 +84,7 @@ fn reserve_free(range: Option<(u16, u16)>, count: usize) -> io::Result<Vec<PortR
     };
 
     let width = to.saturating_sub(from).max(1);
-    // a random start makes conflicts with programs that do not reserve their ports unlikely
+    // A random start makes conflicts with programs that do not reserve their ports unlikely.
     let start = rand::random_range(0..width);
     let candidates = (start..width).chain(0..start).map(|offset| from.saturating_add(offset));
     let reserved = candidates.filter_map(|port| PortReservation::unused(port).ok());
@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     fn me15_ports_of_a_range_are_reserved_until_they_are_released() {
-        // below the ephemeral ports, which others use
+        // The range is below the ephemeral ports, which others use.
         let range = 21_000..21_400;
         let reserved = reserve_free(Some((range.start, range.end)), 3).unwrap();
         let ports: Vec<u16> = reserved.iter().map(PortReservation::port).collect();

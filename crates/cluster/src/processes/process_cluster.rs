@@ -67,9 +67,9 @@ impl ProcessCluster {
 
         if *request == ControlRequest::Down {
             self.shutdown(STOP_TIMEOUT);
-            // the client may have disconnected, so that sending fails
+            // The client may have disconnected, so that sending fails.
             let _ = response.send(ControlResponse::Done(self.status()));
-            // this process may exit now, so the response must be written first
+            // This process may exit now, so the response must be written first.
             let _ = written.recv_timeout(RESPONSE_TIMEOUT);
             return true;
         }
@@ -82,13 +82,13 @@ impl ProcessCluster {
             }
             _ => Ok(()),
         };
-        // the client may have disconnected
+        // The client may have disconnected.
         let _ = response.send(match result {
             Ok(()) => ControlResponse::Done(self.status()),
             Err(error) => ControlResponse::Refused(error.to_string()),
         });
 
-        // if the topology file cannot be written, readers see the previous content
+        // If the topology file cannot be written, readers see the previous content.
         let _ = self.write_topology();
         false
     }
@@ -96,7 +96,7 @@ impl ProcessCluster {
     /// Stops all servers and removes the topology file. Servers that are still running after the timeout are killed.
     pub fn shutdown(&mut self, timeout: Duration) {
         self.stop_all(timeout);
-        // the file may have been removed already
+        // The file may have been removed already.
         let _ = std::fs::remove_file(&self.options.topology);
     }
 
@@ -106,7 +106,7 @@ impl ProcessCluster {
         for role in Role::ALL.into_iter().rev() {
             let processes = self.processes.iter_mut().rev();
             let processes = processes.filter(|process| process.status.server.role == role);
-            // each role gets some time, even if the previous role has used up the timeout
+            // Each role gets some time, even if the previous role has used up the timeout.
             let remaining = timeout.saturating_sub(begin.elapsed()).max(STOP_TIMEOUT.min(timeout));
             stop(processes.collect(), remaining);
         }
@@ -157,7 +157,7 @@ impl ProcessCluster {
             Action::Kill(number) => {
                 let is_suspended = process.status.state == State::Suspended;
                 process.signal(parse_signal(*number)?);
-                // a suspended process handles most signals only after SIGCONT; see `stop` for why others get none
+                // A suspended process handles most signals only after SIGCONT; see `stop` for why others get none.
                 if is_suspended {
                     process.signal(Signal::SIGCONT);
                 }
@@ -189,7 +189,7 @@ impl ProcessCluster {
     pub fn restart(&mut self, server: &str, arguments: &[String], interrupted: &dyn Fn() -> bool) -> Result<()> {
         let index = self.index_of(server)?;
         let readiness = self.readiness()?;
-        // a member has registered again when its reboot id has grown
+        // A member has registered again when its reboot id has grown.
         let reboot_id = readiness.reboot_id(&self.processes[index]);
         if self.processes[index].is_alive() {
             stop(vec![&mut self.processes[index]], STOP_TIMEOUT);

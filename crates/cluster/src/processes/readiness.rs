@@ -59,7 +59,7 @@ impl ReadinessProbe {
             Err(error) => return Some(error.to_string()),
         };
 
-        // a dump may have planned them on a server that is not running and so will never report them
+        // A dump may have planned them on a server that is not running and so will never report them.
         let is_leader_missing = system_collections_leader(&tree)
             .is_some_and(|leader| processes.iter().all(|process| process.status.server.id != *leader));
         let is_pending = !is_bootstrapped(&tree) && !is_leader_missing;
@@ -74,7 +74,7 @@ impl ReadinessProbe {
 
     /// Reboot id of a member in the agency.
     pub(super) fn reboot_id(&self, process: &Process) -> Option<i64> {
-        // agents have none
+        // Agents have no reboot id.
         process.status.server.role.member_role()?;
         let path = paths::reboot_id(&process.status.server.id);
         self.agency.as_ref()?.get(&path).ok()??.as_i64()

@@ -78,7 +78,7 @@ pub fn rename_servers(tree: Map<String, Value>, renames: &[ServerRename]) -> Res
         if !seen.contains(*old) {
             return Err(RenameError::Unknown { old: (*old).to_owned() });
         }
-        // an id is free if the server that has it is renamed too
+        // An id is free if the server that has it is renamed too.
         let is_taken = seen.contains(*new) && !new_ids.contains_key(new);
         if is_taken || !assigned.insert(new) {
             return Err(RenameError::Taken { new: (*new).to_owned() });
@@ -115,7 +115,7 @@ impl Renamer<'_> {
     fn string(&mut self, mut rest: &str) -> String {
         let mut renamed = String::with_capacity(rest.len());
         while let Some(first) = rest.chars().next() {
-            // the text is cut into runs of characters that can be part of an id, and runs of others
+            // The text is cut into runs of characters that can be part of an id, and runs of others.
             let end = rest
                 .find(|letter| is_id_char(letter) != is_id_char(first))
                 .unwrap_or(rest.len());

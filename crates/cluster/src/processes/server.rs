@@ -61,7 +61,7 @@ impl ServerCommand {
         let file = OpenOptions::new().create(true).append(true).open(log);
         let file = file.map_err(file_error(log))?;
 
-        // with `Stdio::null`, a missing `/dev/null` in a container would be reported as a missing binary
+        // With `Stdio::null`, a missing `/dev/null` in a container would be reported as a missing binary.
         let null_device = Path::new("/dev/null");
         let no_input = File::open(null_device).map_err(file_error(null_device))?;
 
@@ -153,7 +153,7 @@ impl Process {
     pub(super) fn signal(&mut self, signal: Signal) {
         if matches!(self.child.try_wait(), Ok(None)) {
             let pid = i32::try_from(self.child.id()).unwrap_or_default();
-            // fails if the process ends at this moment
+            // This fails if the process ends at this moment.
             let _ = kill(Pid::from_raw(pid), signal);
         }
     }
@@ -182,7 +182,7 @@ impl Process {
             return;
         };
 
-        // without WEXITED, so that the exit status is left for `try_wait`
+        // WEXITED is omitted, so that the exit status is left for `try_wait`.
         let changes = WaitPidFlag::WSTOPPED | WaitPidFlag::WCONTINUED | WaitPidFlag::WNOHANG;
         while self.is_alive() {
             self.status.state = match waitid(Id::Pid(Pid::from_raw(pid)), changes) {
@@ -204,14 +204,14 @@ impl Process {
         }
 
         let Some(status) = self.child.try_wait().ok()? else {
-            // the program that was started may be a script that executes the server
+            // The program that was started may be a script that executes the server.
             if let Ok(program) = std::fs::read_link(format!("/proc/{}/exe", self.child.id())) {
                 self.status.program = Some(program);
             }
             return None;
         };
 
-        // a server exits with status 0 only after a request or signal to stop
+        // A server exits with status 0 only after a request or signal to stop.
         let state = if status.success() {
             State::Stopped
         } else {
@@ -304,7 +304,7 @@ fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<
     };
 
     let mut moved_files = Vec::new();
-    // an entry that cannot be read must not keep the other crash files from being saved
+    // An entry that cannot be read must not keep the other crash files from being saved.
     for file in files.filter_map(Result::ok) {
         let name = file.file_name().to_string_lossy().into_owned();
         let metadata = file.metadata().ok().filter(std::fs::Metadata::is_file);
@@ -313,7 +313,7 @@ fn collect_crash_files(home: &Path, server: &str, pid: u32, into: &Path) -> Vec<
         }
 
         let destination = into.join(format!("{server}_{pid}_{name}"));
-        // a file that cannot be moved is reported where it is
+        // A file that cannot be moved is reported where it is.
         let moved = std::fs::create_dir_all(into).and_then(|()| move_file(&file.path(), &destination));
         moved_files.push(moved.map_or(file.path(), |()| destination));
     }

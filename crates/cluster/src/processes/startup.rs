@@ -70,9 +70,9 @@ impl ProcessCluster {
             return Err(ProcessClusterError::TopologyInUse { path: options.topology });
         }
         if let Some(file) = &mut options.launch.jwt_secret_file {
-            // an unusable secret is reported before any server starts
+            // An unusable secret is reported before any server starts.
             JwtSecret::from_file(file)?;
-            // the servers have other working directories
+            // The servers have other working directories.
             *file = std::path::absolute(&*file).map_err(file_error(file))?;
         }
 
@@ -82,7 +82,7 @@ impl ProcessCluster {
             LockError::Io { path, source, .. } => ProcessClusterError::File { path, source },
         })?;
 
-        // the agents have persisted each other's endpoints, which include the protocol
+        // The agents have persisted each other's endpoints, which include the protocol.
         let tls = Certificates::exist_in(data);
         if ports::are_saved(data) && tls != options.launch.tls {
             return Err(ProcessClusterError::TlsMismatch {
@@ -110,7 +110,7 @@ impl ProcessCluster {
             return Ok(());
         };
 
-        // if the binary is not found, starting it anyway yields the system's error message
+        // If the binary is not found, starting it anyway yields the system's error message.
         let found = layout::find_program(arangod, std::env::var_os("PATH").as_deref());
         let program = found.unwrap_or_else(|| arangod.clone());
         self.installation = Installation::inspect(&program, &self.options.launch, interrupted)?;
@@ -139,7 +139,7 @@ impl ProcessCluster {
         if has_contents && (1..=self.options.launch.agents).any(|number| self.agent_has_data(number)) {
             return Err(self.not_empty_error());
         }
-        // a dump, or the data of an earlier run, may list members that are not started now
+        // A dump, or the data of an earlier run, may list members that are not started now.
         let may_miss_members = has_contents || self.agent_has_data(1);
 
         self.start_agents(interrupted)?;
@@ -157,7 +157,7 @@ impl ProcessCluster {
             } else {
                 START_TIMEOUT
             };
-            // real servers take too long to be started one after the other
+            // Real servers take too long to be started one after the other.
             let in_order = !may_miss_members && self.options.launch.arangod.is_none();
             self.start_members(in_order, timeout, interrupted)?;
         }

@@ -170,7 +170,7 @@ fn lag(snapshot: &Snapshot, agent: &AgentState) -> Option<Lag> {
     let leader = snapshot.agents.leader()?;
     let acknowledged = leader.config.node("/lastAcked").child(&agent.id).at("lastAckedIndex");
 
-    // the leader and the agent each have a view of its progress; the lower one counts
+    // The leader and the agent each have a view of its progress; the lower one counts.
     let index = acknowledged.number().into_iter().chain(agent.commit_index).min()?;
     let behind = leader.commit_index?.checked_sub(index)?;
     (behind > MAX_LAG).then_some(Lag { index, behind })
@@ -194,7 +194,7 @@ fn agent_lagging(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
 
 fn agent_term_mismatch(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let problems = configured(snapshot).filter_map(|agent| {
-        // an agent that follows another leader is reported by another check
+        // An agent that follows another leader is reported by another check.
         let leader = reference(snapshot).filter(|leader| leader.leader_id == agent.leader_id)?;
         let (term, leaders_term) = agent.term.zip(leader.term).filter(|(own, leaders)| own != leaders)?;
 
@@ -362,7 +362,7 @@ fn seconds_setting(agent: &AgentState, key: &str) -> Option<f64> {
 }
 
 fn supervision_disabled(snapshot: &Snapshot, tree: &Tree) -> Option<Problem> {
-    // an agency without DB-servers needs no supervision
+    // An agency without DB-servers needs no supervision.
     if !snapshot.agents.is_supervision_disabled() || tree.node("Plan/DBServers").is_empty() {
         return None;
     }

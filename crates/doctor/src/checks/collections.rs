@@ -68,7 +68,7 @@ fn member_missing(_: &Snapshot, collection: &Collection<'_>) -> Vec<Problem> {
 fn lacks_member(plan: &Node<'_>, key: &'static str) -> bool {
     match key {
         "shardKeys" => plan.at(key).elements().is_empty(),
-        // a collection in a group gets its replication factor from there
+        // A collection in a group gets its replication factor from there.
         "replicationFactor" => plan.at(key).non_null().is_none() && !plan.at("groupId").exists(),
         _ => plan.at(key).non_null().is_none(),
     }
@@ -180,7 +180,7 @@ fn id_mismatch(_: &Snapshot, collection: &Collection<'_>) -> Option<Problem> {
 }
 
 fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
-    // collections and views share one id space
+    // Collections and views share one id space.
     let mut databases: HashMap<&str, &str> = HashMap::new();
     for (database, views) in tree.node("Plan/Views").unrecorded().children() {
         databases.extend(views.keys().into_iter().map(|id| (id, database)));

@@ -157,7 +157,7 @@ fn system_collection_missing(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<P
     // `_frontend` only keeps the settings of the web interface.
     let required = system_collection_names(name).filter(|required| *required != "_frontend");
     let missing: Vec<_> = required.filter(|required| !present.contains(&Some(required))).collect();
-    // a database without any collection is a finding of its own
+    // A database without any collection is a finding of its own.
     if missing.is_empty() || present.is_empty() || !tree.node("SystemCollectionsCreated").is_true() {
         return None;
     }
@@ -258,7 +258,7 @@ fn id_not_unique(_: &Snapshot, tree: &Tree) -> Vec<Problem> {
 fn write_concern_too_high(_: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let node = entry.node.at("writeConcern");
     let (write_concern, factor) = (node.number()?, entry.node.at("replicationFactor").number()?);
-    // a factor of 0 stands for satellite collections
+    // A factor of 0 stands for satellite collections.
     if !(1..write_concern).contains(&factor) {
         return None;
     }

@@ -356,7 +356,7 @@ fn log_unused(snapshot: &Snapshot, log: &Log<'_>) -> Option<Problem> {
     let id = log.plan.at("properties/implementation/parameters/groupId").value()?;
     let groups = snapshot.tree.node("Plan/CollectionGroups").child(log.database);
     let uses_log = |group: &Node<'_>| log_ids(group).iter().any(|used| *used == log.id);
-    // the log's own group first, which saves a search through all groups
+    // The log's own group is checked first, which saves a search through all groups.
     if uses_log(&groups.child(plain(Some(id)))) || groups.children().any(|(_, group)| uses_log(&group)) {
         return None;
     }

@@ -136,7 +136,7 @@ fn highest_id(tree: &Tree) -> Option<(u64, Node<'_>)> {
     }
     for state in JobState::ALL {
         for (id, job) in tree.node(state.path()).unrecorded().children() {
-            // sub-jobs have ids such as `17-0`
+            // Sub-jobs have ids such as `17-0`.
             consider(id.split('-').next(), job);
         }
     }

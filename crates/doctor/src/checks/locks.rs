@@ -137,7 +137,7 @@ fn supervision_stopped(_: &Snapshot, tree: &Tree) -> Option<Problem> {
 
 fn server_maintenance(snapshot: &Snapshot, entry: &Entry<'_>) -> Option<Problem> {
     let server = snapshot.tree.server(entry.key);
-    // a maintenance with entries in both sections is reported once, for Target
+    // A maintenance with entries in both sections is reported once, for Target.
     if entry.parent.starts_with("Current") && server.entry("Target/MaintenanceDBServers").exists() {
         return None;
     }
@@ -209,7 +209,7 @@ fn may_hold(tree: &Tree, job: &Job, lock: &Entry<'_>) -> bool {
         let Some(job_shard) = job.string("shard") else {
             return job.string("server").is_none();
         };
-        // the lock of a group of shards is on its prototype
+        // The lock of a group of shards is on its prototype.
         let prototype = |name| tree.find_shard(name).map(|shard| shard.prototype().name);
         return job_shard == lock.key
             || prototype(job_shard).is_none_or(|job_prototype| Some(job_prototype) == prototype(lock.key));
@@ -294,7 +294,7 @@ fn open_parts<'a>(transfer: &Node<'a>) -> Vec<TransferPart<'a>> {
 }
 
 fn transfer_stale(snapshot: &Snapshot, entry: &Entry<'_>) -> Vec<Problem> {
-    // the keys at the second level of `Target/HotBackup` are not database names
+    // The keys at the second level of `Target/HotBackup` are not database names.
     if entry.database != "TransferJobs" {
         return Vec::new();
     }

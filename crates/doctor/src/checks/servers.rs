@@ -460,7 +460,7 @@ fn role_vacant(snapshot: &Snapshot, tree: &Tree) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (path, consequence) in roles {
         let node = tree.node(path);
-        // a finished bootstrap no longer needs its coordinator
+        // A finished bootstrap no longer needs its coordinator.
         let holder = node.string().filter(|id| !id.ends_with(BOOTSTRAP_DONE_SUFFIX));
         let Some(id) = holder.filter(|id| !id.is_empty()) else {
             continue;

@@ -66,7 +66,7 @@ impl Availability {
         let mut changed = changed_shards(entry, &servers.lost_or_back);
         changed.extend(reconfigured.iter().map(|key| (*key, Shards::All)));
 
-        // unlike a shard, a log loses its leader when that server restarts
+        // Unlike a shard, a log loses its leader when that server restarts.
         let concerned = [&servers.lost_or_back[..], &servers.rebooted].concat();
         for (database, id) in changed_logs(entry, &concerned) {
             let key = (database.to_owned(), id.to_owned());

@@ -38,7 +38,7 @@ pub(super) fn observe<'a>(entry: &LogEntry<'a>, timeline: &mut Timeline) -> BTre
 
     let changed = reconfigured(entry);
     for &(database, id) in &changed {
-        // the event of its database names the collection already
+        // The event of its database names the collection already.
         if reported_databases.contains(&database) {
             continue;
         }

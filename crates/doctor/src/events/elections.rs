@@ -39,7 +39,7 @@ impl Elections {
             }
         };
 
-        // the first election of an agency is no sign of trouble
+        // The first election of an agency is no sign of trouble.
         let severity = if former_term == 0 {
             Severity::Notice
         } else {

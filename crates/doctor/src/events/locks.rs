@@ -28,7 +28,7 @@ impl Locks {
     pub(super) fn observe(&mut self, entry: &LogEntry<'_>, jobs: &[Job], timeline: &mut Timeline) {
         hot_backup(entry, timeline);
 
-        // a lock becomes stale when its job ends, or when it is taken for a job that is not open
+        // A lock becomes stale when its job ends, or when it is taken for a job that is not open.
         let mut suspects: BTreeSet<&str> = jobs.iter().map(|job| job.id.as_str()).collect();
         for table in [SERVERS, SHARDS] {
             for name in entry.keys(&[("Supervision", table)]) {
@@ -72,7 +72,7 @@ impl Locks {
             self.held.remove(job);
         }
 
-        // if the line about the stale lock can still be withdrawn, its release needs no line either
+        // If the line about the stale lock can still be withdrawn, its release needs no line either.
         if stale.is_some_and(|stale| !timeline.withdraw(stale)) {
             let text = format!("the stale lock of {} is gone", locked_name(tree, key));
             timeline.add(about(Occurrence::notice(LockReleased, text), key, job));

@@ -42,7 +42,7 @@ pub(super) fn headline(snapshot: &Snapshot, problems: &[Problem], collections: &
 
 /// A phrase such as "2 collections are degraded"; `None` if none is.
 fn degraded_collections(collections: &[CollectionHealth]) -> Option<String> {
-    // impacts are ordered from the worst, so that a greater one is milder
+    // Impacts are ordered from the worst, so that a greater one is milder.
     let degraded = collections
         .iter()
         .filter(|collection| collection.harm > Some(Impact::Unavailable));

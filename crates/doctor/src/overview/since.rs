@@ -124,7 +124,7 @@ fn by_event(tree: &Tree, finding: &Finding, events: &[Event]) -> Option<SystemTi
     let (_, key) = finding.path.rsplit_once('/')?;
     let mut latest_first = events.iter().rev();
     let event = match finding.id {
-        // a maintenance that was extended has several events; the first one since the last end counts
+        // A maintenance that was extended has several events; the first one since the last end counts.
         SERVER_MAINTENANCE => latest_first
             .filter(|event| event.servers.iter().any(|id| id == key))
             .take_while(|event| event.kind != EventKind::MaintenanceOff)

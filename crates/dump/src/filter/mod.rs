@@ -202,7 +202,7 @@ impl Masker {
                 self.expected = if is_key_next { Expected::Key } else { Expected::Value };
                 Ok(true)
             }
-            // in ASCII, the code of an opening bracket is 2 less than that of the closing one
+            // In ASCII, the code of an opening bracket is 2 less than that of the closing one.
             (b'}' | b']', Expected::CommaOrEnd | Expected::KeyOrEnd | Expected::ValueOrEnd)
                 if container == Some(byte - 2) =>
             {
@@ -210,7 +210,7 @@ impl Masker {
             }
             (_, Expected::Value | Expected::ValueOrEnd) => {
                 if self.in_member && self.open.len() == 1 && !self.has_member {
-                    // the selected value begins here; the input before it is dropped
+                    // The selected value begins here; the input before it is dropped.
                     chunk.written = chunk.at;
                     self.has_member = true;
                 }
@@ -268,7 +268,7 @@ impl Masker {
             .iter()
             .take_while(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(byte))
             .count();
-        // the scalar may continue in the next chunk
+        // The scalar may continue in the next chunk.
         if length == rest.len() && length <= MAX_SCALAR_BYTES && !is_end {
             return Ok(false);
         }
@@ -321,7 +321,7 @@ impl Masker {
     fn key(&mut self, content: &[u8]) {
         self.is_operator_next = content == b"op";
         if self.open.len() == 1 && self.member.is_some_and(|member| member.as_bytes() == content) {
-            // if a member occurs twice, only the first occurrence is written
+            // If a member occurs twice, only the first occurrence is written.
             self.in_member = !self.has_member;
         }
 
@@ -333,7 +333,7 @@ impl Masker {
 
     /// Processes text that is not JSON, and returns the number of bytes processed.
     fn process_text(&mut self, data: &[u8], is_end: bool) -> usize {
-        // malformed JSON outside of the selected member is discarded, any other text is written
+        // Malformed JSON outside of the selected member is discarded; any other text is written.
         if self.member.is_some() && !self.in_member && !self.open.is_empty() {
             return data.len();
         }

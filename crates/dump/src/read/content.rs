@@ -39,7 +39,7 @@ pub(super) fn read_all(path: &Path, mut from: impl Read, cancel: CancelCheck<'_>
 
 fn read_error(path: &Path, source: io::Error) -> DumpError {
     match source.kind() {
-        // decompressors use these kinds to report corrupt input
+        // Decompressors use these kinds to report corrupt input.
         ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => not_a_dump(path)(source),
         _ => unreadable(path)(source),
     }

@@ -62,7 +62,7 @@ fn decompressed(content: &[u8]) -> Box<dyn Read + '_> {
 pub(super) fn is_tar(content: &[u8]) -> bool {
     let mut header = [0; TAR_MAGIC_OFFSET + TAR_MAGIC.len()];
 
-    // the name in a header is padded with zeros, which JSON in UTF-8 does not have
+    // The name in a header is padded with zeros, which JSON in UTF-8 does not have.
     decompressed(content).read_exact(&mut header).is_ok() && header.ends_with(TAR_MAGIC) && header.contains(&0)
 }
 
@@ -70,7 +70,7 @@ pub(super) fn is_tar(content: &[u8]) -> bool {
 pub(super) fn read(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Result<Value> {
     let response = read_deployments(path, content, cancel).and_then(|files| parse_only_deployment(path, files, cancel));
 
-    // the tar reader reports a cancellation like any other error
+    // The tar reader reports a cancellation like any other error.
     response.map_err(|error| if cancel().is_break() { cancelled(path) } else { error })
 }
 
@@ -91,7 +91,7 @@ fn read_deployments(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Res
         } else {
             entry.size()
         };
-        // enough for this file and the headers of the next one
+        // This is enough for this file and the headers of the next one.
         allowance.set(stored.saturating_add(MAX_HEADER_BYTES));
 
         let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
@@ -100,7 +100,7 @@ fn read_deployments(path: &Path, content: &[u8], cancel: CancelCheck<'_>) -> Res
             .enumerate()
             .find_map(|(at, file)| Some((at, name.strip_suffix(file)?)));
         if let Some((at, folder)) = agency_file.filter(|_| entry.size() > 0) {
-            // more than one deployment is an error, and the message needs only their names
+            // More than one deployment is an error, and the message needs only their names.
             let is_only = deployments.keys().all(|known| known == folder);
             let text = if is_only {
                 Some(read_all(path, entry, cancel)?)

@@ -74,7 +74,7 @@ fn parse_operation((path, operation): (&Arc<str>, &Value)) -> LoggedOperation {
         None => ("set", Some(operation)),
     };
 
-    // paths in the log start at the root, not at `/arango`, even without a slash
+    // Paths in the log start at the root, not at `/arango`, even without a slash.
     let path = absolute_path(&format!("/{path}"));
     LoggedOperation {
         path,

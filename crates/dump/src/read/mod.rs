@@ -74,7 +74,7 @@ impl Dump {
         }
 
         if dump.is_leader(None) == Some(false) {
-            // an invalid configuration only means that the agent is not preferred
+            // An invalid configuration only means that the agent is not preferred.
             let indexes = dump.agents.iter().filter_map(|agent| {
                 let config = Tree::new(dump.config(Some(&agent.name), cancel).ok()?);
                 Some((agent.name.clone(), config.number("/commitIndex")?))
@@ -258,7 +258,7 @@ impl Dump {
 
         for agent in &mut agents {
             let Some(name) = file(agent, "Config") else { continue };
-            // an invalid configuration only means that the id is unknown
+            // An invalid configuration only means that the id is unknown.
             let Ok(config) = self.parsed(name, cancel) else {
                 continue;
             };

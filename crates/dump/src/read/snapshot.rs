@@ -46,7 +46,7 @@ impl Dump {
 
         agents.sort_by(|a, b| a.id.cmp(&b.id));
 
-        // through a forwarded port, only some agents were asked
+        // Through a forwarded port, only some agents were asked.
         let whole_pool = agents_of_pool(&agents);
         let leader = whole_pool.as_ref().and_then(Agents::leader);
         let gap = leader.filter(|leader| leader.term.is_none()).map(|leader| Gap {

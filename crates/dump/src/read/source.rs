@@ -183,7 +183,7 @@ fn file_name(member: &str) -> &str {
 }
 
 fn is_json_file(name: &str) -> bool {
-    // macOS adds a file `._NAME` with metadata to archives
+    // macOS adds a file `._NAME` with metadata to archives.
     !name.starts_with("._") && [".json", ".json.gz"].iter().any(|suffix| name.ends_with(suffix))
 }
 
@@ -232,7 +232,7 @@ fn read_path(path: &Path, may_read: &PathCheck, cancel: CancelCheck<'_>) -> Resu
         return Err(DumpError::Forbidden { path: path.to_owned() });
     }
 
-    // the standard input may be a socket, which cannot be opened by its path
+    // The standard input may be a socket, which cannot be opened by its path.
     if path != Path::new("-") && path != Path::new("/dev/stdin") {
         return read_all(path, File::open(path).map_err(unreadable(path))?, cancel);
     }

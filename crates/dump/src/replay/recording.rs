@@ -86,7 +86,7 @@ impl RecordedLog {
     fn from_object(object: &Object) -> Result<Self, ReplayProblem> {
         match find_state(object, MAX_WRAPPERS) {
             Some(state) => Self::from_state(state),
-            // the log is invalid, and parsing it says why
+            // The log is invalid, and parsing it says why.
             None if object.get("log").is_some() => Self::from_state(object),
             None if has_tree(object, MAX_WRAPPERS) => Err(ReplayProblem::NoLog),
             None => Err(ReplayProblem::NotADump),
@@ -99,7 +99,7 @@ impl RecordedLog {
         let term = optional_number(state, "term")?;
         let entries = parse_log(state.get("log").unwrap_or(&Value::Null))?;
 
-        // an invalid snapshot is ignored if it is not needed
+        // An invalid snapshot is ignored if it is not needed.
         let needs_snapshot = entries.first().is_none_or(|entry| entry.index > 1);
         let snapshot = match parse_snapshot(state) {
             Err(_) if !needs_snapshot => None,

@@ -122,7 +122,7 @@ impl ReplayResult {
             .tree
             .as_ref()
             .ok_or_else(|| recording.error(ReplayProblem::NoTree))?;
-        // an error is impossible, as nothing cancels the comparison
+        // An error is impossible, as nothing cancels the comparison.
         let changes = diff_trees(recorded, self.store.root(), &|| ControlFlow::Continue(()));
         Ok(changes.unwrap_or_default())
     }

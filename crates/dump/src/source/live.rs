@@ -153,7 +153,7 @@ pub(super) fn follow(
             Err(error) => (Vec::new(), Some(connection_gap(&error))),
         };
 
-        // gaps are compared by their next step, because reasons contain durations and would be reported over and over
+        // Gaps are compared by their next step, because reasons contain durations and would be reported repeatedly.
         let next_step = gap.as_ref().map(|gap| gap.next_step.clone());
         if let Some(gap) = gap.filter(|_| next_step != reported)
             && visit(Err(&gap)).is_break()
@@ -206,7 +206,7 @@ fn connection_gap(error: &ClientError) -> Gap {
 
 /// Waits for entries of the leader's log. They have no timestamps, so they get the time of their arrival.
 fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientError> {
-    // a poll from index 0 returns a snapshot
+    // A poll from index 0 returns a snapshot.
     let next = if last.index == 0 {
         0
     } else {
@@ -214,7 +214,7 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
     };
     let mut poll = client.poll(next, POLL_TIMEOUT)?;
 
-    // another agency is behind the endpoint now, or entries are missing
+    // Another agency is behind the endpoint now, or entries are missing.
     let is_broken = poll.commit_index < last.index || poll.log.first().is_some_and(|entry| entry.index != next);
     if poll.snapshot.is_none() && is_broken {
         poll = client.poll(0, POLL_TIMEOUT)?;
@@ -228,7 +228,7 @@ fn poll(client: &AgencyClient, last: &Revision) -> Result<Vec<Revision>, ClientE
     let mut store = Store::from_value(last.tree.clone());
     let revisions = poll.log.into_iter().map(|entry| {
         if let Value::Object(operations) = entry.operations.into() {
-            // an entry that fails has no effect in the agency either
+            // An entry that fails has no effect in the agency either.
             let _ = store.apply_legacy(&operations);
         }
         polled_revision(entry.index, store.root().clone(), last, time)
@@ -252,7 +252,7 @@ fn polled_revision(index: u64, tree: Value, last: &Revision, time: Option<System
 fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<Vec<Revision>, ClientError> {
     let log = log_by(client, route)?;
 
-    // without the entry after `last` nothing can be replayed, so this skips to the present tree
+    // Without the entry after `last` nothing can be replayed, so this skips to the present tree.
     if last.index == 0 || log.entry(last.index.saturating_add(1)).is_none() {
         let time = Some(client.control().environment().system_now());
         let Some(index) = log.index.filter(|index| *index > last.index) else {
@@ -267,7 +267,7 @@ fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<V
         }]);
     }
 
-    // entries after the index of the tree are not committed yet
+    // Entries after the index of the tree are not committed yet.
     let committed = log.index.unwrap_or(u64::MAX);
     let mut store = Store::from_value(last.tree.clone());
     let new = log
@@ -275,7 +275,7 @@ fn read_again(client: &AgencyClient, route: &Route, last: &Revision) -> Result<V
         .iter()
         .filter(|entry| entry.index > last.index && entry.index <= committed);
     let revisions = new.map(|entry| {
-        // an entry that fails has no effect in the agency either
+        // An entry that fails has no effect in the agency either.
         let _ = store.apply_legacy(&entry.operations);
         revision_of(entry.index, Some(entry), store.root())
     });

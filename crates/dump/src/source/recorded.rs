@@ -39,7 +39,7 @@ impl DumpAt {
         };
         let (index, time) = self.locate(self.log()?, moment)?;
 
-        // the agents are known for the end of the dump only
+        // The agents are known for the end of the dump only.
         let snapshot = Snapshot::of_dump(tree_at(self.log()?, index)?, time, Agents::default());
         Ok(Snapshot {
             index: Some(index),
@@ -56,7 +56,7 @@ impl DumpAt {
         }
 
         let Snapshot { agents, mut gaps, .. } = match self.read(|cancel| self.dump.snapshot(cancel)) {
-            // a log alone tells nothing about the agents
+            // A log alone tells nothing about the agents.
             Err(SourceError::Dump(_)) => return Ok(Vec::new()),
             end => end?,
         };
@@ -120,7 +120,7 @@ impl DumpAt {
             return Ok((index, log.entry(index).and_then(RecordedEntry::time)));
         }
 
-        // entries before the oldest tree cannot be replayed
+        // Entries before the oldest tree cannot be replayed.
         let first = log.first_index();
         let entries = || log.entries.iter().filter(|entry| entry.index >= first);
         let start = entries().find_map(RecordedEntry::time);
@@ -167,7 +167,7 @@ pub(super) fn visit_log(
     }
 
     let replayed = log.replay_with(end, |store, entry| {
-        // a replay cannot be ended early, so the remaining entries are skipped
+        // A replay cannot be ended early, so the remaining entries are skipped.
         if control.check_run().is_err() {
             return Ok(());
         }

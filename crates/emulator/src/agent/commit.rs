@@ -21,7 +21,7 @@ impl Agent {
         loop {
             let commit_index = progress.borrow_and_update().index;
             if commit_index >= index {
-                // a later leader may have put another entry at this index
+                // A later leader may have put another entry at this index.
                 let logged_term = self.machine.read(|state| state.term_at(index));
                 if logged_term.is_some() && term.is_some() && logged_term != term {
                     return Err(ApiError::LeadershipLost);
@@ -102,7 +102,7 @@ impl PendingPolls {
     pub(super) async fn wait_for_responses(&self, commit_index: u64) {
         let mut polls = self.polls.subscribe();
         let responded = polls.wait_for(|polls| polls.first().is_none_or(|(index, _)| *index > commit_index));
-        // a stuck poll is no reason to fail a committed write
+        // A stuck poll is no reason to fail a committed write.
         let _ = tokio::time::timeout(POLL_RESPONSE_TIMEOUT, responded).await;
     }
 }

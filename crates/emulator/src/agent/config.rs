@@ -147,7 +147,7 @@ impl AgentConfig {
     /// openraft's configuration. openraft calls an election after its maximum timeout (the lease) plus a random time
     /// between its two timeouts, so it is given half of each of our timeouts.
     pub fn raft_config(&self) -> openraft::Config {
-        // openraft requires heartbeat < min < max
+        // openraft requires heartbeat < min < max.
         let heartbeat = millis(self.heartbeat()).max(1);
         let min = millis(self.min_ping / 2).max(heartbeat + 1);
         let max = millis(self.lease()).max(min + 1);
@@ -158,7 +158,7 @@ impl AgentConfig {
             election_timeout_min: min,
             election_timeout_max: max,
             install_snapshot_timeout: INSTALL_SNAPSHOT_TIMEOUT_MILLIS,
-            // snapshots and purges follow the agency's own compaction
+            // Snapshots and purges follow the agency's own compaction.
             snapshot_policy: openraft::SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: u64::MAX,
             ..openraft::Config::default()

@@ -81,7 +81,7 @@ pub(super) async fn track_role(agent: Arc<Agent>) {
                 agent.tasks.spawn(async move { prepare(&new_leader, term).await });
             } else if !agent.has_majority() {
                 agent.resign(term);
-                // step down without waiting for the next tick
+                // The agent steps down without waiting for the next tick.
                 continue;
             }
         } else {
@@ -127,7 +127,7 @@ async fn prepare(agent: &Arc<Agent>, term: u64) {
 /// Makes openraft step down, which it never does by itself, by voting for a nonexistent node in the next term. openraft
 /// rejects that vote during the leader's own lease, so the caller has to retry.
 async fn step_down(agent: &Agent, term: u64) {
-    // a vote is granted only to a candidate whose log is up to date
+    // A vote is granted only to a candidate whose log is up to date.
     let beyond_any_log = LogId {
         leader_id: openraft::CommittedLeaderId::new(u64::MAX, NO_NODE),
         index: u64::MAX,

@@ -113,7 +113,7 @@ impl GossipState {
     /// Adds the agents in another agent's message.
     fn merge(&self, mut message: GossipMessage) {
         message.pool.insert(message.id, message.endpoint);
-        // this agent's own entries have priority
+        // This agent's own entries have priority.
         message.pool.remove(&self.config.id);
         message.incarnations.remove(&self.config.id);
 
@@ -185,9 +185,9 @@ pub async fn announce_endpoint(config: AgentConfig, peers: Vec<String>) {
             let Ok((_, Some(response))) = send_gossip(&client, &url, &message).await else {
                 continue;
             };
-            // others may have moved, too
+            // Others may have moved, too.
             urls.append(&mut urls_of_others(&config, response.pool.values()));
-            // an old endpoint may still lead to this agent
+            // An old endpoint may still lead to this agent.
             if response.id != config.id && response.pool.get(&config.id) == Some(&config.endpoint) {
                 informed.insert(response.id);
             }
@@ -310,7 +310,7 @@ async fn handle(state: Arc<GossipState>, request: Request<Body>) -> Response {
         Err(error) => return response::encode_json(Err(error)),
     }
 
-    // a body that cannot be read counts as empty, which is a bad parameter below
+    // A body that cannot be read counts as empty, which is a bad parameter below.
     let body = body::to_bytes(body, MAX_MESSAGE_BYTES).await.unwrap_or_default();
     let message = serde_json::from_slice(&body).map_err(|_| ApiError::BadParameter);
     response::encode_json(message.map(|message| {

@@ -78,7 +78,7 @@ pub(super) fn agent_metrics(agent: &Agent) -> Vec<Metric> {
 
 /// The size of the transactions in the log, as JSON.
 fn log_bytes(agent: &Agent) -> u64 {
-    // measured outside of the lock, which commits need
+    // The entries are measured outside of the lock, which commits need.
     let entries: Vec<_> = agent.machine.read(|state| {
         let retained = state.entries_from(state.first_retained_index());
         retained.map(|committed| Arc::clone(&committed.entry)).collect()

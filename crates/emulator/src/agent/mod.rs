@@ -174,7 +174,7 @@ impl Agent {
     fn start_serving(&self, term: u64) {
         let mut spearhead = lock(&self.spearhead);
         let (store, last) = self.machine.read(|state| (state.store(), state.position()));
-        // a later leader has committed an entry meanwhile
+        // A later leader has committed an entry meanwhile.
         if last.term != term {
             return;
         }
@@ -267,7 +267,7 @@ pub async fn start(listener: impl Into<Listener>, config: AgentConfig) -> Result
     let raft_config = Arc::new(raft_config);
     let raft = Raft::new(own_id, raft_config, network, raft_log.clone(), machine.clone());
     let raft = raft.await.map_err(|error| AgentError::Raft(Box::new(error)))?;
-    // an agent that lost its data must not become the leader before it has caught up
+    // An agent that lost its data must not become the leader before it has caught up.
     raft.runtime_config().elect(!config.rejoins);
 
     if restarted {
@@ -386,14 +386,14 @@ async fn is_initialized(raft: &Raft) -> bool {
 async fn initialize_agency(agent: Arc<Agent>) {
     if is_initialized(&agent.raft).await {
         if agent.config.size() == 1 {
-            // no other agent can be the leader, so there is no timeout to wait for
+            // No other agent can be the leader, so there is no timeout to wait for.
             let _ = agent.raft.trigger().elect().await;
         }
         return;
     }
 
     if agent.config.rejoins {
-        // the leader sends the log
+        // The leader sends the log.
         return;
     }
 

@@ -46,7 +46,7 @@ impl Rejoin {
     pub(super) fn finished(&self) -> impl Future<Output = ()> + Send + 'static {
         let mut finished = self.finished.subscribe();
         async move {
-            // the sender was dropped: the agent stopped before it caught up
+            // The sender was dropped: the agent stopped before it caught up.
             if finished.wait_for(|finished| *finished).await.is_err() {
                 std::future::pending().await
             }
@@ -94,7 +94,7 @@ impl Agent {
                 .await;
             match response {
                 Ok((status, last)) if status.is_success() && last <= candidate_last => {}
-                // an agent that does not respond may have a newer log
+                // An agent that does not respond may have a newer log.
                 _ => return false,
             }
         }

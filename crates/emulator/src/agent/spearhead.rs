@@ -110,7 +110,7 @@ impl Agent {
         term: u64,
         run: impl FnOnce(&mut Store, u64) -> ApiResult<(Vec<LogEntry>, T)>,
     ) -> ApiResult<SpeculativeResults<T>> {
-        // batches are proposed in order, as the spearhead is locked
+        // Batches are proposed in order, as the spearhead is locked.
         let mut spearhead = lock(&self.spearhead);
         let (mut store, last_index) = spearhead.snapshot(term).ok_or(ApiError::LeadershipLost)?;
         let (entries, results) = run(&mut store, last_index + 1)?;
@@ -123,14 +123,14 @@ impl Agent {
             spearhead.clients.extend(ids);
 
             if spearhead.clients.len() > spearhead.cleanup_threshold {
-                // the committed state has the client ids of committed entries
+                // The committed state has the client ids of committed entries.
                 let committed = self.machine.read(|state| state.commit_index());
                 spearhead.clients.retain(|_, index| *index > committed);
                 spearhead.cleanup_threshold = MIN_CLEANUP_SIZE.max(2 * spearhead.clients.len());
             }
 
             let entries = entries.into_iter().map(Arc::new).collect();
-            // fails only at shutdown, when the proposer has ended
+            // This fails only at shutdown, when the proposer has ended.
             let _ = self.proposals.send(Batch {
                 term,
                 first_index: last_index + 1,
@@ -171,7 +171,7 @@ impl Agent {
             spearhead.term.map(|_| indices.collect())
         };
 
-        // a leader that does not serve clients yet finds the entries of earlier leaders in its log
+        // A leader that does not serve clients yet finds the entries of earlier leaders in its log.
         let accepted = accepted.unwrap_or_else(|| {
             let uncommitted = self.machine.uncommitted_client_ids(&self.raft_log);
             client_ids.iter().map(|id| uncommitted.get(*id).copied()).collect()
@@ -182,7 +182,7 @@ impl Agent {
                 .iter()
                 .zip(accepted)
                 .map(|(client_id, accepted)| {
-                    // the committed state may have dropped the client id since
+                    // The committed state may have dropped the client id since.
                     let accepted = accepted.filter(|index| *index > state.commit_index());
                     accepted.max(state.index_of_client(client_id)).unwrap_or(0)
                 })

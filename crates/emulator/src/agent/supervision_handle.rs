@@ -112,7 +112,7 @@ fn takes_plain_value(path: &str) -> bool {
 fn with_plain_values(transaction: &Transaction) -> Value {
     let operations = transaction.operations().iter().map(|(path, operation)| {
         let value = &operation["new"];
-        // a value with one of these members would be mistaken for an operation
+        // A value with one of these members would be mistaken for an operation.
         let is_ambiguous = value.get("op").is_some() || value.get("new").is_some();
         let is_plain = operation["op"] == "set" && !is_ambiguous && takes_plain_value(path);
         (path.clone(), if is_plain { value } else { operation }.clone())
@@ -129,7 +129,7 @@ impl Leadership {
             let (_, last_index) = snapshot.ok_or(LeadershipLost)?;
             match self.agent.wait_for_commit(last_index, Some(self.term)).await {
                 Ok(()) => return Ok(()),
-                // either the leadership ends soon, or the other agents come back
+                // Either the leadership ends soon, or the other agents come back.
                 Err(ApiError::CommitTimeout) => {}
                 Err(_) => return Err(LeadershipLost),
             }

@@ -130,7 +130,7 @@ pub(super) struct CommitIndexReader {
 impl CommitIndexReader {
     /// Returns the result of a request that started after this call, possibly another caller's.
     pub(super) async fn read(&self, request: impl Future<Output = Option<u64>>) -> Option<u64> {
-        // a request that is already under way does not count: it may miss a write that the caller knows of
+        // A request that is already under way does not count: it may miss a write that the caller knows of.
         let before = self.started.load(Ordering::SeqCst);
 
         let mut last = self.last.lock().await;

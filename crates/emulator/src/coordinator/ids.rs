@@ -37,7 +37,7 @@ impl Coordinator {
     /// As [`Self::unique_ids`]; these and all later ids are at least `minimum`.
     pub(super) async fn unique_ids_at_least(&self, count: u64, minimum: u64) -> ApiResult<u64> {
         let mut reserved = self.reserved_ids.lock().await;
-        // the rest of the block is given up, as its ids are too small
+        // The rest of the block is given up, as its ids are too small.
         if reserved.start < minimum {
             *reserved = 0..0;
         }

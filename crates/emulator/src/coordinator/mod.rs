@@ -162,7 +162,7 @@ impl Coordinator {
         self.check_database(&request.database)?;
         let tree = self.view().tree();
         match segments[..] {
-            // these concern documents: see `collection_for_documents`
+            // These requests concern documents: see `collection_for_documents`.
             ["_api", "collection", _, "truncate" | "responsibleShard"] => Ok(()),
             ["_api", "collection" | "database" | "index", ..] if !request.is_read() && tree.is_read_only() => {
                 Err(ErrorCode::Forbidden.into())
@@ -275,7 +275,7 @@ impl Coordinator {
         let mut changes = self.view().changes();
         let waiting = async {
             loop {
-                // marked as seen before the tree is read, so that no change is missed
+                // The changes are marked as seen before the tree is read, so that none is missed.
                 changes.borrow_and_update();
                 if let Some(value) = find(&self.view().tree()) {
                     return Some(value);

@@ -96,7 +96,7 @@ impl Coordinator {
 
     async fn execute_query(&self, prepared: &PreparedQuery, pass: Pass) -> ApiResult<QueryResult> {
         let (query, documents) = (Arc::clone(&prepared.query), Arc::clone(&prepared.documents));
-        // the same seed makes the trial and the real run compute the same values
+        // The same seed makes the trial and the real run compute the same values.
         let mut rng = StdRng::seed_from_u64(prepared.random_seed);
         let random = Box::new(move || rng.random());
 

@@ -298,7 +298,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.delete_user(&request).await
         })
         .other_methods(async |_, request| Err(unknown_operation(&request)))
-        // users are read from the agency for each request, so there is nothing to reload
+        // Users are read from the agency for each request, so there is nothing to reload.
         .post("/_admin/auth/reload", async |_, _| http_json::ok(json!({})))
         .post("/_open/auth", async |this, request| this.log_in(&request).await)
         .any("/_open/auth/renew", async |this, request| this.renew_session(&request))
@@ -374,7 +374,7 @@ impl Coordinator {
         };
 
         let is_read = request.is_read();
-        // decoded as for the lookup, so that `/%5fapi` is as protected as `/_api`
+        // The path is decoded as for the lookup, so that `/%5fapi` is as protected as `/_api`.
         let segments = request.path.decoded_segments();
         let segments: Vec<&str> = segments.iter().map(|segment| &**segment).collect();
 
@@ -387,10 +387,10 @@ impl Coordinator {
             ["_api", "user", ..]
             | ["_api", "cluster", "agency-dump" | "cluster-info", ..]
             | ["_admin", "support-info"] => Some(SYSTEM_DATABASE),
-            // the entries of a shard's log are its documents
+            // The entries of a shard's log are its documents.
             ["_api", "log", _, "head" | "tail" | "slice" | "poll" | "entry", ..] => Some(SYSTEM_DATABASE),
             ["_admin", ..] | ["_api", "database", ..] if !is_read => Some(SYSTEM_DATABASE),
-            // see `authorize_documents`
+            // These requests are left to `authorize_documents`.
             ["_api", "collection", _, "truncate" | "responsibleShard"] => None,
             ["_api", "collection" | "index" | "log", ..] if !is_read => Some(&*request.database),
             _ => None,
@@ -647,7 +647,7 @@ mod tests {
         assert_eq!(coordinator.status("DELETE /_api/user/a%2Fb", None).await, 202);
         assert_eq!(log_in("a/b", "x").await, 401);
 
-        // also for other coordinators
+        // The user is gone for other coordinators, too.
         let (_, all) = cluster.coordinator("CRDN-2").send("GET /_api/user", None).await;
         assert_eq!(all["result"], json!([{"user": "root", "active": true, "extra": {}}]));
     }

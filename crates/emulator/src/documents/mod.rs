@@ -115,7 +115,7 @@ impl ShardName {
 
 /// Converts a message to a value.
 pub(crate) fn to_value(message: &impl Serialize) -> Value {
-    // cannot fail: all keys of the messages are strings
+    // This cannot fail: all keys of the messages are strings.
     serde_json::to_value(message).unwrap_or_default().into()
 }
 

@@ -251,7 +251,7 @@ impl Write {
 
     /// Evaluates the item at `position` of the request.
     fn versions(&self, item: &Item, position: usize, documents: &Object) -> Result<Versions, DocumentError> {
-        // an insert that may overwrite a stored document becomes a replacement or an update
+        // An insert that may overwrite a stored document becomes a replacement or an update.
         let (kind, old) = match (self.kind, documents.get(&item.key), self.options.overwrite_mode) {
             (WriteKind::Insert, None, _) => (WriteKind::Insert, None),
             (WriteKind::Insert, old, OverwriteMode::Replace) => (WriteKind::Replace, old),

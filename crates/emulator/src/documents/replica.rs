@@ -51,7 +51,7 @@ impl Change {
             None => (key.clone(), documents.remove(key)),
         });
         let mut undo: Vec<_> = undo.collect();
-        // a key may occur several times
+        // A key may occur several times.
         undo.reverse();
         Self {
             write_id: self.write_id,

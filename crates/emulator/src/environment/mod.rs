@@ -264,7 +264,7 @@ impl Driver {
         let (sender, result) = mpsc::channel();
         let task = node.spawn(async move { drop(sender.send(task.await)) });
 
-        // a simulation runs only while it is driven
+        // A simulation runs only while it is driven.
         if let Threads::Simulation(simulation) = &self.threads {
             simulation.drive(async { drop(task.await) }, control)?;
         }
@@ -278,7 +278,7 @@ fn receive<T>(result: &mpsc::Receiver<T>, control: &RunControl) -> Result<T, Sto
         match result.recv_timeout(POLL_INTERVAL) {
             Ok(result) => return Ok(result),
             Err(RecvTimeoutError::Timeout) => control.check_run()?,
-            // the other thread has panicked, and has reported that
+            // The other thread has panicked, and has reported that.
             Err(RecvTimeoutError::Disconnected) => return Err(Stop::Interrupted),
         }
     }

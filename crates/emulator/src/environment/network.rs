@@ -137,7 +137,7 @@ impl Network {
 
     /// Waits until no fault drops messages in this direction.
     async fn wait_open(&self, from: u16, to: u16) {
-        // cannot fail: self holds the sender
+        // This cannot fail: `self` holds the sender.
         let _ = self
             .faults
             .subscribe()

@@ -134,7 +134,7 @@ impl Node {
             drop(tasks);
             handle.abort();
         } else if let Some(entry) = tasks.all.get_mut(&number) {
-            // otherwise it has ended already
+            // A task without an entry has ended already.
             *entry = Some(handle);
         }
     }
@@ -151,7 +151,7 @@ impl Node {
     /// Pauses all tasks at their next `await`, and returns once none runs. Must not be called from a task of this node.
     pub(crate) fn suspend(&self) {
         lock(&self.tasks).is_suspended = true;
-        // waits for the tasks that are running
+        // This waits for the tasks that are running.
         drop(self.running.write());
     }
 
@@ -210,7 +210,7 @@ impl Node {
 
     /// Waits until the node has been killed and its tasks have been dropped.
     pub(crate) async fn ended(&self) {
-        // cannot fail: self holds the sender
+        // This cannot fail: `self` holds the sender.
         let _ = self.has_ended.subscribe().wait_for(|has_ended| *has_ended).await;
     }
 
@@ -280,7 +280,7 @@ impl<T> Drop for Task<T> {
             let removed = (tasks.all.remove(number), tasks.held.remove(number));
             let has_ended = tasks.is_killed && tasks.all.is_empty();
 
-            // dropped without the lock
+            // The removed task is dropped without the lock.
             drop(tasks);
             drop(removed);
             if has_ended {
@@ -325,7 +325,7 @@ mod tests {
             sleep(Duration::from_secs(60)).await;
             assert_eq!(seconds.load(Ordering::Relaxed), 2);
 
-            // the timer that has expired meanwhile, and the next one
+            // The timer that has expired meanwhile fires, and so does the next one.
             node.resume();
             sleep(Duration::from_millis(1500)).await;
             assert_eq!(seconds.load(Ordering::Relaxed), 4);

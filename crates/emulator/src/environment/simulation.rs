@@ -141,7 +141,7 @@ impl Turn {
             }
             *lock(elapsed) = start.elapsed();
         });
-        // the caller may have stopped waiting
+        // The caller may have stopped waiting.
         let _ = ended.send(());
     }
 }
@@ -172,7 +172,7 @@ impl Simulation {
         let (sender, started) = mpsc::channel();
         let elapsed = Arc::<Mutex<Duration>>::default();
 
-        // a thread of its own, because callers may be within another runtime, or have a small stack
+        // The simulation has its own thread, because callers may be within another runtime, or have a small stack.
         let published = Arc::clone(&elapsed);
         let thread = std::thread::Builder::new()
             .name("simulation".to_owned())
@@ -183,7 +183,7 @@ impl Simulation {
                 Err(error) => return drop(sender.send(Err(error))),
             };
             let start = runtime.block_on(async { tokio::time::Instant::now() });
-            // without a receiver the queue is closed, too, and the thread ends
+            // Without a receiver the queue is closed, too, and the thread ends.
             let _ = sender.send(Ok((runtime.handle().clone(), start)));
 
             for turn in queue {
@@ -243,7 +243,7 @@ impl Simulation {
     ) -> Result<(), Stop> {
         let (wanted, is_wanted) = oneshot::channel();
         let (ended, has_ended) = mpsc::channel();
-        // if the thread has ended, `receive` reports that
+        // If the thread has ended, `receive` reports that.
         let _ = self.turns.send(Turn {
             until: Box::pin(until),
             is_wanted,
@@ -252,7 +252,7 @@ impl Simulation {
 
         let result = receive(&has_ended, control);
         if result.is_err() {
-            // ends the turn and waits until it is over, so that no server runs after this function returns
+            // This ends the turn and waits until it is over, so that no server runs after this function returns.
             drop(wanted);
             let _ = has_ended.recv();
         }
@@ -278,7 +278,7 @@ impl agencysh_control::Simulation for Simulation {
     }
 
     fn sleep(&self, duration: Duration, control: &RunControl) {
-        // the caller checks the deadline again
+        // The caller checks the deadline again.
         let _ = self.drive(async move { tokio::time::sleep(duration).await }, control);
     }
 }

@@ -77,7 +77,7 @@ async fn write_all(client: AsyncAgencyClient, mut queue: mpsc::UnboundedReceiver
         let (transactions, senders): (Vec<_>, Vec<_>) =
             batch.drain(..).map(|write| (write.transaction, write.result)).unzip();
         for (sender, outcome) in senders.into_iter().zip(write_batch(&client, &transactions).await) {
-            // the caller may have given up
+            // The caller may have given up.
             let _ = sender.send(outcome);
         }
     }
@@ -88,7 +88,7 @@ async fn write_batch(client: &AsyncAgencyClient, transactions: &[Transaction]) -
         Ok(outcome) => (0..transactions.len())
             .map(|position| Ok(outcome.outcome(position)))
             .collect(),
-        // one invalid transaction must not fail the whole batch
+        // One invalid transaction must not fail the whole batch.
         Err(ClientError::Rejected { .. }) if transactions.len() > 1 => {
             let mut results = Vec::new();
             for single in transactions.chunks(1) {

@@ -74,7 +74,7 @@ impl Default for MemberTiming {
     fn default() -> Self {
         Self {
             commit_warning_delay: Duration::from_secs(20),
-            // less than `forward_timeout`
+            // This is less than `forward_timeout`.
             commit_timeout: Duration::from_secs(240),
             refresh_interval: Duration::from_secs(5),
             removal_retry_delay: Duration::from_secs(1),

@@ -74,7 +74,7 @@ impl Heartbeats {
 pub(super) async fn watch_tree(member: Arc<Member>) {
     let mut changes = member.view.changes();
     loop {
-        // before the tree is read, so that no later change is missed
+        // This comes before the tree is read, so that no later change is missed.
         changes.mark_unchanged();
         let tree = member.view.tree();
         if let Some(number) = tree.number(&reboot_id(&member.id)) {
@@ -84,7 +84,7 @@ pub(super) async fn watch_tree(member: Arc<Member>) {
         if member.role == MemberRole::Coordinator
             && let Some(claim) = foxxmaster_claim(&tree, &member.id)
         {
-            // another coordinator may win, which the tree then shows
+            // Another coordinator may win, which the tree then shows.
             if let Err(error) = member.agency.write(claim).await {
                 tracing::debug!(%error, "claiming the Foxxmaster role failed");
             }

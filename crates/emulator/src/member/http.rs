@@ -31,7 +31,7 @@ const MAX_FORWARDED_BYTES: usize = 16 << 20;
 /// The endpoints of all members; other paths belong to the role.
 static ROUTES: LazyLock<Routes<RunningMember>> = LazyLock::new(|| {
     server_info::routes::<RunningMember>()
-        // scripts use POST to check whether a server is up
+        // Scripts use POST to check whether a server is up.
         .any("/_api/version", async |member, request| {
             Ok(member.info().version(&request))
         })
@@ -144,7 +144,7 @@ impl RunningMember {
             return Err(ApiError::with_detail(ErrorCode::HttpNotFound, &detail));
         };
 
-        // without `serverId`, so that the request is not forwarded again
+        // The query omits `serverId`, so that the request is not forwarded again.
         let query = form_urlencoded::parse(request.query.as_deref().unwrap_or_default().as_bytes());
         let query = query.filter(|(name, _)| name != "serverId");
         let query = form_urlencoded::Serializer::new(String::new())

@@ -46,7 +46,7 @@ async fn assign_short_id(agency: &mut RetryingAgency<'_>, role: MemberRole, id: 
         let Some(step) = registration::assign_short_id(&tree, role, id) else {
             return Ok(());
         };
-        // a failed precondition means that another member has taken the number
+        // A failed precondition means that another member has taken the number.
         if agency.write(&step).await?.is_some() {
             return Ok(());
         }
@@ -65,7 +65,7 @@ async fn register(agency: &mut RetryingAgency<'_>, config: &MemberConfig, identi
             Some(_) => return Err(MemberError::DuplicateId { id: id.to_owned() }),
             None => {}
         }
-        // the response was lost: registering twice would increment the reboot id twice
+        // The response was lost: registering twice would increment the reboot id twice.
         if registration.is_registered_in(&agency.read([paths::registered_server(id)]).await?, id) {
             return Ok(0);
         }

@@ -97,7 +97,7 @@ pub(super) fn assign_short_id(tree: &Tree, role: MemberRole, id: &str) -> Option
     let write = Transaction::new().set(&*latest, number).set(paths::short_id(id), short);
     Some(match tree.get(&latest) {
         None => write.when_missing(latest),
-        // an `old` precondition cannot match null or an object, so only the existence is checked
+        // An `old` precondition cannot match null or an object, so only the existence is checked.
         Some(Value::Null | Value::Object(_)) => write.when_exists(latest),
         Some(value) => write.when_equal(latest, Json::from(value)),
     })
@@ -156,7 +156,7 @@ impl HostInfo {
             };
         }
 
-        // the host is only informational, and stays empty on systems without `/proc`
+        // The host is only informational, and stays empty on systems without `/proc`.
         let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         Self {
             host: name.trim().to_owned(),
@@ -250,7 +250,7 @@ fn read_id(path: &Path) -> Result<Option<ServerId>> {
     let text = match fs::read_to_string(path) {
         Ok(text) => text,
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        // not UTF-8, which is reported as an invalid id
+        // The file is not UTF-8, which is reported as an invalid id.
         Err(error) if error.kind() == ErrorKind::InvalidData => String::new(),
         Err(error) => return Err(failed("read", path)(error)),
     };

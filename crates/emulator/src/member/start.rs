@@ -69,7 +69,7 @@ async fn join_and_report(running: Arc<RunningMember>, identity: Arc<Identity>) {
         tracing::info!("{} serves at {}", identity.id, running.config.endpoint);
     }
 
-    // the member may have failed since
+    // The member may have failed since.
     running.started.send_if_modified(|started| {
         let is_starting = started.is_none();
         if is_starting {
@@ -118,7 +118,7 @@ async fn join_and_serve(running: &RunningMember, identity: &Identity) -> Result<
         running.jobs.set_users(Arc::new(AgencyUsers(member.view.clone())));
         running.jobs.skip_ids_to(first_id(&member.view.tree(), &member.id));
     }
-    // set only here
+    // The value is set only here.
     let _ = running.registered.set(registered);
 
     // The only background task of a coordinator is the bootstrap of the cluster.

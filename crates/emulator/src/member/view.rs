@@ -51,7 +51,7 @@ impl AgencyView {
     /// Returns once the entry with this log index has been applied.
     pub(crate) async fn wait_for_index(&self, index: u64) {
         let mut changes = self.changes();
-        // cannot fail: self holds the sender
+        // This cannot fail: `self` holds the sender.
         let _ = changes.wait_for(|known| *known >= index).await;
     }
 
@@ -65,7 +65,7 @@ impl AgencyView {
     pub(crate) async fn wait_until(&self, condition: impl Fn(&Tree) -> bool) {
         let mut changes = self.changes();
         while !condition(&self.tree()) {
-            // cannot fail: self holds the sender
+            // This cannot fail: `self` holds the sender.
             let _ = changes.changed().await;
         }
     }
@@ -74,7 +74,7 @@ impl AgencyView {
     pub(crate) async fn poll_changes(self, client: AsyncAgencyClient) {
         loop {
             let next = match self.index() {
-                // index 0 requests the whole tree
+                // Index 0 requests the whole tree.
                 0 => 0,
                 index => index + 1,
             };
@@ -97,7 +97,7 @@ impl AgencyView {
             // An empty agency has index 0, so the next poll requests the whole tree again.
             poll.commit_index
         } else if poll.first_index.is_none() {
-            // no new entries, or a new agency with fewer entries
+            // There are no new entries, or this is a new agency with fewer entries.
             if poll.commit_index.saturating_add(1) < requested {
                 0
             } else {

@@ -114,7 +114,7 @@ async fn keep_pool_saved(directory: Option<&Path>, mut changes: watch::Receiver<
     changes.mark_changed();
     while changes.changed().await.is_ok() {
         let pool = changes.borrow_and_update().members.clone();
-        // not fatal: the pool is in the log, too
+        // A failure is not fatal: the pool is in the log, too.
         if let Some(directory) = directory
             && let Err(error) = write_pool(directory, &pool)
         {

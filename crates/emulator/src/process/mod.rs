@@ -56,7 +56,7 @@ fn tokio_listener(listener: StdListener) -> Result<TcpListener, ServerProcessErr
 
 /// Waits for SIGTERM or SIGINT. Ignores SIGHUP from now on (arangod would reopen its log files).
 fn termination_signal() -> Result<impl Future<Output = ()>, ServerProcessError> {
-    // the handler remains when the stream is dropped
+    // The handler remains when the stream is dropped.
     drop(signal(SignalKind::hangup()).map_err(ServerProcessError::Listen)?);
     let mut terminate = signal(SignalKind::terminate()).map_err(ServerProcessError::Listen)?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(ServerProcessError::Listen)?;

@@ -36,7 +36,7 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 /// Supervises the cluster whenever the agent is the leader; returns when the agent shuts down.
 pub(crate) async fn run(agent: SupervisionHandle) {
     while let Some(leadership) = agent.wait_for_leadership().await {
-        // returns only when the leadership has ended
+        // This returns only when the leadership has ended.
         let _ = run_rounds(leadership).await;
     }
 }

@@ -172,7 +172,7 @@ pub(super) fn read(bytes: &[u8]) -> FrameRead<'_> {
         return FrameRead::End;
     }
 
-    // a frame is written only after the previous one is on disk
+    // A frame is written only after the previous one is on disk.
     if contains_valid_frame(bytes) || !is_torn(bytes, header) {
         return FrameRead::Damaged;
     }

@@ -169,7 +169,7 @@ pub(crate) fn replay(
         is_torn: false,
     };
     loop {
-        // a growing file ends before the padding of its last frame
+        // A growing file ends before the padding of its last frame.
         let rest = bytes.get(replayed.end..).unwrap_or_default();
         let (number, payload) = match frame::read(rest) {
             FrameRead::Frame { number, payload } => (number, payload),
@@ -281,7 +281,7 @@ mod tests {
     fn a_crash_during_the_removal_of_a_torn_frame_is_recoverable() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("log");
-        // the second frame begins 8 bytes before the end of a sector
+        // The second frame begins 8 bytes before the end of a sector.
         let first = Frame::new(["x".repeat(453)]);
         let mut log = LogFile::create(&path, FORMAT, FileSize::Fixed(SIZE), 1, [first]).unwrap();
         let start = log.end();

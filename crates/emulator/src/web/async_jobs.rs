@@ -183,7 +183,7 @@ impl AsyncJobs {
 
     /// Allows users to authenticate.
     pub(crate) fn set_users(&self, users: Arc<dyn UserDirectory>) {
-        // set once, when the server is registered
+        // The users are set once, when the server is registered.
         let _ = self.users.set(users);
     }
 
@@ -224,7 +224,7 @@ pub(crate) async fn authenticate_and_run(
                 connection.set_authenticated();
             }
         }
-        // never async: the result could not be fetched without a token
+        // A public request is never async: the result could not be fetched without a token.
         Ok(Access::Public) => {
             return match Box::pin(body::limit_public_request(request, users.is_some())).await {
                 Ok(request) => respond_now(next, request).await,
@@ -262,7 +262,7 @@ async fn start_job(jobs: Arc<AsyncJobs>, request: Request<Body>, next: Next, sto
 
     let (head, body) = request.into_parts();
     let body = match body::receive(&head.headers, body, jobs.limits.max_body_bytes).await {
-        // the handler rejects the request, and the client gets that as the result
+        // The handler rejects the request, and the client gets that as the result.
         Err(ApiError::UnsupportedEncoding { .. }) => Bytes::new(),
         received => received?,
     };

@@ -73,7 +73,7 @@ pub(super) async fn limit_public_request(request: Request<Body>, has_users: bool
         Bytes::new()
     };
 
-    // these describe the body as it was sent
+    // These headers describe the body as it was sent.
     for name in [
         header::CONTENT_ENCODING,
         header::CONTENT_LENGTH,
@@ -94,7 +94,7 @@ pub(crate) async fn receive(headers: &HeaderMap, body: Body, limit: usize) -> Ap
         });
     }
 
-    // rejected unread, so that a client with `Expect: 100-continue` does not send it
+    // The body is rejected unread, so that a client with `Expect: 100-continue` does not send it.
     if content_length(headers).is_some_and(|length| length > limit as u64) {
         return Err(ApiError::BodyTooLarge);
     }
@@ -132,7 +132,7 @@ async fn discard(mut body: Body, limit: usize) {
 /// under the same name.
 fn has_zlib_header(bytes: &[u8]) -> bool {
     let [method, flags, ..] = bytes else { return false };
-    // compression method 8 is deflate, and the two bytes are a multiple of 31
+    // Compression method 8 is deflate, and the two bytes are a multiple of 31.
     method & 0x0f == 8 && u16::from_be_bytes([*method, *flags]).is_multiple_of(31)
 }
 

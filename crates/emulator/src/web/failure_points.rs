@@ -60,7 +60,7 @@ pub(super) fn routes<S: Server>() -> Routes<S> {
             remove(&*server, &name(&request));
             confirmed()
         })
-        // the emulator has no race control, so there is none to reset
+        // The emulator has no race control, so there is none to reset.
         .delete("/_admin/debug/raceControl", async |_, _| confirmed())
         .put("/_admin/debug/crash", async |server, _| {
             tracing::warn!("{} crashes, as a client has requested", server.info().id);

@@ -48,7 +48,7 @@ impl Default for ServerLimits {
             max_body_bytes: 1 << 30,
             max_polls: 2048,
             max_jobs: 10_000,
-            // longer than any poll
+            // This is longer than any poll.
             job_timeout: Duration::from_secs(20 * 60),
             max_job_results: 10_000,
             max_job_result_bytes: 512 << 20,

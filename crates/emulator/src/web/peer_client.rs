@@ -219,7 +219,7 @@ impl PeerClient {
             ));
         }
 
-        // entries of logs may exceed the nesting limit of serde_json
+        // Entries of logs may exceed the nesting limit of serde_json.
         let value = json::parse(&bytes).map_err(|error| PeerError::codec(endpoint, error))?;
         let response = from_value(&value).map_err(|error| PeerError::codec(endpoint, error))?;
         Ok((status, response))

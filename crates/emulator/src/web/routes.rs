@@ -155,7 +155,7 @@ async fn call(router: &Router, segments: Segments, routed: RoutedRequest) -> Api
     let ApiRequest { method, path, .. } = &routed.request;
     let uri = router_path(path, segments);
     let Ok(mut request) = Request::builder().method(method).uri(uri).body(Body::empty()) else {
-        // too long after encoding
+        // The path is too long after encoding.
         return Err(ApiError::NotImplemented {
             path: routed.request.path.text,
         });
@@ -164,7 +164,7 @@ async fn call(router: &Router, segments: Segments, routed: RoutedRequest) -> Api
     request.extensions_mut().insert(routed);
     let Ok(mut response) = TowerToHyperService::new(router.clone()).call(request).await;
 
-    // axum adds these headers: the length changes with the encoding, and `arangod` does not list the allowed methods
+    // axum adds these headers: the length changes with the encoding, and `arangod` does not list the allowed methods.
     response.headers_mut().remove(header::CONTENT_LENGTH);
     if !response.status().is_success() {
         response.headers_mut().remove(header::ALLOW);

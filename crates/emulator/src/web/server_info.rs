@@ -86,7 +86,7 @@ pub(crate) fn routes<S: Server>() -> Routes<S> {
         .get("/_admin/metrics/v2", metrics)
         .get("/_admin/license", async |_, _| ok(license()))
         .put("/_admin/license", not_implemented)
-        // the emulator has neither RocksDB nor Foxx services, so there is nothing to do
+        // The emulator has neither RocksDB nor Foxx services, so there is nothing to do.
         .put("/_admin/compact", async |_, _| ok(json!({})))
         .post("/_admin/routing/reload", async |_, _| {
             ok(json!({ "error": false, "code": 200 }))
@@ -179,7 +179,7 @@ impl ServerInfo<'_> {
 /// Converts `3.12.7` to 31207.
 pub(crate) fn version_number(version: &str) -> u64 {
     let mut parts = version.split(['.', '-']).map(|part| part.parse::<u64>().unwrap_or(0));
-    // two digits for each part
+    // Each part has two digits.
     let [major, minor, patch] = std::array::from_fn(|_| parts.next().unwrap_or(0).min(99));
     major * 10_000 + minor * 100 + patch
 }

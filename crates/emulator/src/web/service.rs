@@ -133,7 +133,7 @@ pub(crate) async fn respond<F: Future<Output = ApiResult>>(
     let format = ResponseFormat::requested(&request);
     let (head, body) = request.into_parts();
 
-    // read in any case: the connection cannot be used again with an unread body
+    // The body is read in any case: the connection cannot be used again with an unread body.
     let body = body::read(&head.headers, body, max_body_bytes).await;
     if head.method == Method::OPTIONS {
         return format.encode(Ok(allowed_methods()));

@@ -216,7 +216,7 @@ impl ServerStatistics {
         let mut body = json!({ "error": false, "code": 200, "time": time, "enabled": true });
         for (group, figures) in GROUPS.into_iter().zip(self.figures()) {
             for Figure { id, value, .. } in figures {
-                // clients expect integers without a fraction
+                // Clients expect integers without a fraction.
                 let is_integer = value.fract() == 0.0;
                 body[group.id][id] = if is_integer { json!(value as u64) } else { json!(value) };
             }
@@ -267,7 +267,7 @@ impl ServerStatistics {
             .iter()
             .map(f64::to_string)
             .chain(["+Inf".to_owned()]);
-        // the buckets of Prometheus are cumulative
+        // The buckets of Prometheus are cumulative.
         let mut count = 0;
         for (limit, number) in limits.zip(buckets) {
             count += number;

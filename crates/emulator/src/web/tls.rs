@@ -90,7 +90,7 @@ impl TlsHandshakes {
         &mut self,
         stream: S,
     ) -> impl Future<Output = Result<TlsStream<S>, HandshakeError>> + use<S> {
-        // finished handshakes make room first
+        // Finished handshakes make room first.
         if self.ongoing.len() >= self.max_ongoing {
             self.ongoing.retain(|handshake| !handshake.is_closed());
         }
@@ -120,7 +120,7 @@ pub(crate) fn connector(connect_timeout: Duration) -> PeerConnector {
     tcp.set_nodelay(true);
     tcp.set_connect_timeout(Some(connect_timeout));
 
-    // as between arangod servers: most certificates are self-signed, and servers authenticate with tokens
+    // This is as between arangod servers: most certificates are self-signed, and servers authenticate with tokens.
     let config = TlsOptions::INSECURE.client_config().expect("there is no file to read");
 
     HttpsConnectorBuilder::new()
@@ -165,7 +165,7 @@ mod tests {
 
         let mut response = Vec::new();
         client.read_to_end(&mut response).await.unwrap();
-        // the record type of an alert, and the major version
+        // These bytes are the record type of an alert and the major version.
         assert_eq!(response[..2], [21, 3], "{response:?}");
     }
 
@@ -182,7 +182,7 @@ mod tests {
         assert!(matches!(oldest.await, Err(HandshakeError::Evicted)));
         assert_eq!(handshakes.ongoing.len(), 2);
 
-        // finished handshakes do not count
+        // Finished handshakes do not count.
         drop(started);
         let (_client, server) = duplex(64);
         let _next = handshakes.start(server);

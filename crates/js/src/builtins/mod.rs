@@ -274,7 +274,7 @@ pub(crate) fn value(ctx: &Call, path: &str) -> Result {
             .clone());
     };
 
-    // a script may have replaced the member
+    // A script may have replaced the member.
     let parent = JsObject::of(&value(ctx, parent)?);
     parent.map_or(Ok(Dynamic::UNIT), |parent| get_property(ctx, &parent, name))
 }

@@ -111,7 +111,7 @@ pub(super) const CONSTANTS: &[(&str, f64)] = &[
     ("Number.MAX_SAFE_INTEGER", MAX_SAFE_INTEGER),
     ("Number.MAX_VALUE", f64::MAX),
     ("Number.MIN_SAFE_INTEGER", -MAX_SAFE_INTEGER),
-    // the smallest subnormal number, which is less than `f64::MIN_POSITIVE`
+    // This is the smallest subnormal number, which is less than `f64::MIN_POSITIVE`.
     ("Number.MIN_VALUE", 5e-324),
     ("Number.NEGATIVE_INFINITY", f64::NEG_INFINITY),
     ("Number.NaN", f64::NAN),

@@ -22,7 +22,7 @@ pub(super) fn range(ctx: &Call, args: &[Dynamic]) -> Result<Vec<Dynamic>> {
     let (start, end) = range_argument(ctx, arg(args, 1))?.map_or((0.0, first), |end| (first, end));
     let step = range_argument(ctx, arg(args, 2))?.unwrap_or(if end < start { -1.0 } else { 1.0 });
 
-    // as in lodash, a step of 0 repeats `start` once for each unit of the distance
+    // As in lodash, a step of 0 repeats `start` once for each unit of the distance.
     let divisor = if step == 0.0 { 1.0 } else { step };
     let length = ((end - start) / divisor).ceil().max(0.0);
     let length = properties::to_index(&length.into()).filter(|length| *length <= MAX_ARRAY_LENGTH);

@@ -74,7 +74,7 @@ fn merge_into(ctx: &Call, target: &JsObject, source: &Dynamic, depth: usize) -> 
             continue;
         };
 
-        // an array is only merged into an array; any other value is replaced
+        // An array is only merged into an array; any other value is replaced.
         let known = JsObject::of(&properties::get(ctx, target, &key)?);
         let known = known.filter(|known| known.function().is_none());
         let known = known.filter(|known| known.is_array() || !matches!(kind, Kind::Array(_)));

@@ -56,7 +56,7 @@ pub mod natives {
         let offset = if is_floating {
             share * width
         } else {
-            // one more, since the upper bound is included
+            // The range is wider by one, since the upper bound is included.
             (share * (width + 1.0)).floor()
         };
         Ok(from_number(lower + offset))
@@ -77,7 +77,7 @@ pub mod natives {
             None => JsObject::new(Kind::Array(values_of(ctx, &collection)?)),
         };
         let length = array.array_len().unwrap_or_default();
-        // an empty range would panic
+        // An empty range would panic.
         let index = draw(ctx, |generator| generator.random_range(0..length.max(1)))?;
         Ok(array.element(index).unwrap_or_default())
     }

@@ -161,7 +161,7 @@ fn variable_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 fn scripted_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     let (name, overloads) = (call.name, names.scripted(call.name));
 
-    // a script function gets the value before the dot as `this`, never as a parameter
+    // A script function gets the value before the dot as `this`, never as a parameter.
     if call.is_method
         && let Some(parameters) = overloads
             .iter()
@@ -209,7 +209,7 @@ fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
     });
     let mut signatures: Vec<&Signature> = docs.map(|doc| &doc.signature).collect();
 
-    // an unqualified name never calls a function in a namespace
+    // An unqualified name never calls a function in a namespace.
     signatures.retain(|signature| name.contains("::") || !signature.callee.contains("::"));
     if signatures.iter().any(|signature| is_method_of(signature, receiver)) {
         signatures.retain(|signature| is_method_of(signature, receiver));
@@ -306,7 +306,7 @@ fn closure_arguments(name: &str, values: usize, offset: usize, names: &Names<'_>
 
     let own = &parameters[captured..];
     let given = values.saturating_sub(captured);
-    // a closure that is called as a method has its receiver among the values
+    // A closure that is called as a method has its receiver among the values.
     let got = if given == own.len() {
         String::new()
     } else {

@@ -81,7 +81,7 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
         }
     };
 
-    // advice about Rhai is of no use to the author of JavaScript
+    // Advice about Rhai is of no use to the author of JavaScript.
     if names.linter.interpreter.sources.is_translated(&source.name) {
         return diagnostic.with_hint(Hint::new("this file runs as its translation into Rhai"));
     }

@@ -31,7 +31,7 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
             ("char", "string") => "a character is written in single quotes: 'a'",
             _ => return None,
         },
-        // the engine has the type only in its message
+        // The engine has the type only in its message.
         EvalAltResult::ErrorDotExpr(message, _) if message.contains("type '()'") => {
             "the value before the dot is (): maps return that for missing keys; \
              `?.` returns () for it, and m.key = #{} creates the key"

@@ -20,7 +20,7 @@ pub(super) fn check(call: Node<'_>, linter: &Linter<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    // with a different number of arguments the call is an error, which `unknown_function` reports
+    // With a different number of arguments the call is an error, which `unknown_function` reports.
     if !linter.host_functions().get(name)?.contains(&call.arguments().len()) {
         return None;
     }

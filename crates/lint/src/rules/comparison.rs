@@ -12,7 +12,7 @@ pub(super) fn check(node: Node<'_>) -> Option<Diagnostic> {
     let are_comparable = types[0] == types[1]
         || types.iter().all(|operand| operand.is_number())
         || types.iter().all(|operand| operand.is_text());
-    // a test for a missing value does no harm
+    // A test for a missing value does no harm.
     let is_unit_test = types.contains(&Type::Unit) && matches!(operator, "==" | "!=");
     if are_comparable || is_unit_test {
         return None;

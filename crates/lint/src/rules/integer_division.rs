@@ -111,7 +111,7 @@ fn needs_integer(value: Node<'_>, follows_variables: bool) -> bool {
     match parent.kind() {
         Kind::Index | Kind::Switch => true,
         Kind::Method(name) | Kind::Call { name, .. } => INTEGER_FUNCTIONS.contains(&name.as_str()),
-        // majorities: `votes > total / 2`, `total / 2 + 1`
+        // This covers majorities, such as `votes > total / 2` and `total / 2 + 1`.
         Kind::Operator(name) if is_half && ["+", "<", "<=", ">", ">="].contains(&name.as_str()) => true,
         Kind::Operator(name) if name == "+" || name == "-" || name == "/" => needs_integer(parent, follows_variables),
         Kind::Operator(name) => INTEGER_OPERATORS.contains(&name.as_str()),

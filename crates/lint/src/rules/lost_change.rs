@@ -13,11 +13,11 @@ pub(super) fn check(place: Node<'_>) -> Option<Diagnostic> {
         return None;
     }
 
-    // only the first of several lost changes is reported
+    // Only the first of several lost changes is reported.
     let is_repetition = variable
         .changes()
         .any(|earlier| change.node.is_after(earlier.node) && is_lost(variable, earlier));
-    // an importer may read the variable
+    // An importer may read the variable.
     let index = &place.script.source.index;
     let is_exported = index.exported_variables().any(|name| name == variable.name());
     if is_repetition || is_exported {
@@ -84,13 +84,13 @@ fn is_lost(variable: Variable<'_>, change: Change<'_>) -> bool {
     let declaration = variable.declaration();
     let between = || change.node.ancestors().take_while(|node| !node.contains(declaration));
 
-    // a closure keeps the variables that it captures for its next call
+    // A closure keeps the variables that it captures for its next call.
     let is_captured = between().any(|node| matches!(node.kind(), Kind::Function { .. }));
     if is_captured || is_read(change) {
         return false;
     }
 
-    // loops and closures may run after the change although they are written before it
+    // Loops and closures may run after the change although they are written before it.
     let outermost_loop = between()
         .filter(|node| matches!(node.kind(), Kind::For | Kind::Loop))
         .last();

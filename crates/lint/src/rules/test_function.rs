@@ -28,7 +28,7 @@ pub(super) fn check(source: &Source) -> Vec<Diagnostic> {
             _ => continue,
         };
 
-        // the definition is one of the references
+        // The definition is one of the references.
         let is_called = source.index.references(&Target::Function(name.clone())).count() > 1;
         if !is_called {
             let message = format!("'{name}' is not called by the test runner");

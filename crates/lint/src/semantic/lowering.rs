@@ -160,7 +160,7 @@ impl Lowering<'_, '_> {
                 }
                 (Kind::Switch, children)
             }
-            // the flag distinguishes `throw` from `return`, and `break` from `continue`
+            // The flag distinguishes `throw` from `return`, and `break` from `continue`.
             Stmt::Return(value, flags, _) => {
                 let kind = if flags.contains(ASTFlags::BREAK) {
                     Kind::Throw
@@ -308,7 +308,7 @@ impl Lowering<'_, '_> {
             return value;
         };
 
-        // the flag marks an index that is a chain of its own, as in `a[b.c]`
+        // The flag marks an index that is a chain of its own, as in `a[b.c]`.
         let is_index = matches!(link, Expr::Index(..));
         let is_last = is_index && flags.contains(ASTFlags::BREAK);
         let (step, rest) = match &pair.rhs {

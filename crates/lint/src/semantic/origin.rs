@@ -101,7 +101,7 @@ impl Search {
             return self.is_plain(call.child(0), depth + 1);
         }
 
-        // without a call in this script, the arguments come from an importer or from the host
+        // Without a call in this script, the arguments come from an importer or from the host.
         function.callers().next().is_some()
             && function.callers().all(|call| {
                 call.arguments()

@@ -136,7 +136,7 @@ fn leader_after<'a>(shard: &Shard<'a>, job: Option<&'a Job>) -> Option<&'a str> 
 
 /// The position of a shard to move between two servers whose loads differ by `difference`.
 fn best_candidate(movable: &[Movable<'_>], from: &str, to: &str, difference: usize, which: Replicas) -> Option<usize> {
-    // a move narrows the difference by twice its weight, and must not overshoot
+    // A move narrows the difference by twice its weight, and must not overshoot.
     let fits = |candidate: &Movable<'_>| {
         let servers = &candidate.shard.servers;
         let is_possible = match which {

@@ -46,7 +46,7 @@ pub mod natives {
                 agency.poll(index, timeout)
             })?;
 
-        // not `json!`, which copies values: a snapshot can be large
+        // This avoids `json!`, which copies values: a snapshot can be large.
         let log = log.into_iter().map(|entry| {
             let operations = from_json(entry.operations);
             Dynamic::from(map_of([

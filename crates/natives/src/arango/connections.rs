@@ -186,7 +186,7 @@ pub mod natives {
         match connection.details(&database, PROBE_TIMEOUT, settings, &run.control) {
             Ok(_) => Ok(true),
             Err(ConnectionError::Rejected { .. }) => Ok(false),
-            // a transport error means "not connected"; the end of the run is still raised
+            // A transport error means "not connected"; the end of the run is still raised.
             Err(error) => to_number_and_message(error, "/").map(|_| false),
         }
     }
@@ -430,7 +430,7 @@ pub mod natives {
         let endpoint = server.configured_address.clone();
         if let Err(error) = target.connections.reconnect(server, &run.control) {
             let error = to_script_error(error, &endpoint, Some(ErrorCode::BadParameter));
-            // a deadline or an interrupt says nothing about the server
+            // A deadline or an interrupt says nothing about the server.
             if warn && error.stop().is_none() {
                 let text = format!("cannot connect to '{endpoint}': {}", error.message());
                 log::log(run, LogLevel::Warning, GENERAL_TOPIC, &text.into())?;

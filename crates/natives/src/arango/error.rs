@@ -107,7 +107,7 @@ pub(super) fn to_error(map: &Map) -> NativeError {
     };
 
     let error = error.with_context("response", map.clone());
-    // a request without a response has no status
+    // A request without a response has no status.
     match code.filter(|code| *code > 0 && map.contains_key("code")) {
         Some(code) => error.with_code(code),
         None => error,

@@ -88,7 +88,7 @@ impl ArangoTarget {
         }
 
         let mut first = lock(&self.first);
-        // another thread may have connected while this one waited for the lock
+        // Another thread may have connected while this one waited for the lock.
         if let Some(current) = self.connections.current() {
             return Ok(current);
         }

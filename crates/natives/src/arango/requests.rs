@@ -17,7 +17,7 @@ fn body_of(run: &Run, method: &'static str, path: &str, body: Dynamic, headers: 
 
     response.remove("headers");
     response.remove("message");
-    // without a response the code is 0, which these functions report as 500
+    // Without a response the code is 0, which these functions report as 500.
     if response["code"].as_int() == Ok(0) {
         response.insert("code".into(), Dynamic::from_int(500));
     }
@@ -37,7 +37,7 @@ fn response_of(run: &Run, method: &'static str, path: &str, body: Dynamic, heade
     let connection = target.current(&run.control)?;
 
     match connection.send(request, target.connections.settings(), &run.control) {
-        // the deadline may pass while a large response is converted
+        // The deadline may pass while a large response is converted.
         Ok(response) if response.is_large() => Ok(run.control.run_detached(move || to_map(response))?),
         Ok(response) => Ok(to_map(response)),
         Err(error) => {

@@ -62,7 +62,7 @@ fn differences(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> EngineResult
         if is_nan(left) && is_nan(right) {
             return true;
         }
-        // this callback cannot fail, so its error is raised afterwards
+        // This callback cannot fail, so its error is raised afterwards.
         is_equal(ctx, left, right).unwrap_or_else(|failure| {
             error = Some(failure);
             false
@@ -108,7 +108,7 @@ pub(super) fn close(actual: &Dynamic, expected: &Dynamic, tolerance: &Dynamic) -
     let distance = if let (Ok(actual), Ok(expected)) = (actual.as_int(), expected.as_int()) {
         actual.abs_diff(expected) as f64
     } else if number.total_cmp(&center).is_eq() && !number.is_nan() {
-        // the difference of equal infinities would be NaN
+        // The difference of equal infinities would be NaN.
         0.0
     } else {
         (number - center).abs()

@@ -197,7 +197,7 @@ fn enable_maintenance(cluster: &Cluster, run: &Run) -> Result<bool> {
 /// The result of `cluster.shutdown`.
 fn shutdown_report(cluster: &Cluster, maintenance: bool, dump: Dynamic) -> Result<Dynamic> {
     let backend = cluster.backend();
-    // listing the servers of an unused cluster would start them
+    // Listing the servers of an unused cluster would start them.
     let servers = if backend.is_started() || backend.is_shut_down() {
         cluster.servers().map_err(cluster_error)?
     } else {

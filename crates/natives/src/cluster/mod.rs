@@ -97,7 +97,7 @@ pub mod natives {
         };
 
         let cluster = run.extension::<Clusters>().launch(run, &options)?;
-        // starts the servers and waits for them
+        // This starts the servers and waits for them.
         cluster.agency().map_err(cluster_error)?;
         Ok(cluster)
     }

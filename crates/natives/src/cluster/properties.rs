@@ -209,7 +209,7 @@ pub(super) fn port_of(server: &Server) -> Option<u16> {
 /// The result of `server.status()`.
 pub(super) fn status_json(status: Server) -> JsonMap<String, Value> {
     let port = port_of(&status);
-    // the pid of a stopped process may have been reused
+    // The pid of a stopped process may have been reused.
     let pid = status.pid.filter(|_| status.state != State::Stopped);
 
     let properties = [

@@ -125,7 +125,7 @@ fn wait_for_shard<T>(
             Ok(planned) => check(seen, &planned)
                 .map(Ok)
                 .map_err(|missing| format!("{missing}; {}", seen.describe_shard(&planned))),
-            // a dropped shard does not come back, so the wait ends
+            // A dropped shard does not come back, so the wait ends.
             Err(dropped) => Ok(Err(dropped)),
         }
     })?

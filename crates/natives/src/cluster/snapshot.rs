@@ -30,7 +30,7 @@ pub(super) fn snapshot(cluster: &Cluster, with_secrets: bool) -> Result<Value> {
     };
     let jwt_secret = Value::from(backend.jwt_secret());
     let jwt_file = options.get("jwt_secret_file").cloned().unwrap_or_default();
-    // these members are part of the cluster and of each of its instances
+    // These members are part of the cluster and of each of its instances.
     let common = json!({
         "protocol": if uses_tls { "ssl" } else { "tcp" },
         "restKeyFile": jwt_file,

@@ -36,7 +36,7 @@ pub(crate) fn kill_tools(run: &Run) -> Vec<String> {
     let remaining = std::mem::take(&mut *lock(&tools.0));
 
     let mut killed = Vec::new();
-    // dropping a tool kills it
+    // Dropping a tool kills it.
     for (pid, mut tool) in remaining {
         if matches!(tool.process.exit(), Ok(None)) {
             killed.push(format!("{} (process {pid})", tool.name));
@@ -118,7 +118,7 @@ impl RunningTool {
     }
 
     fn stop(mut self, run: &Run, check: bool) -> Result<Map> {
-        // a tool that has ended by itself may have failed
+        // A tool that has ended by itself may have failed.
         if self.process.exit().map_err(io_error)?.is_some() {
             return self.finish(run, None, check);
         }

@@ -148,7 +148,7 @@ pub(super) mod natives {
 
         match command.try_get_matches_from(words) {
             Ok(matches) => Ok(line.values(&matches).into()),
-            // clap returns the text of `--help` as an error
+            // clap returns the text of `--help` as an error.
             Err(error) if !error.use_stderr() => {
                 run.write(&error.render().to_string());
                 Ok(exit(ctx, 0)?)

@@ -68,7 +68,7 @@ impl Parameter {
 
         let default = options.value("default")?.map(ToString::to_string);
         let values = options.strings("values")?.unwrap_or_default();
-        // without a placeholder the option is a flag
+        // Without a placeholder the option is a flag.
         let Some(placeholder) = options.string("value")? else {
             let takes_value = repeated || default.is_some() || !values.is_empty();
             ensure!(
@@ -183,7 +183,7 @@ fn parsed_values<T: Clone + Send + Sync + 'static + Into<Dynamic>>(matches: &Arg
 /// Checks that names are unique, that required arguments precede optional ones, and that repeated and trailing ones
 /// come last.
 pub(super) fn check_parameters(parameters: &[Parameter]) -> Result<()> {
-    // the names of clap's own options
+    // These are the names of clap's own options.
     let mut names = BTreeSet::from(["help", "version"]);
     let mut letters = BTreeSet::from(['h', 'V']);
     let mut previous: Option<&Parameter> = None;

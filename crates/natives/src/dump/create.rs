@@ -128,7 +128,7 @@ impl DumpSource {
     /// Accepts a cluster or an agency.
     fn from_dynamic(run: &Run, value: &Dynamic) -> Result<Self> {
         if let Some(cluster) = value.read_lock::<Cluster>() {
-            // a cluster that is known only through its agency cannot list its servers without a leader
+            // A cluster that is known only through its agency cannot list its servers without a leader.
             let given = cluster.backend().given_agency().cloned();
             return Ok(given.map_or_else(|| Self::Cluster(cluster.clone()), Self::Agency));
         }
@@ -136,7 +136,7 @@ impl DumpSource {
             return Err(wrong_type("the first argument", "a Cluster or an Agency", value));
         };
 
-        // prefer the run's cluster, which also knows the server processes
+        // The run's cluster is preferred, as it also knows the server processes.
         match run.extension::<Clusters>().current() {
             Ok(cluster) if is_client_of(cluster, &client) => Ok(Self::Cluster(cluster.clone())),
             _ => Ok(Self::Agency(client)),
@@ -211,7 +211,7 @@ impl DumpSource {
 /// Returns whether `client` is connected to the agents of a running cluster.
 fn is_client_of(cluster: &Cluster, client: &AgencyClient) -> bool {
     let endpoints = client.endpoints();
-    // asking an unused cluster for its agents would start them
+    // Asking an unused cluster for its agents would start them.
     if !cluster.backend().is_started() {
         return false;
     }

@@ -62,7 +62,7 @@ pub(crate) fn open_dump_with(
         resolve(run, path)?.into()
     };
 
-    // the dump outlives this call
+    // The dump outlives this call.
     let run_permissions = run.with_same_permissions();
     let may_read =
         Arc::new(move |path: &Path| path == "-" || run_permissions.permitted_path(path, FinalSymlink::Follow).is_ok());

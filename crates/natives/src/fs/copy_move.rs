@@ -40,7 +40,7 @@ fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> 
     } else {
         to.clone()
     };
-    // only the owner can read the copy until it is complete and gets the mode of the source
+    // Only the owner can read the copy until it is complete and gets the mode of the source.
     let created = target.open(OpenOptions::new().write(true).create_new(true).mode(0o600));
     let copy = created.map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => target_exists("copying to", &target, "already exists"),
@@ -48,7 +48,7 @@ fn copy_file(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> 
     })?;
 
     copy_content(&source, &copy, &run.control).map_err(|error| {
-        // a partial file could be mistaken for a complete one
+        // A partial file could be mistaken for a complete one.
         let _ = target.remove_file();
         failed(error)
     })
@@ -83,7 +83,7 @@ fn copy_dir(from: &PermittedPath, to: &PermittedPath, run: &Run) -> Result<()> {
         return copy_file(from, to, run);
     }
 
-    // a copy into itself would never end
+    // A copy into itself would never end.
     let real = parent_folder(to).canonicalize().ok().zip(from.canonicalize().ok());
     if real.is_some_and(|(parent, from)| parent.starts_with(from)) {
         return Err(target_exists("copying to", to, "lies inside the directory to copy"));
@@ -192,12 +192,12 @@ pub(crate) mod natives {
         }
 
         match from.rename(to) {
-            // between file systems, a move is a copy and a removal
+            // Between file systems, a move is a copy and a removal.
             Err(error) if error.kind() == ErrorKind::CrossesDevices => {}
             result => return result.map_err(io_error("moving", from)),
         }
 
-        // an existing file at `to` stays until the copy is complete
+        // An existing file at `to` stays until the copy is complete.
         #[expect(clippy::disallowed_methods, reason = "the directory lies beside a permitted file")]
         let staging = tempfile::Builder::new()
             .tempdir_in(parent_folder(to))

@@ -125,7 +125,7 @@ pub(super) fn write_to_pipe(path: &PermittedPath, content: &[u8], control: &RunC
     let mut pipe = loop {
         control.check()?;
         match path.open(OpenOptions::new().write(true).custom_flags(nix::libc::O_NONBLOCK)) {
-            // no reader yet
+            // The pipe has no reader yet.
             Err(error) if error.raw_os_error() == Some(Errno::ENXIO as i32) => {
                 std::thread::sleep(POLL_INTERVAL);
             }

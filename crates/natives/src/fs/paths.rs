@@ -97,7 +97,7 @@ pub(crate) mod natives {
                 ".." if segments.last().is_some_and(|last| *last != "..") => {
                     segments.pop();
                 }
-                // the root is its own parent
+                // The root is its own parent.
                 ".." if is_absolute => {}
                 segment => segments.push(segment),
             }

@@ -36,7 +36,7 @@ fn write_staged(
     let mut staged = StagedFile::create_for(path)?;
     write_to(staged.file(), content, sync, control)?;
 
-    // the rename is on disk only once its directory has been synced
+    // The rename is on disk only once its directory has been synced.
     let directory = if sync { Some(staged.open_directory()?) } else { None };
     staged.persist(overwrite)?;
     directory.map_or(Ok(()), |directory| sync_to_disk(directory, control))

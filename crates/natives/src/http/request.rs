@@ -215,7 +215,7 @@ fn append_query(url: &mut String, query: Option<Map>) {
         .map(|(name, value)| format!("{}={}", percent_encoded(name), percent_encoded(&value.to_string())))
         .collect();
 
-    // the query comes before the fragment
+    // The query comes before the fragment.
     let fragment = url.find('#').map(|at| url.split_off(at)).unwrap_or_default();
     url.push(if url.contains('?') { '&' } else { '?' });
     url.push_str(&pairs.join("&"));

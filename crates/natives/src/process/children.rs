@@ -160,7 +160,7 @@ impl SharedTable {
             let timeout = if table.update_states() {
                 REAP_INTERVAL
             } else {
-                // without living children there is nothing to poll
+                // Without living children there is nothing to poll.
                 Duration::MAX
             };
             let waited = self.changed.wait_timeout(table, timeout);
@@ -225,7 +225,7 @@ impl Drop for Children {
         self.lock().is_closed = true;
         self.shared.changed.notify_all();
         if let Some(watcher) = lock(&self.watcher).take() {
-            // a panic of the thread has been reported already
+            // A panic of the thread has been reported already.
             let _ = watcher.join();
         }
 
@@ -240,7 +240,7 @@ pub fn kill_children(run: &Run) -> Vec<String> {
 
     let running = table.iter().filter(|child| !child.state.has_ended());
     let killed = running.map(|child| {
-        // ignore ESRCH: the child has already exited
+        // ESRCH is ignored: it means that the child has already exited.
         let _ = send_signal(Pid::from_raw(child.pid), Some(Signal::SIGKILL));
         format!("{} (process {})", child.argv.join(" "), child.pid)
     });

@@ -239,7 +239,7 @@ pub(super) mod natives {
     fn monitor(run: &Run, pid: INT) -> Result<()> {
         run.require(Permission::Processes)?;
         run.control.check()?;
-        // rejects process groups
+        // This rejects process groups.
         parse_pid(pid)?;
         let is_child = run.extension::<Children>().set_monitor(pid, Some(run.control.clone()));
         if is_child { Ok(()) } else { Err(unknown_process(pid)) }
@@ -263,7 +263,7 @@ pub(super) mod natives {
     fn unmonitor(run: &Run, pid: INT) -> Result<()> {
         run.require(Permission::Processes)?;
         run.control.check()?;
-        // rejects process groups
+        // This rejects process groups.
         parse_pid(pid)?;
         run.extension::<Children>().set_monitor(pid, None);
         Ok(())

@@ -57,7 +57,7 @@ impl OutputPipe {
     fn fill(&mut self, max: usize) {
         let Some(pipe) = &self.pipe else { return };
         let before = self.bytes.len();
-        // more bytes may be needed to complete the last character
+        // More bytes may be needed to complete the last character.
         let wanted = (max + MAX_CHARACTER_BYTES)
             .saturating_sub(before)
             .max(MAX_CHARACTER_BYTES);
@@ -80,7 +80,7 @@ pub(super) fn read_available(pipe: &PipeReader, bytes: &mut Vec<u8>, max: usize)
 /// Number of bytes that the last character of `text` lacks.
 fn missing_utf8_bytes(text: &[u8]) -> usize {
     for (index, byte) in text.iter().rev().take(MAX_CHARACTER_BYTES).enumerate() {
-        // the first byte of a character states its length; 0x80 to 0xbf are continuation bytes
+        // The first byte of a character states its length; 0x80 to 0xbf are continuation bytes.
         let length = match byte {
             0x80..=0xbf => continue,
             0xc0..=0xdf => 2,
@@ -95,7 +95,7 @@ fn missing_utf8_bytes(text: &[u8]) -> usize {
 
 /// Waits until a pipe is ready, at most [`POLL_INTERVAL`].
 fn poll_pipe(pipe: &impl AsFd, events: PollFlags) {
-    // the next read or write shows the result
+    // The next read or write shows the result.
     let _ = poll_files(&mut [PollFd::new(pipe.as_fd(), events)], POLL_INTERVAL);
 }
 
@@ -175,7 +175,7 @@ pub(crate) mod natives {
         let children = run.extension::<Children>();
         let stdin = match children.with_child(pid, |child| (child.stdin.clone(), child.state.has_ended())) {
             Some((Some(stdin), _)) => stdin,
-            // the pipe was closed when the child ended
+            // The pipe was closed when the child ended.
             Some((None, true)) => return Ok(false),
             _ => return Err(no_pipe(pid)),
         };

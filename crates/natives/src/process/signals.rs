@@ -235,7 +235,7 @@ pub(crate) mod natives {
 
         target.send_recorded(run, pid, signal)?;
         if waits {
-            // signal 0 only asks whether the process exists
+            // Signal 0 only asks whether the process exists.
             let grace = signal.map(|_| grace);
             target.wait_for_end(run, grace, timeout).map_err(with_pid(pid))?;
         } else {

@@ -123,7 +123,7 @@ impl SpawnRequest {
         let path = self.environment.get(OsStr::new("PATH"));
         let path = path.map_or(OsStr::new(DEFAULT_PATH), OsString::as_os_str);
         std::env::split_paths(path)
-            // an empty entry stands for the working directory
+            // An empty entry stands for the working directory.
             .map(|directory| {
                 if directory.as_os_str().is_empty() {
                     ".".into()
@@ -252,7 +252,7 @@ mod tests {
         let spawn = || request.try_candidates(|path| request.std_spawn(Path::new("/"), path));
         let pid = std::thread::scope(|scope| scope.spawn(spawn).join()).unwrap().unwrap();
 
-        // closes our copy of the writing end, so that reading ends
+        // This closes our copy of the writing end, so that reading ends.
         drop(request);
         let mut text = String::new();
         io::Read::read_to_string(&mut reader, &mut text).unwrap();

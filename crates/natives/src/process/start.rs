@@ -376,7 +376,7 @@ pub(crate) mod natives {
         let status = communication.wait_for_end(run, pid, timeout);
         let Communication { pipes, captured, .. } = communication;
 
-        // the child may still be running after a timeout or an error
+        // The child may still be running after a timeout or an error.
         store_pipes(&run.extension::<Children>(), pid, pipes);
         let mut map = status.map_err(with_pid(pid))?;
 

@@ -104,7 +104,7 @@ impl Communication {
 
             let wait = run.control.clamp(remaining.unwrap_or(POLL_INTERVAL).min(POLL_INTERVAL));
             if !self.poll_pipes(wait) {
-                // an expired deadline is noticed by the next check
+                // An expired deadline is noticed by the next check.
                 let _ = run.control.sleep(wait.min(poll_interval(started)));
             }
         }
@@ -115,7 +115,7 @@ impl Communication {
         if let (Some(pipe), Some(input)) = (&self.pipes.stdin, &self.input) {
             match write_available(pipe, &input[self.written..]) {
                 Some(count) => self.written += count,
-                // the child may close its stdin early
+                // The child may close its stdin early.
                 None => self.written = input.len(),
             }
             if self.written == input.len() {

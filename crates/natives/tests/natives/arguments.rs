@@ -61,7 +61,7 @@ fn calls() -> Vec<(String, usize)> {
             if EXCLUDED.contains(&native.name()) || EXCLUDED_NAMESPACES.contains(namespace) {
                 continue;
             }
-            // methods need a receiver of the right type
+            // Methods need a receiver of the right type.
             if is_method(namespace, native.name()) {
                 continue;
             }

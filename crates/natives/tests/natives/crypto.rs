@@ -376,7 +376,7 @@ fn rn5_a_seed_does_not_affect_secrets_and_arguments_are_not_modified() {
 #[test]
 fn cr5_a_token_has_the_given_claims() {
     let engine = TestEngine::new();
-    // the token of another library with the same order of claims
+    // This token comes from another library with the same order of claims.
     let expected = "eyJ0eXAiOiJKV1QiLCJhbGciOiJIUzI1NiJ9.eyJpc3MiOiJhcmFuZ29kYiIsInNlcnZlcl9pZCI6Im5vbmUifQ";
     let token = engine.eval_string(r#"jwt::encode("s", #{ server_id: "none", iss: "arangodb" }, "hs256")"#);
     assert_eq!(&token[..expected.len()], expected);
@@ -397,7 +397,7 @@ fn cr6_modified_and_malformed_tokens_are_rejected() {
     for at in 0..token.len() {
         let replacement = if &token[at..=at] == "A" { "B" } else { "A" };
         let changed = format!("{}{replacement}{}", &token[..at], &token[at + 1..]);
-        // the last character of a segment may have unused bits
+        // The last character of a segment may have unused bits.
         if let Ok(claims) = engine.try_eval(&format!(r#"jwt::decode("k", `{changed}`)"#)) {
             panic!("{changed}: {claims}");
         }
@@ -453,7 +453,7 @@ fn cr1_rsa_signatures_are_verified_with_their_key_only() {
 #[test]
 fn cr1_a_totp_equals_the_hotp_of_its_time_step() {
     let engine = TestEngine::new();
-    // one step since 1970
+    // With this period, the time since 1970 is a single step.
     engine.assert_true(r#"crypto::totp("key", 1000000000000) == crypto::hotp("key", 0)"#);
     engine.assert_true(r#"crypto::totp("key").len == 6"#);
     assert_eq!(engine.error_num(r#"crypto::totp("key", 0)"#), 10);

@@ -249,7 +249,7 @@ fn f3_an_atomic_write_keeps_mode_and_link() {
     engine.assert_true(r#"fs::is_symlink(dir + "/l") && fs::read(dir + "/a") == "2" && fs::list(dir) == ["a", "l"]"#);
     assert_eq!(mode(&engine, "a"), 0o666);
 
-    // a new file has the default mode
+    // A new file has the default mode.
     engine.exec(r#"fs::write(dir + "/b", "", #{ atomic: true }); fs::write(dir + "/c", "")"#);
     assert_eq!(mode(&engine, "b"), mode(&engine, "c"));
 }

@@ -145,7 +145,7 @@ fn f17_the_correct_password_is_required() {
         r#"fs::unzip(dir + "/z", dir + "/o", #{ password: "right" }); fs::read(dir + "/o/x") == "top secret""#,
     );
 
-    // an unneeded password is ignored
+    // An unneeded password is ignored.
     engine.assert_true(
         r#"
             fs::zip(dir + "/y", dir, ["x"]);
@@ -226,7 +226,7 @@ fn f18_links_in_the_target_are_not_followed() {
     );
     engine.assert_true(r#"fs::list(dir + "/away") == [] && fs::read(dir + "/secret") == "old""#);
 
-    // the target itself may be a link
+    // The target itself may be a link.
     engine.assert_true(
         r#"
             fs::symlink("away", dir + "/p");
@@ -248,7 +248,7 @@ fn f18_flatten_drops_directories() {
         "#,
     );
 
-    // two files with the same name
+    // The archive has two files with the same name.
     engine.exec(r#"fs::write(dir + "/s/a/x", "3"); fs::zip(dir + "/y", dir + "/s", ["x", "a/x"])"#);
     assert_eq!(
         engine.error_num(r#"fs::unzip(dir + "/y", dir + "/p", #{ flatten: true })"#),
@@ -283,7 +283,7 @@ fn f18_an_existing_file_raises_16_without_overwrite() {
         10
     );
 
-    // a directory is never replaced by a file
+    // A directory is never replaced by a file.
     engine.exec(r#"fs::create_dir_all(dir + "/q/x")"#);
     assert!([15, 16].contains(&engine.error_num(r#"fs::unzip(dir + "/z", dir + "/q", #{ overwrite: true })"#)));
     engine.assert_true(r#"fs::is_dir(dir + "/q/x")"#);

@@ -58,14 +58,14 @@ fn d4_blocked_pipes_end_at_deadlines_and_interrupts() {
 
     for call in BLOCKING_CALLS {
         for cause in StopCause::ALL {
-            // a new pipe each time, as the previous call may still be closing its end
+            // Use a new pipe each time, as the previous call may still be closing its end.
             std::fs::remove_file(&pipe).unwrap();
             create();
             cause.assert_stops(call, &control, || assert_stopped(&engine, call));
         }
     }
 
-    // a writer that keeps the pipe open and writes nothing
+    // This writer keeps the pipe open and writes nothing.
     let writer = std::fs::OpenOptions::new().read(true).write(true).open(&pipe).unwrap();
     for cause in StopCause::ALL {
         cause.assert_stops("a silent writer", &control, || {

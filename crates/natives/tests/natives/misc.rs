@@ -22,7 +22,7 @@ fn n1_a_port_is_free_once_its_listener_closes() {
     ));
     drop(listener);
 
-    // another test may have the port for a while, or be starting a program with a copy of the socket
+    // Another test may have the port for a while, or be starting a program with a copy of the socket.
     let is_free = format!("net::port_free({port}) && !net::can_connect({port}, 1)");
     wait_until("the free port", || engine.eval(&is_free).as_bool() == Ok(true));
 
@@ -52,7 +52,7 @@ fn n1_a_unix_socket_is_checked_without_creating_it() {
 #[test]
 fn n2_a_free_port_is_not_in_the_excluded_ones() {
     let engine = TestEngine::new();
-    // below the ephemeral ports, which other tests get
+    // The range is below the ephemeral ports, which other tests get.
     engine.assert_true(
         "let p = net::find_free_port(30000, 32000, [30001]); p >= 30000 && p <= 32000 && net::port_free(p)",
     );
@@ -190,7 +190,7 @@ fn vp2_values_without_a_json_type_are_null_in_velocypack() {
 #[test]
 fn vp3_invalid_velocypack_raises_10_with_the_offset() {
     let engine = TestEngine::new();
-    // all prefixes of a value, and all two-byte values that start an array or object
+    // Try all prefixes of a value, and all two-byte values that start an array or object.
     engine.assert_true(
         r#"
             let whole = vpack::encode(#{ a: [1, "x", 2.5], b: #{ c: () } });

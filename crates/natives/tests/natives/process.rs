@@ -128,7 +128,7 @@ fn p5_run_returns_exit_code_and_exact_output() {
 #[test]
 fn p5_a_timeout_of_run_leaves_the_child_running() {
     let engine = TestEngine::new();
-    // a longer timeout is tried if it expires before the child has written anything
+    // A longer timeout is tried if it expires before the child has written anything.
     engine.assert_true(
         r#"
             let r = ();
@@ -173,7 +173,7 @@ fn p5_run_does_not_wait_for_unread_input_or_grandchildren() {
         "#,
     );
 
-    // the grandchild keeps the pipe open
+    // The grandchild keeps the pipe open.
     let begin = Instant::now();
     engine.assert_true(
         r#"
@@ -311,7 +311,7 @@ fn p8_the_program_is_searched_in_the_path_of_the_child() {
     let engine = TestEngine::new();
     let program = engine.directory.path().join("agencysh-p8");
 
-    // written by a child: children of other tests would inherit a descriptor of this process, and keep the file busy
+    // A child writes the file, or children of other tests would inherit our descriptor and keep the file busy.
     engine
         .exec(r##"process::run("sh", ["-c", "cat > agencysh-p8"], #{ cwd: dir, input: "#!/bin/sh\necho found\n" })"##);
     std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
@@ -327,7 +327,7 @@ fn p8_the_program_is_searched_in_the_path_of_the_child() {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn p9_the_child_has_no_stdin_default_signal_handlers_and_an_empty_mask() {
-    // this thread blocks some signals, and the test runtime ignores SIGPIPE
+    // This thread blocks some signals, and the test runtime ignores SIGPIPE.
     let mut blocked = SigSet::empty();
     for signal in [Signal::SIGUSR1, Signal::SIGTERM, Signal::SIGINT] {
         blocked.add(signal);
@@ -383,7 +383,7 @@ fn own_socket_or_pipe(entry: &std::fs::DirEntry) -> Option<String> {
     /// As shown in `/proc/self/fdinfo`. An inherited descriptor cannot have it.
     const O_CLOEXEC: u32 = 0o2_000_000;
 
-    // errors are expected: other tests of this process open and close files
+    // Errors are expected, because other tests of this process open and close files.
     let link = std::fs::read_link(entry.path()).ok()?.to_string_lossy().into_owned();
     let fdinfo = std::fs::read_to_string(Path::new("/proc/self/fdinfo").join(entry.file_name())).ok()?;
     let flags = fdinfo.lines().find_map(|line| line.strip_prefix("flags:"))?;
@@ -406,7 +406,7 @@ fn p10_a_child_that_ignores_sigterm_is_killed_after_the_grace_period() {
     ));
     let lasted = begin.elapsed();
 
-    // the default grace period is 13 s
+    // The default grace period is 13 s.
     assert!(
         lasted >= Duration::from_millis(300) && lasted < Duration::from_secs(12),
         "{lasted:?}"
@@ -693,7 +693,7 @@ fn output_of_a_child_can_be_read_after_its_exit() {
 #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn pipes_are_closed_when_the_child_exits_except_for_grandchildren() {
     let engine = TestEngine::new();
-    // other tests of this process open some, too
+    // Other tests of this process open descriptors too.
     engine.assert_true(
         r#"
             let open = || fs::list("/proc/self/fd").len;

@@ -62,7 +62,7 @@ fn d8_a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
     let engine = TestEngine::new();
     let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
     for hanging in BLOCKING_CALLS {
-        // the error has no pid if the deadline passes before the wait begins
+        // The error has no pid if the deadline passes before the wait begins.
         let has_pid = [100, 400, 1600, 6400]
             .into_iter()
             .map(Duration::from_millis)
@@ -76,7 +76,7 @@ fn d8_a_wait_without_timeout_raises_36_at_the_scripts_deadline() {
 #[test]
 fn a_wait_with_a_timeout_returns_normally_at_the_scripts_deadline() {
     let engine = TestEngine::new();
-    // the call raises an error if the deadline passes before it begins
+    // The call raises an error if the deadline passes before it begins.
     engine.assert_true(&format!(
         r#"
             {IDLE_CHILD}
@@ -312,7 +312,7 @@ fn p19_two_monitored_children_trigger_once_each() {
         "#,
     );
 
-    // both exit in any order relative to these calls
+    // Both exit in any order relative to these calls.
     for _ in 0..20 {
         engine.exec(
             r#"

@@ -95,7 +95,7 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether the variable that holds a closure may be used again while that closure is running.
     pub(super) fn is_reentrant(&self, id: BindingId, function: &Function, call: Span) -> bool {
-        // a function expression that has a name of its own
+        // A function expression may have a name of its own.
         let is_own_name = self.scopes.bindings[id].function == self.scopes.id_of(function);
         is_own_name
             || self.is_captured(id) && (self.is_reached_from(id, function.span) || self.is_reached_from(id, call))
@@ -112,7 +112,7 @@ impl<'a> Emitter<'a> {
             return true;
         }
 
-        // a write in another function happens here only if this code calls that function
+        // A write in another function happens here only if this code calls that function.
         self.writes(id).any(|write| {
             span.contains(write.at) || write.function != binding.function && self.may_call_user_of(id, span)
         })
@@ -120,7 +120,7 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether the code in a part of the source may run a function that uses a variable.
     fn may_call_user_of(&self, id: BindingId, span: Span) -> bool {
-        // functions reach a variable by capturing it, or as a member of the file's state
+        // Functions reach a variable by capturing it, or as a member of the file's state.
         (self.is_captured(id) || !self.is_variable(id))
             && (self.has_implicit_calls() || self.scopes.calls_in(span).any(|call| self.may_run_script(call)))
             && self.is_reached_from(id, span)

@@ -122,7 +122,7 @@ pub(super) fn truth(value: rhai::Expr, value_type: Type) -> rhai::Expr {
         }
     }
 
-    // objects are always truthy, so only the missing value needs a test
+    // Objects are always truthy, so only the missing value needs a test.
     let objects = Kinds::ARRAY | Kinds::OBJECT | Kinds::FUNCTION | Kinds::OTHER;
     for (kind, falsy) in [(Kinds::UNDEFINED, rhai::Expr::Unit), (Kinds::NULL, rhai::Expr::null())] {
         if value_type.is(objects | kind) && value_type.may_be(kind) {

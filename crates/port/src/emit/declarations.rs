@@ -103,8 +103,8 @@ impl<'a> Emitter<'a> {
             })
             .collect();
 
-        // a function may run as early as any statement that names it; that statement may itself declare a function, so
-        // repeat until nothing changes
+        // A function may run as early as any statement that names it. That statement may itself declare a function, so
+        // repeat until nothing changes.
         let mut has_changed = true;
         while std::mem::take(&mut has_changed) {
             for (at, id) in functions.iter().enumerate() {
@@ -212,7 +212,7 @@ impl<'a> Emitter<'a> {
             return rhai::Expr::name(format!("{prefix}{object}")).member(member);
         }
 
-        // a closure can capture a constant only after its declaration
+        // A closure can capture a constant only after its declaration.
         let can_capture = self.out.declared.contains(&id) && !self.at.is_movable && !self.scopes.is_exported(id);
         let is_global = self.plan.constants.contains(&id) && self.is_in_function() && !can_capture;
         rhai::Expr::Name(if is_global { format!("global::{name}") } else { name })

@@ -177,7 +177,7 @@ impl<'a> Emitter<'a> {
             return variable;
         }
 
-        // a constant is read without a lock, too, if it is not captured
+        // A constant is read without a lock, too, if it is not captured.
         if self.plan.constants.contains(&id) {
             return rhai::Expr::name(format!("global::{}", self.plan.name(id)));
         }
@@ -418,7 +418,7 @@ impl<'a> Emitter<'a> {
             return Some(rhai::Expr::position(required_parameters(function)));
         }
 
-        // iterators are lists: `map.keys().next().value`
+        // Iterators are lists, which matters for `map.keys().next().value`.
         if let ("value", ExprKind::Call { callee, .. }) = (name, &object.kind)
             && let Some((iterator, "next")) = callee.member()
             && let ExprKind::Call { callee, .. } = &iterator.kind

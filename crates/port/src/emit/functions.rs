@@ -25,7 +25,7 @@ impl<'a> Emitter<'a> {
             return self.with_origin(function.span, None, rhai::Expr::closure(Vec::new(), body));
         }
 
-        // a function expression that calls itself by a name of its own
+        // A function expression may call itself by a name of its own.
         let own = function
             .name
             .as_ref()

@@ -153,7 +153,7 @@ impl<'a> Emitter<'a> {
                 rhai::Expr::Array(values.collect())
             });
 
-            // a later element may change a list that has been spread
+            // A later element may change a list that has been spread.
             let end = group[group.len() - 1].span.end;
             let is_changed = items
                 .iter()

@@ -172,7 +172,7 @@ impl<'a> Emitter<'a> {
             .map(|id| self.variable_name(id))
             .unwrap_or_else(|| self.unused_name(wanted));
 
-        // all iterations of a Rhai loop share one variable
+        // All iterations of a Rhai loop share one variable.
         let is_copied = own.is_none_or(|id| self.outlives_round(id) || !self.scopes.bindings[id].is_constant());
         let start = self.block(|this| {
             if is_copied {
@@ -334,7 +334,7 @@ impl<'a> Emitter<'a> {
             && binding.sources.len() == 2
             && !self.may_yield(body.span)
             && self.is_fresh(id)
-            // closures see the final value of a `var`, which is beyond the range
+            // Closures see the final value of a `var`, which is beyond the range.
             && !(binding.kind == BindingKind::Var && binding.is_captured())
             && self.types.expr(from).is(Kinds::INT)
             && (is_whole || *operator == BinaryOp::Lt)

@@ -84,7 +84,7 @@ impl<'a> Emitter<'a> {
         });
         let state = self.block(Self::declare_state);
 
-        // the first statements may import user modules: the state object goes after these imports
+        // The first statements may import user modules. The state object goes after these imports.
         let end_of_imports = skip_while(script, heading, |kind| {
             matches!(kind, StmtKind::Import { .. } | StmtKind::Blank)
         });
@@ -93,7 +93,7 @@ impl<'a> Emitter<'a> {
             script.splice(end_of_imports..end_of_imports, [blank.clone(), state, blank].concat());
         }
 
-        // a comment that follows belongs to the code, not to the last import
+        // A comment that follows belongs to the code, not to the last import.
         let at = skip_while(script, heading, |kind| *kind == StmtKind::Blank);
         if script
             .get(at)

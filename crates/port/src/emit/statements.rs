@@ -23,7 +23,7 @@ impl<'a> Emitter<'a> {
         let hoisting = self.hoisting(body);
         self.out.declared.extend(hoisting.variables.iter().map(|(_, id)| id));
 
-        // functions after a `return` are moved before it, if they are needed
+        // Functions after a `return` are moved before it, if they are needed.
         let last_code = body
             .iter()
             .rposition(|stmt| !matches!(stmt.kind, StmtKind::Function(_) | StmtKind::Empty));

@@ -88,7 +88,7 @@ impl<'a> Emitter<'a> {
             branches.push(std::mem::take(&mut next));
         }
 
-        // go backwards from the last case, so that each copied case already includes the cases that it falls into
+        // Go backwards from the last case, so that each copied case already includes the cases that it falls into.
         for at in (1..branches.len()).rev() {
             if branches[at - 1].falls_through {
                 let following = branches[at].body.clone();

@@ -42,7 +42,7 @@ impl Reader<'_> {
     fn parenthesized(&self, node: Node<'_>) -> Expr {
         let inner = self.optional(first_named(node));
 
-        // in `(a?.b).c`, the parentheses end the chain that `?.` skips
+        // In `(a?.b).c`, the parentheses end the chain that `?.` skips.
         let is_continued = node.parent().is_some_and(|parent| {
             matches!(
                 parent.kind(),
@@ -366,7 +366,7 @@ pub(super) fn unescape(sequence: &str) -> String {
                 .to_string()
         }
         Some('0'..='7') => code_point(rest, 8).unwrap_or('\0').to_string(),
-        // a backslash at the end of a line continues the string
+        // A backslash at the end of a line continues the string.
         Some('\n' | '\r' | '\u{2028}' | '\u{2029}') => String::new(),
         _ => rest.to_owned(),
     }

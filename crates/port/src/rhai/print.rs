@@ -272,7 +272,7 @@ impl Printer {
                     comment: None,
                 },
             ] => {
-                // the line of `} else if` belongs to the inner condition
+                // The line of `} else if` belongs to the inner condition.
                 self.line = *line;
                 self.lines.pop();
                 self.lines.push(*line);

@@ -496,7 +496,7 @@ impl<'a> Scopes<'a> {
             return None;
         }
 
-        // any use other than a call may pass the function on
+        // Any use other than a call may pass the function on.
         binding
             .references
             .iter()

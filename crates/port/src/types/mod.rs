@@ -201,7 +201,7 @@ impl<'a> Types<'a> {
             (_, 1) if gets_elements && lodash.is_some() && !list.is(Kinds::ARRAY) => {
                 Type::of(Kinds::STRING | Kinds::INT)
             }
-            // a `Map` has keys of any type
+            // A `Map` has keys of any type.
             (_, 1) if gets_elements && (method != "forEach" || list.is(Kinds::ARRAY)) => Type::of(Kinds::INT),
             _ => Type::any(),
         }
@@ -339,7 +339,7 @@ pub(crate) fn ends_with_return(body: &[Stmt]) -> bool {
             otherwise: Some(otherwise),
             ..
         }) => branch_ends_with_return(then) && branch_ends_with_return(otherwise),
-        // a declaration after the `return` is hoisted
+        // A declaration after the `return` is hoisted.
         Some(StmtKind::Function(_)) => ends_with_return(&body[..body.len() - 1]),
         Some(StmtKind::While { test, body }) => matches!(test.kind, ExprKind::Bool(true)) && !has_break(body),
         Some(StmtKind::Try { body, handler, .. }) => {

@@ -180,7 +180,7 @@ impl File {
         let public = overloads.filter(|function| function.access == FnAccess::Public);
         let first = public.min_by_key(|function| function.body.start_position())?;
 
-        // the library has no variables for closures
+        // The library has no variables for closures.
         let value = self.library.get_var(&first.name)?;
         Some(Export {
             name: first.name.clone(),
@@ -206,7 +206,7 @@ impl File {
         variables.retain(|known| known.name != variable.name);
         variables.push(variable);
 
-        // the observer reads the variables
+        // The observer reads the variables.
         drop(variables);
         self.notify_observer();
     }
@@ -300,7 +300,7 @@ impl File {
         gateways: Shared<Module>,
         caller: &mut EvalContext,
     ) -> EngineResult<Dynamic> {
-        // the function runs at its gateway's call depth; `call_fn_raw` adds two levels
+        // The function runs at its gateway's call depth; `call_fn_raw` adds two levels.
         let frame = self.frame(gateways, caller.call_level().saturating_sub(2));
         let (Some((function, _)), Some(frame)) = (self.functions.get(function), frame) else {
             return Err(NOT_RUN.into());
@@ -343,7 +343,7 @@ impl File {
         if let Some(imports) = environment.block_imports.last() {
             frame.global.extend(imports.iter().cloned());
         }
-        // the gateways are the second of the three libraries; see the documentation of `link`
+        // The gateways are the second of the three libraries; see the documentation of `link`.
         frame.global.lib[1] = gateways;
         frame.global.level = level;
         Some(frame)
@@ -366,7 +366,7 @@ impl File {
         let mut context = EvalContext::new(engine, global, caches, scope, None);
         let result = context.call_fn_raw(&function.name, is_method, is_method, &mut arguments);
 
-        // the frame is used again, so the imports of this call must go
+        // The frame is used again, so the imports of this call must go.
         global.truncate_imports(self.top_level_imports.load(Ordering::Relaxed));
         lock(&self.environment).idle_frames.push(frame);
         result

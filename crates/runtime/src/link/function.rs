@@ -35,7 +35,7 @@ impl<'a> LinkedFunction<'a> {
         let files = lock(&resolver.linker.files);
         let caller = file_number(call.global_runtime_state()).and_then(|number| files.get(number));
 
-        // the closures of a module that has been reloaded have the same names in both versions
+        // The closures of a module that has been reloaded have the same names in both versions.
         let name = pointer.fn_name();
         let of_caller = caller.and_then(|caller| Some((caller, &caller.overloads.get(name)?[..])));
         let (file, overloads) = of_caller.or_else(|| files.owner(name))?;
@@ -95,7 +95,7 @@ impl<'a> LinkedFunction<'a> {
         let mut values: Vec<Dynamic> = padded.take(function.params.len()).collect();
 
         let run = || {
-            // one level below the built-in function; `run` adds two
+            // The function runs one level below the built-in function; `run` adds two levels.
             let frame = file.frame(gateways, call.call_level().saturating_sub(1));
             let frame = frame.ok_or(NOT_RUN)?;
             file.run(
@@ -151,7 +151,7 @@ pub fn call_new_gateway(
 
     resolver.linker.refresh(context.global_runtime_state_mut());
 
-    // the caller's cache may remember that the function is missing
+    // The caller's cache may remember that the function is missing.
     let mut caches = Caches::new();
     let mut scope = Scope::new();
     let engine = context.engine();

@@ -110,7 +110,7 @@ impl Files {
         self.owners.clear();
 
         for file in self.all().cloned().collect::<Vec<_>>() {
-            // the caches may hold gateways of the former script
+            // The caches may hold gateways of the former script.
             file.clear_caches();
             self.add_gateways(&file);
         }
@@ -293,11 +293,11 @@ impl Linker {
     pub fn load_module(&self, engine: &Engine, ast: &AST) -> EngineResult<Shared<Module>> {
         let file = self.add_file(ast, None)?;
 
-        // no lock is held while the module runs: its imports load further ones
+        // No lock is held while the module runs, because its imports load further modules.
         let mut scope = Scope::new();
         engine.run_ast_with_scope(&mut scope, &with_records(ast, &file, Imports::new()))?;
 
-        // as in Rhai, the imports of a module are its sub-modules
+        // As in Rhai, the imports of a module are its sub-modules.
         let files = lock(&self.files);
         Ok(file.finish(scope, |import| files.module_with_id(import)?.exports()))
     }
@@ -372,14 +372,14 @@ impl Linker {
     #[inline]
     pub fn variable(&self, name: &str, index: usize, context: &mut EvalContext) -> Option<Dynamic> {
         let global = context.global_runtime_state_mut();
-        // only a linked file has three libraries
+        // Only a linked file has three libraries.
         if global.lib.len() < 3 {
             return None;
         }
 
-        // a callback runs in a copy of the state, so that its imports are unknown to its caller
+        // A callback runs in a copy of the state, so that its imports are unknown to its caller.
         self.refresh(global);
-        // an index means that the parser has found a declaration of the variable
+        // An index means that the parser has found a declaration of the variable.
         if index > 0 || context.scope().contains(name) {
             return None;
         }
@@ -459,7 +459,7 @@ impl Linker {
             }
             None => file.call(function, gateways, context),
         };
-        // the call may have loaded modules
+        // The call may have loaded modules.
         self.refresh(context.global_runtime_state_mut());
         result
     }
@@ -558,7 +558,7 @@ pub fn pointer_to(library: &Module, name: &str) -> EngineResult<FnPtr> {
 
 /// Adds the functions that linked files need.
 pub(crate) fn register_functions(module: &mut Module) {
-    // scripts see the function's name, not the gateway's
+    // Scripts see the function's name, not the gateway's.
     for formatter in ["to_string", "to_debug", "debug"] {
         module.set_native_fn(formatter, |pointer: FnPtr| {
             Ok(format!("Fn({})", written_name(pointer.fn_name())))

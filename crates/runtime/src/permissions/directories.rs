@@ -29,7 +29,7 @@ pub(super) fn resolve_symlinks(path: &Path, last: FinalSymlink) -> io::Result<Pa
     let mut remaining: Vec<OsString> = Vec::new();
     push_components(&mut remaining, &std::path::absolute(path)?);
 
-    // a trailing slash follows the link
+    // A trailing slash follows the link.
     let has_trailing_slash = path.as_os_str().as_encoded_bytes().ends_with(b"/");
 
     let mut real = PathBuf::new();

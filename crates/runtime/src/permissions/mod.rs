@@ -320,7 +320,7 @@ impl NativeContext {
     fn path_in_roots(&self, path: &Path, last: FinalSymlink) -> Result<PathBuf> {
         self.require(Permission::Files)?;
 
-        // an empty path fails when it is used
+        // An empty path fails when it is used.
         let roots = self.permissions.files.as_ref().filter(|_| !path.as_os_str().is_empty());
         let Some(roots) = roots else { return Ok(path.to_owned()) };
 

@@ -60,7 +60,7 @@ impl TempDirectory {
 impl Drop for TempDirectory {
     fn drop(&mut self) {
         if let Some(path) = self.created.get_mut().unwrap_or_else(PoisonError::into_inner) {
-            // fails if scripts have left files in it, which are kept
+            // This fails if scripts have left files in the directory. Those files are kept.
             let _ = std::fs::remove_dir(path);
         }
     }
@@ -74,7 +74,7 @@ fn remove_abandoned(parent: &Path) {
             .to_str()
             .and_then(|name| name.strip_prefix(PREFIX)?.split_once('_'));
         if parts.is_some_and(|(owner, _)| has_ended(owner)) {
-            // fails if it has files, or belongs to another user
+            // This fails if the directory has files or belongs to another user.
             let _ = std::fs::remove_dir(entry.path());
         }
     }
@@ -84,7 +84,7 @@ fn remove_abandoned(parent: &Path) {
 pub fn temp_directory(run: &Run) -> Result<PathBuf> {
     run.require(Permission::Files)?;
     let directory = run.extension::<TempDirectory>();
-    // a script may have replaced the directory by a link
+    // A script may have replaced the directory by a link.
     if let Some(path) = directory.path() {
         run.permitted_path(&path, FinalSymlink::Follow)?;
     }

@@ -83,7 +83,7 @@ pub(super) fn for_parsing(
         let number = tokens.fetch_add(1, Ordering::Relaxed);
         let is_due = control.is_stopped() || number.is_multiple_of(TOKENS_BETWEEN_CHECKS);
         if is_due && control.check_run().is_err() {
-            // the hook cannot fail, but an invalid token ends the parsing
+            // The hook cannot fail, but an invalid token ends the parsing.
             Token::LexError(LexError::Runtime("the run has ended".to_owned()).into())
         } else {
             on_token(token, position)

@@ -414,7 +414,7 @@ fn add_source_line(text: &mut String, location: &Location) {
     let Some(line) = &location.text else { return };
     text.push_str(&format!("\n  | {line}"));
     if let Some(column) = location.column {
-        // tabs stay, so that the caret is below the column however wide they are
+        // Tabs stay, so that the caret is below the column however wide they are.
         let before = line.chars().take(column.saturating_sub(1));
         let before: String = before.map(|letter| if letter == '\t' { '\t' } else { ' ' }).collect();
         text.push_str(&format!("\n  | {before}^"));

@@ -147,7 +147,7 @@ pub fn exit(call: &Call, code: i64) -> EngineResult<Dynamic> {
 
 pub(super) fn register_exit(engine: &mut Engine) {
     engine.register_fn("exit", |context: Call| exit(&context, 0));
-    // overrides Rhai's own `exit`, which takes any value and ends the run with success
+    // This overrides Rhai's own `exit`, which takes any value and ends the run with success.
     engine.register_fn("exit", |context: Call, code: Dynamic| match code.as_int() {
         Ok(code) => exit(&context, code),
         Err(found) => {

@@ -98,7 +98,7 @@ pub fn without_top_level_code(ast: &AST, scope: &Scope<'_>) -> AST {
         .iter()
         .filter_map(|statement| kept_statement(statement, scope));
     let mut callable = AST::new(kept, Arc::clone(ast.shared_lib()));
-    // files are imported relative to the script
+    // Files are imported relative to the script.
     if let Some(name) = ast.source() {
         callable.set_source(name);
     }
@@ -108,7 +108,7 @@ pub fn without_top_level_code(ast: &AST, scope: &Scope<'_>) -> AST {
 /// Returns the form in which [`without_top_level_code`] keeps a statement, or `None` if it is dropped.
 fn kept_statement(statement: &Stmt, scope: &Scope<'_>) -> Option<Stmt> {
     match statement {
-        // computed paths may depend on variables
+        // Computed paths may depend on variables.
         Stmt::Import(import, _) if matches!(import.0, Expr::StringConstant(..)) && !import.1.name.is_empty() => {
             Some(statement.clone())
         }

@@ -208,7 +208,7 @@ impl Resolver {
         };
 
         self.check_not_loading(&module)?;
-        // modules of the standard library import only each other, without cycles
+        // Modules of the standard library import only each other, without cycles.
         if module.name.starts_with(stdlib::SOURCE_PREFIX) || !seen.insert(module.id.clone()) {
             return Ok(());
         }
@@ -228,7 +228,7 @@ impl Resolver {
 
     /// Finds a module: in the standard library, among the host's, next to the importer, or in the module directories.
     fn locate(&self, importer: Option<&str>, path: &str) -> Result<ModuleSource, NativeError> {
-        // both `stdlib/db` and `db` refer to the standard library
+        // Both `stdlib/db` and `db` refer to the standard library.
         let name = path.strip_prefix("stdlib/").unwrap_or(path);
         if is_library_name(name)
             && let Some(text) = stdlib::module_source(name)

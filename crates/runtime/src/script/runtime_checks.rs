@@ -261,7 +261,7 @@ impl RuntimeChecks {
         }
 
         if self.used_grace().is_some_and(|used| used >= GRACE_PERIOD) {
-            // a script that catches the error gets a new grace period
+            // A script that catches the error gets a new grace period.
             self.grace_start.store(u64::MAX, Ordering::Relaxed);
             let stop = Stop::ScriptDeadline {
                 reason: self.control.reason(),

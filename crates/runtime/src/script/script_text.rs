@@ -75,7 +75,7 @@ pub fn read_from(source: impl Read, path: &Path) -> Result<String, ScriptFileErr
 }
 
 fn read_limited(source: impl Read, path: &Path) -> Result<Vec<u8>, ScriptFileError> {
-    // one byte more shows whether the limit is exceeded
+    // One byte more shows whether the limit is exceeded.
     let mut bytes = Vec::new();
     let read = source.take(MAX_SCRIPT_BYTES + 1).read_to_end(&mut bytes);
     read.map_err(|source| ScriptFileError::Unreadable {

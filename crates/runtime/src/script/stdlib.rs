@@ -5,7 +5,7 @@ use include_dir::{Dir, include_dir};
 use crate::options::OptionsComment;
 use crate::suggestion::nearest;
 
-// a symbolic link to the directory at the top of the repository, so that `cargo package` copies it into this crate
+// This is a symbolic link to the repository's top-level directory, so that `cargo package` copies it into this crate.
 static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/stdlib");
 
 /// Prefix of embedded modules in error locations.

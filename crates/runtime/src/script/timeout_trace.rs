@@ -56,7 +56,7 @@ impl TimeoutTrace {
 
     /// Counts an operation after `stop`, and returns whether it may run.
     pub(crate) fn allows_operation(&self, stop: &Stop) -> bool {
-        // the counter stops at the limit, so that it cannot wrap around
+        // The counter stops at the limit, so that it cannot wrap around.
         self.traces(stop)
             && self.late_operations.load(Ordering::Relaxed) < MAX_LATE_OPERATIONS
             && self.late_operations.fetch_add(1, Ordering::Relaxed) < MAX_LATE_OPERATIONS

@@ -57,7 +57,7 @@ pub(super) fn same_element(a: &Value, b: &Value) -> bool {
                     .all(|(key, value)| a.get(key).is_some() || *value == Value::Null)
         }
         (Value::Double(double), other) | (other, Value::Double(double)) => match integer(other) {
-            // the cast is exact, or saturates beyond 64 bits
+            // The cast is exact, or saturates beyond 64 bits.
             Some(int) => double.fract() == 0.0 && *double as i128 == int,
             None => a == b,
         },

@@ -105,7 +105,7 @@ impl Store {
         let ordered = sort_by_path(operations);
         let mut undo = Vec::new();
         for (position, (path, operation)) in ordered.iter().enumerate() {
-            // a failed operation changes nothing, so the last one needs no undo
+            // A failed operation changes nothing, so the last one needs no undo.
             let old = (position + 1 < ordered.len()).then(|| old_node(&self.root, path));
             if let Err(error) = self.apply_one(path, operation, protocol) {
                 self.roll_back(undo);

@@ -37,12 +37,12 @@ impl Store {
             op: op.to_string(),
         };
         let argument = |name: &str| arguments.get(name).cloned().ok_or_else(failed);
-        // the most frequent operator does not need the old value
+        // The most frequent operator does not need the old value.
         let node = if &**op == "set" { None } else { self.get(path) };
 
         match (&**op, node) {
             ("set", _) => self.put(path, storable(&argument("new")?, protocol)?),
-            // these succeed on a missing node, whatever their arguments
+            // These succeed on a missing node, whatever their arguments.
             ("delete" | "erase" | "replace", None) => {}
             ("delete", Some(_)) => self.delete_path(path),
             ("increment", _) => self.put(path, sum(node, step(arguments)?)),

@@ -17,7 +17,7 @@ pub(super) fn holds(node: Option<&Value>, condition: &Value) -> Result<bool, Pre
         return Ok(node.is_some_and(|node| equal_node(node, condition)));
     };
 
-    // no short circuit: an invalid argument is an error even after a failed operator
+    // There is no short circuit, because an invalid argument is an error even after a failed operator.
     let mut all_hold = true;
     for (operator, argument) in operators.iter() {
         all_hold &= operator_holds(operator, argument, node)?;
@@ -52,7 +52,7 @@ fn operator_holds(operator: &str, argument: &Value, node: Option<&Value>) -> Res
                 is_unlocked(node) || elements.is_some_and(|readers| can_read_lock(readers, reader))
             })
         }),
-        // an unknown operator is a failed precondition, not an error
+        // An unknown operator is a failed precondition, not an error.
         _ => false,
     })
 }

@@ -14,7 +14,7 @@ pub(super) fn read(root: &Value, paths: &[&str]) -> Value {
         copy(root, path, &mut result);
     }
 
-    // one path to a hidden key reveals the hidden keys of the whole query
+    // One path to a hidden key reveals the hidden keys of the whole query.
     if !ordered.iter().any(|path| includes_hidden_keys(path))
         && let Some(visible) = without_hidden(&result)
     {
@@ -38,7 +38,7 @@ fn copy(root: &Value, path: &str, result: &mut Value) {
 /// The node without hidden keys at any depth; `None` if it has none. Keys in arrays stay.
 fn without_hidden(node: &Value) -> Option<Value> {
     let children = node.as_object()?;
-    // copied on the first change, so that subtrees without hidden keys stay shared
+    // The object is copied on the first change, so that subtrees without hidden keys stay shared.
     let mut visible: Option<Object> = None;
     for (key, child) in children.iter() {
         if key.starts_with('.') {

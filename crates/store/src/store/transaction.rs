@@ -36,7 +36,7 @@ pub fn apply(store: &mut Store, transaction: &Value) -> TransactionOutcome {
 
 /// Returns all outcomes but `Applied` as errors.
 fn try_apply(store: &mut Store, transaction: &Value) -> Result<TransactionOutcome, TransactionOutcome> {
-    // the order of the checks decides which of several defects is reported
+    // The order of the checks decides which of several defects is reported.
     let elements = transaction.as_array().ok_or_else(|| malformed(SYNTAX_MESSAGE))?;
     let operations = match elements.first() {
         Some(Value::Object(operations)) => operations,
@@ -56,7 +56,7 @@ fn try_apply(store: &mut Store, transaction: &Value) -> Result<TransactionOutcom
         Some(_) => return Err(structural("the preconditions are not an object")),
     }
 
-    // unlike a failed precondition, this fails the whole request; the message is ArangoDB's
+    // Unlike a failed precondition, this fails the whole request; the message is ArangoDB's.
     if operations.is_empty() {
         return Err(malformed("Index out of bounds"));
     }
@@ -82,7 +82,7 @@ fn check(store: &Store, preconditions: &Object) -> Result<(), TransactionOutcome
     let paths = match store.check(preconditions) {
         Ok(paths) if paths.is_empty() => return Ok(()),
         Ok(paths) => paths,
-        // an invalid argument fails the transaction without naming a path
+        // An invalid argument fails the transaction without naming a path.
         Err(_) => Vec::new(),
     };
     Err(TransactionOutcome::PreconditionFailed { paths })

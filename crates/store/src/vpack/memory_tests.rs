@@ -44,7 +44,7 @@ fn compact(head: u8, count: usize, members: &[u8]) -> Vec<u8> {
     let count: Vec<u8> = varint(count).into_iter().rev().collect();
     let rest = 1 + members.len() + count.len();
 
-    // the length includes its own bytes
+    // The length includes its own bytes.
     let length = (1..10)
         .map(|own| varint(rest + own))
         .zip(1..)
@@ -95,7 +95,7 @@ fn false_lengths_and_deep_nesting_use_little_memory() {
         }
     }
 
-    // each level states as many members as it has bytes
+    // Each level states as many members as it has bytes.
     let nested = (0..199).fold(vec![0x31; 64], |inner, _| compact(0x13, inner.len(), &inner));
     let peak_memory = peak_memory(&nested);
     assert!(

@@ -207,7 +207,7 @@ impl<'a> VpackReader<'a> {
     /// Little-endian signed integer of up to eight bytes.
     fn int(&mut self, header: ValueHead, size: u8) -> Result<Value> {
         let unused = 64 - 8 * size;
-        // the shifts extend the sign
+        // The shifts extend the sign.
         Ok(Value::Int((self.uint(header, size)? << unused) as i64 >> unused))
     }
 
@@ -228,7 +228,7 @@ impl<'a> VpackReader<'a> {
             head::STRING..=head::LONG_STRING => return Ok(intern(&self.string(header)?)),
             head::SMALL_INT..=0x39 => u64::from(header.head - head::SMALL_INT),
             head::UINT..=0x2f => self.uint(header, header.head - head::UINT + 1)?,
-            // no name has the number 0
+            // No name has the number 0.
             _ => 0,
         };
 
@@ -256,7 +256,7 @@ impl<'a> VpackReader<'a> {
         }
         self.depth -= 1;
 
-        // the index table is only for random access; a single member needs none
+        // The index table is only for random access; a single member needs none.
         let table = self.bytes.len() - self.at;
         let is_table = table == decoded * layout.entry || (table, decoded) == (0, 1);
         if !is_table || layout.count.is_some_and(|count| count != decoded) {
@@ -273,8 +273,8 @@ impl<'a> VpackReader<'a> {
             return self.compact_layout(header);
         }
 
-        // length, number of members, padding, members, index table;
-        // four consecutive codes have widths of 1, 2, 4 and 8 bytes
+        // The layout is: length, number of members, padding, members and index table.
+        // Four consecutive codes have widths of 1, 2, 4 and 8 bytes.
         let is_array = header.head < head::SORTED_OBJECT;
         let first = if is_array { head::ARRAY } else { head::SORTED_OBJECT };
         let width = 1 << ((header.head - first) % 4);
@@ -284,7 +284,7 @@ impl<'a> VpackReader<'a> {
         let entry = if header.head < head::INDEXED_ARRAY { 0 } else { width };
         let count = match entry {
             0 => None,
-            // the number of members is at the end
+            // The number of members is at the end.
             8 => {
                 let parts = self.bytes.split_last_chunk::<8>();
                 let parts = parts.filter(|(members, _)| members.len() >= self.at);
@@ -295,7 +295,7 @@ impl<'a> VpackReader<'a> {
             _ => Some(self.uint(header, width)?),
         };
 
-        // zeros are padding, because no value begins with one
+        // Zeros are padding, because no value begins with one.
         while self.at < header.offset + MAX_HEADER_BYTES && self.bytes.get(self.at) == Some(&0) {
             self.at += 1;
         }

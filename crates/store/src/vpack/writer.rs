@@ -49,7 +49,7 @@ fn write_array(elements: &[Value], bytes: &mut Vec<u8>) {
 
 fn write_object(object: &Object, bytes: &mut Vec<u8>) {
     let mut members = Members::default();
-    // keys are sorted already
+    // The keys are already sorted.
     for (name, value) in object.iter() {
         members.offsets.push(members.bytes.len());
         write_string(name, &mut members.bytes);
@@ -126,13 +126,13 @@ impl Members {
 
     /// Writes the length and the members. If there is an index table, also writes the member count and offsets.
     fn write(&self, first: u8, bytes: &mut Vec<u8>) {
-        // the members of a plain array have equal sizes, so their offsets can be computed
+        // The members of a plain array have equal sizes, so their offsets can be computed.
         let is_indexed = first != head::ARRAY;
         let count = self.offsets.len();
         let numbers = if is_indexed { 2 + count } else { 1 };
         let length = |width: usize| 1 + numbers * width + self.bytes.len();
 
-        // the smallest width that can hold the length, which itself depends on the width
+        // Find the smallest width that can hold the length, which itself depends on the width.
         let (width, layout) = [(1, 0), (2, 1), (4, 2)]
             .into_iter()
             .find(|&(width, _)| (length(width) as u64) >> (8 * width) == 0)
@@ -153,7 +153,7 @@ impl Members {
             }
         }
 
-        // with eight bytes the number of members is at the end
+        // With eight bytes the number of members is at the end.
         if is_indexed && width == 8 {
             write_size(count, width, bytes);
         }
@@ -170,7 +170,7 @@ impl Members {
             bytes.push((length(groups) >> (7 * group)) as u8 & 0x7f | more);
         }
         bytes.extend_from_slice(&self.bytes);
-        // the number of members
+        // This is the number of members.
         bytes.push(1);
     }
 }

@@ -23,7 +23,7 @@ fn meaning(text: &str) -> Result<Vec<String>, String> {
     let comments = tokenize(text);
     let comments = comments.iter().filter(|token| token.kind == TokenKind::Comment);
 
-    // the engine has one token for `()`
+    // The engine has one token for `()`.
     let all = seen.lock().unwrap().join("\n").replace("LeftParen\nRightParen", "Unit");
     Ok(all
         .lines()
@@ -35,7 +35,7 @@ fn meaning(text: &str) -> Result<Vec<String>, String> {
 #[test]
 fn scripts_of_this_repository_keep_their_meaning_and_are_stable() {
     for (file, text) in crate::repository_scripts() {
-        // some tests are about scripts with syntax errors
+        // Some tests are about scripts with syntax errors.
         let Ok(expected) = meaning(&text) else { continue };
         let formatted = format(&text).unwrap_or_else(|error| panic!("{file:?}: {error}"));
         assert_eq!(meaning(&formatted).as_ref(), Ok(&expected), "{file:?}");
@@ -68,7 +68,7 @@ fn blanks_with_a_meaning_stay() {
         assert_eq!(format(text).as_ref(), Ok(&expected));
     }
 
-    // the string continues at the column of its quote
+    // The string continues at the column of its quote.
     let text = "        x(\"a \\\n              b\")";
     assert_eq!(format(text).unwrap(), "x(\"a \\\n      b\")\n");
     assert_eq!(meaning(&format(text).unwrap()), meaning(text));

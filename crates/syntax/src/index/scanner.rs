@@ -238,7 +238,7 @@ impl Scanner {
             at = self.step(at);
         }
 
-        // the last statements may be unfinished
+        // The last statements may be unfinished.
         for (_, declaration) in std::mem::take(&mut self.pending) {
             let declared = &mut self.index.declarations[declaration];
             declared.full_range.end = self.index.text.trim_end().len();
@@ -382,7 +382,7 @@ impl Scanner {
         let depth = self.open.len();
         let is_member = at > 0 && [".", "?."].contains(&self.text(at - 1));
         if !is_member && ["let", "const", "fn", "import", "export", "for"].contains(&self.text(at)) {
-            // the previous statement may lack its semicolon
+            // The previous statement may lack its semicolon.
             self.end_statement(depth, at);
         }
 
@@ -404,7 +404,7 @@ impl Scanner {
                 let start = self.range(at).start;
                 let declared = &mut self.index.declarations[declaration];
                 declared.full_range.start = start;
-                // the value begins after the name and `=`; its end is filled in when the statement ends
+                // The value begins after the name and `=`; its end is filled in when the statement ends.
                 declared.value = at + 3..at + 3;
                 self.pending.push((depth, declaration));
                 return at + 2;

@@ -51,7 +51,7 @@ impl ScriptIndex {
                 TokenKind::Close if open == ["{"] => break,
                 TokenKind::Close => drop(open.pop()),
                 TokenKind::Number | TokenKind::String if open == ["{"] => {
-                    // the sign of a negative number is a token of its own
+                    // The sign of a negative number is a token of its own.
                     let before = if self.token(at - 1) == "-" { at - 2 } else { at - 1 };
                     let is_case = matches!(self.token(before), "{" | "}" | "," | "|")
                         && matches!(self.token(at + 1), "=>" | "|" | "if");

@@ -26,7 +26,7 @@ impl FileRun<'_> {
         }
 
         let mut is_needed = self.runner.hosts.shares_servers();
-        // a cluster that the file has left unchanged can be reused for the next file
+        // A cluster that the file has left unchanged can be reused for the next file.
         if host.tree_before.is_some()
             && !host.is_unusable
             && !self.is_kept
@@ -53,7 +53,7 @@ impl FileRun<'_> {
             }
         }
 
-        // sanitizers report leaks only when a server has stopped
+        // Sanitizers report leaks only when a server has stopped.
         self.result.failures.extend(host.new_incidents());
     }
 
@@ -84,7 +84,7 @@ impl FileRun<'_> {
             self.result.notes.push(note.to_owned());
         }
 
-        // crashed servers leave objects behind, but have been reported already
+        // Crashed servers leave objects behind, but have been reported already.
         let can_compare = !host.has_crashed && !self.is_kept && self.runner.interruption().is_none();
         let mut remaining = match &host.before {
             Some(before) if checks_cluster && can_compare => {
@@ -93,7 +93,7 @@ impl FileRun<'_> {
             _ => StateSnapshot::default(),
         };
 
-        // child processes are not stopped with the cluster
+        // Child processes are not stopped with the cluster.
         for child in kill_children(host.host.context()) {
             remaining.add("processes", format!("the child {child}"));
         }

@@ -99,7 +99,7 @@ impl<'a> FileRun<'a> {
                         self.skip_all(&remaining, &reason);
                         break;
                     }
-                    // after a timeout the next test gets a new host
+                    // After a timeout the next test gets a new host.
                     remaining = self.run_in_host(script, remaining);
                 }
 
@@ -180,7 +180,7 @@ impl<'a> FileRun<'a> {
             awaited += 1;
             suites_duration += begin.elapsed();
 
-            // the rest of the file would change a kept cluster
+            // The rest of the file would change a kept cluster.
             (!self.is_kept && self.runner.interruption().is_none()).then_some(counts)
         });
         self.result.start += begin.elapsed().saturating_sub(suites_duration);
@@ -216,7 +216,7 @@ impl<'a> FileRun<'a> {
         }
 
         let remaining = self.run_suites(&mut host, &tests);
-        // a file may have been loaded only to find out that it has none of the selected tests
+        // A file may have been loaded only to find out that it has none of the selected tests.
         if remaining.is_empty() && !(self.file.is_filtered() && self.result.tests.is_empty()) {
             self.report_remaining_unsupported(Phase::Load, &BTreeSet::new());
         }

@@ -97,7 +97,7 @@ impl<'a> FileRun<'a> {
         let options = result.and_then(|value| FileOptions::read(&value));
         self.options = options.map_err(|error| Failure::new(Phase::Load, *error))?;
 
-        // the statements before the options may have asked a server, for example for its edition
+        // The statements before the options may have asked a server, for example for its edition.
         if !self.runner.hosts.shares_servers() {
             for cluster in &host.clusters() {
                 self.result.notes.extend(crash_analysis::stop_servers(cluster, true));
@@ -158,7 +158,7 @@ impl<'a> FileRun<'a> {
             return Err(failure.into());
         }
 
-        // the data written in this phase is meant to stay, and the phase may end with a crash
+        // The data written in this phase is meant to stay, and the phase may end with a crash.
         host.before = cluster_checks::take_snapshot(&host.host);
         host.tree_before = None;
         host.monitor.ignore_past(&host.host.clusters());

@@ -21,7 +21,7 @@ impl<'a> FileRun<'a> {
                 return &[];
             }
 
-            // consecutive tests of one suite share its `set_up_all` and `tear_down_all`
+            // Consecutive tests of one suite share its `set_up_all` and `tear_down_all`.
             host.suite = host.suite_of(first);
             let end = remaining.iter().position(|test| host.suite_of(test) != host.suite);
             let tests = &remaining[..end.unwrap_or(remaining.len())];
@@ -96,7 +96,7 @@ impl<'a> FileRun<'a> {
     /// Undoes the faults of a failed test. Returns whether the host can be used for another one.
     fn recover(&self, host: &FileHost<'_>, result: &mut TestResult) -> bool {
         let is_shared = self.runner.hosts.shares_servers();
-        // a new host gets a new cluster, unless the cluster is shared
+        // A new host gets a new cluster, unless the cluster is shared.
         if !is_shared && (result.timed_out() || host.has_crashed) {
             return false;
         }

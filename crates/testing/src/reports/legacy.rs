@@ -119,7 +119,7 @@ fn file_tree(file: &FileResult, render: RenderError) -> Value {
         .find(|failure| failure.phase == Phase::Isolation);
     let Some(failure) = isolation else { return tree };
 
-    // in arangosh's framework, such a failure replaces all of the file's results
+    // In arangosh's framework, such a failure replaces all of the file's results.
     let check = failure
         .error
         .context
@@ -220,7 +220,7 @@ fn xml_document(file: &FileResult, render: RenderError) -> String {
         .collect();
 
     let failures = file.count(Verdict::Failed);
-    // the failures outside of tests count as one more test case
+    // The failures outside of tests count as one more test case.
     let tests = file.results().count() + usize::from(!file_failures.is_empty());
     let mut text = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\

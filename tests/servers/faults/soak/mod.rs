@@ -52,7 +52,7 @@ fn run(seed: u64) -> Result<Value, String> {
     };
     let mut settings = EmulatorSettings::default();
     if random.random_bool(0.3) {
-        // agents that were away need a snapshot
+        // Agents that were away need a snapshot.
         settings.configure_agent = Arc::new(|agent| agent.compaction = CompactionRule { step: 40, keep: 60 });
     }
     let cluster = Cluster::launch_with(options, settings).map_err(|error| error.to_string())?;
@@ -78,7 +78,7 @@ fn check(cluster: &Cluster, host: &Host, seed: u64) -> Result<Value, String> {
     workload.stop(cluster);
 
     let mut violations = Vec::from_iter(invariants::wait_recovered(cluster));
-    // followers learn of the last commit
+    // Followers learn of the last commit.
     cluster.control().sleep(Duration::from_secs(1)).unwrap();
     let mut states = invariants::states(cluster);
     violations.extend(invariants::violations(cluster, &states, &workload, has_lost_data));
@@ -109,7 +109,7 @@ fn a_seed_determines_every_entry_of_the_log() {
         let (first, second) = (run(seed).unwrap(), run(seed).unwrap());
         let [first_log, second_log] = [&first, &second].map(|state| state["log"].as_array().unwrap());
 
-        // entry by entry first, so that a failure shows the first difference
+        // The logs are compared entry by entry first, so that a failure shows the first difference.
         for (first_entry, second_entry) in first_log.iter().zip(second_log) {
             assert_eq!(first_entry, second_entry, "seed {seed}");
         }
@@ -131,6 +131,6 @@ fn leader_and_successor(seed: u64) -> (String, String) {
 fn other_seeds_give_other_leaders() {
     let pairs: BTreeSet<_> = (0..40).map(leader_and_successor).collect();
 
-    // all ordered pairs of three agents
+    // These are all ordered pairs of three agents.
     assert_eq!(pairs.len(), 6);
 }

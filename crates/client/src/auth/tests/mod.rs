@@ -74,7 +74,7 @@ fn a_public_key_is_never_a_shared_secret() {
                 let result = verify(&token, &[secret(pem)]);
                 assert_eq!(result, Err(TokenError::Invalid), "{algorithm:?}");
 
-                // nor with the other algorithm in the header
+                // The token is not accepted with another algorithm in the header either.
                 let (_, rest) = token.split_once('.').unwrap();
                 for name in ["ES256", "RS256", "PS256", "none", "HS256"] {
                     let header = json!({"alg": name, "typ": "JWT"}).to_string();

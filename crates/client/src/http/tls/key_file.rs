@@ -49,7 +49,7 @@ pub fn read_certified_key(chain_file: &Path, key_file: &Path) -> Result<Certifie
 
     let pem = read(chain_file)?;
     let chain = parse_chain(&pem).map_err(|problem| failed(chain_file, problem))?;
-    // a pipe can be read only once
+    // A pipe can be read only once.
     let pem = if key_file == chain_file { pem } else { read(key_file)? };
     let key = parse_key(&pem).map_err(|problem| failed(key_file, problem))?;
 

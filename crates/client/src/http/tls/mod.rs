@@ -85,7 +85,7 @@ impl TlsOptions {
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier));
 
-        // a key alone is reported as a file without a certificate
+        // A key alone is reported as a file without a certificate.
         let Some(certificate) = self.client_cert.as_ref().or(self.client_key.as_ref()) else {
             return Ok(builder.with_no_client_auth());
         };

@@ -227,7 +227,7 @@ impl ServerCertVerifier for ServerVerifier {
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         let mut schemes = self.algorithms.supported_schemes();
         if self.accepts_any {
-            // keys whose signatures ring cannot verify
+            // These schemes are for keys whose signatures ring cannot verify.
             schemes.extend([SignatureScheme::ECDSA_NISTP521_SHA512, SignatureScheme::ED448]);
         }
         schemes

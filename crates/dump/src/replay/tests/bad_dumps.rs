@@ -136,7 +136,7 @@ fn a_gap_is_named_by_the_indices_around_it() {
     document["log"].as_array_mut().unwrap().remove(2);
     assert_rejected_document(&document, "replay.gap", &["1 is followed by 3"]);
 
-    // the entries before it can be replayed
+    // The entries before it can be replayed.
     assert_eq!(dump(&document).unwrap().replay(Some(1)).unwrap().entries, 2);
 
     let document = json!({

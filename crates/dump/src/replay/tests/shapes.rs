@@ -192,7 +192,7 @@ fn a_dump_can_be_replayed_more_than_once() {
 
 #[test]
 fn the_tree_of_a_follower_comes_from_its_log() {
-    // each case: the served tree, whether the leader served it, the index of that tree, and the resulting value
+    // Each case has the served tree, whether the leader served it, the index of that tree, and the resulting value.
     for (served, is_of_leader, index, expected) in [
         (json!({}), None, Some(0), 13),
         (json!({"n": 10}), None, Some(10), 13),

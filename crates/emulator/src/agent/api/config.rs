@@ -71,7 +71,7 @@ fn with_changes(old: &SupervisionConfig, changes: &Json) -> ApiResult<Supervisio
 fn delay(changes: &Json, key: &str) -> ApiResult<Option<u64>> {
     match changes[key].as_f64() {
         Some(seconds) if seconds < 0.0 => Err(ApiError::internal(format!("{key} must not be negative"))),
-        // the cast saturates
+        // The cast saturates.
         seconds => Ok(seconds.map(|seconds| seconds as u64)),
     }
 }
@@ -99,11 +99,11 @@ pub(super) async fn change_endpoint(agent: &Agent, id: &str, endpoint: &str) -> 
     }
 
     let logged = agent.write_speculatively(term, |store, _| {
-        // read here, so that the last of several announcements has the endpoints of all
+        // The configuration is read here, so that the last of several announcements has all endpoints.
         let configuration = agent.current_config().to_json(agent.restarted, agent.pool.version());
         let request = Value::from(json!({ ".agency": configuration }));
         if let Value::Object(operations) = &request {
-            // setting a plain value cannot fail
+            // Setting a plain value cannot fail.
             let _ = store.apply(operations);
         }
 

@@ -39,7 +39,7 @@ pub(super) async fn serving_term(agent: &Agent, request: &ApiRequest) -> ApiResu
             }
         }
 
-        // no event reports the loss of the majority, hence the timer
+        // No event reports the loss of the majority, so a timer is needed.
         tokio::select! {
             biased;
             _ = role.changed() => {}

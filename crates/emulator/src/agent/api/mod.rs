@@ -86,7 +86,7 @@ fn server_routes() -> Routes<Agent> {
         .get_only("/_admin/status", async |agent, _| Ok(status(&agent)))
         .get_only("/_admin/server/availability", mode)
         .get_only("/_admin/server/mode", mode)
-        // only cluster members have an id
+        // Only cluster members have an id.
         .get_only("/_admin/server/id", async |_, _| {
             Err(ApiError::new(ErrorCode::HttpServerError, "an agent has no server id"))
         })

@@ -123,7 +123,7 @@ pub(super) async fn poll(agent: &Agent, request: ApiRequest) -> ApiResult {
         .unwrap_or(0);
     let timeout = poll_timeout(&request);
 
-    // registered before the first check, so that no commit is missed
+    // The poll is registered before the first check, so that no commit is missed.
     let guard = agent.polls.register(index);
     let mut progress = agent.machine.subscribe_to_commits();
     let mut role = agent.role.subscribe();
@@ -132,7 +132,7 @@ pub(super) async fn poll(agent: &Agent, request: ApiRequest) -> ApiResult {
         let commit_index = progress.borrow_and_update().index;
         if index <= commit_index {
             let mut response = entries_from(agent, index);
-            // writers wait until this guard is dropped with the response
+            // Writers wait until this guard is dropped with the response.
             response.extensions_mut().insert(guard);
             return Ok(response);
         }

@@ -69,7 +69,7 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
     let mut results = Vec::with_capacity(transactions.len());
     let mut depends_on_index = 0;
     for chunk in transactions.chunks(agent.config.transactions_per_batch()) {
-        // a large request must not hold up the others
+        // A large request must not hold up the others.
         if !results.is_empty() {
             tokio::task::yield_now().await;
         }
@@ -77,7 +77,7 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
         results.extend(evaluated.results);
         depends_on_index = evaluated.depends_on_index;
     }
-    // all entries are logged, so an inquiry finds their client ids
+    // All entries are logged, so an inquiry finds their client ids.
     drop(in_progress);
 
     let mode = WaitMode::from_request(&request);
@@ -85,7 +85,7 @@ pub(super) async fn write(agent: &Agent, mut request: ApiRequest) -> ApiResult {
         return Ok(response::ok(&serde_json::json!({})));
     }
 
-    // whether a transaction is forbidden depends on no other write
+    // Whether a transaction is forbidden depends on no other write.
     let all_forbidden = results.iter().all(|result| *result == TransactionResult::Forbidden);
     if mode == WaitMode::Committed && !all_forbidden {
         agent.wait_for_commit(depends_on_index, Some(term)).await?;
@@ -313,7 +313,7 @@ pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult
         if serving_term(agent, &request).await? != term {
             return Err(ApiError::LeadershipLost);
         }
-        // the write may have arrived meanwhile
+        // The write may have arrived meanwhile.
         wait_until_logged(agent, &request, term, &ids).await?;
         indices = agent.indices_of_clients(&ids);
     }
@@ -322,7 +322,7 @@ pub(super) async fn inquire(agent: &Agent, mut request: ApiRequest) -> ApiResult
     let is_uncommitted = highest > agent.machine.read(|state| state.commit_index());
     if waits {
         agent.wait_for_commit(highest, None).await?;
-        // another leader may have replaced the entries
+        // Another leader may have replaced the entries.
         if is_uncommitted && agent.role().leader_term() != Some(term) {
             return Err(ApiError::LeadershipLost);
         }

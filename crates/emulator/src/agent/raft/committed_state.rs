@@ -165,7 +165,7 @@ impl CommittedState {
             log.extend(position.advance(command));
         }
 
-        // otherwise entries are missing in between
+        // If the positions differ, entries are missing in between.
         if position != self.position() {
             return;
         }
@@ -188,7 +188,7 @@ impl CommittedState {
     fn append(&mut self, committed: CommittedEntry) {
         let CommittedEntry { index, entry, .. } = &committed;
         if let Value::Object(operations) = &entry.request {
-            // taken out, so that this reference does not force a copy of the tree
+            // The tree is taken out, so that this reference does not force a copy of it.
             let mut store = Store::from_value(std::mem::replace(&mut self.tree, Value::Null));
             // The leader applied the same operations to the same tree before it accepted them. If they
             // fail here, they fail on every agent.
@@ -216,7 +216,7 @@ impl CommittedState {
         self.next_compaction_after = index + self.rule.step;
 
         let first_retained_index = index.saturating_sub(self.rule.keep);
-        // the last entry stays, as the commit index is read from it
+        // The last entry stays, as the commit index is read from it.
         while self.log.len() > 1 && self.first_index() < first_retained_index {
             if let Some(dropped) = self.log.pop_front()
                 && let Some(id) = &dropped.entry.client_id
@@ -297,7 +297,7 @@ impl CommittedState {
         };
         for entry in self.entries_from(base + 1).take_while(|entry| entry.index <= index) {
             if let Value::Object(operations) = &entry.entry.request {
-                // ignored as in `append`
+                // An error is ignored, as in `append`.
                 let _ = store.apply(operations);
             }
         }

@@ -16,7 +16,7 @@ pub async fn run(raft: Raft, machine: StateMachine) {
         let snapshot = metrics.borrow_and_update().snapshot;
         let due = machine.snapshot_due(snapshot);
 
-        // openraft does not report whether it ignored a request, so it may have to be repeated
+        // openraft does not report whether it ignored a request, so the request may have to be repeated.
         if due.is_some() && (due > requested || requested <= snapshot) {
             requested = due;
             if raft.trigger().snapshot().await.is_err() {

@@ -75,7 +75,7 @@ impl AgentDisk {
                     done
                 }
                 WriteJob::Purge { upto, done } => {
-                    // openraft purges while it still installs the snapshot that replaces the entries
+                    // openraft purges while it still installs the snapshot that replaces the entries.
                     let _ = self
                         .0
                         .subscribe()
@@ -97,7 +97,7 @@ impl AgentDisk {
                 }
                 WriteJob::Snapshot(_) => continue,
                 WriteJob::Close(closed) => {
-                    // the caller may have stopped waiting
+                    // The caller may have stopped waiting.
                     let _ = closed.send(());
                     return;
                 }

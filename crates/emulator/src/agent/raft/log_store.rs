@@ -103,7 +103,7 @@ impl RaftLog {
     ) -> StorageResult {
         let Some(writer) = &self.writer else { return Ok(()) };
         let (sender, result) = oneshot::channel();
-        // the receiver is dropped only at shutdown
+        // The receiver is dropped only at shutdown.
         let done = Box::new(move |result| drop(sender.send(result)));
         let result = match writer.send(job(done)) {
             Ok(()) => result.await.unwrap_or_else(|_| Err(log_closed())),
@@ -115,7 +115,7 @@ impl RaftLog {
     /// Called when a snapshot with the log up to `index` is on disk.
     pub(super) fn record_durable_snapshot(&self, index: u64) {
         if let Some(writer) = &self.writer {
-            // fails only if the log is closed
+            // This fails only if the log is closed.
             let _ = writer.send(WriteJob::Snapshot(index));
         }
     }
@@ -125,7 +125,7 @@ impl RaftLog {
         if let Some(writer) = &self.writer {
             let (done, closed) = oneshot::channel();
             if writer.send(WriteJob::Close(done)).is_ok() {
-                // an error also means that the writer has ended
+                // An error also means that the writer has ended.
                 let _ = closed.await;
             }
         }
@@ -182,7 +182,7 @@ impl RaftLogReader<TypeConfig> for RaftLog {
                 EntryPayload::Normal(RaftCommand::Write { entries, .. }) => entries.len().max(1),
                 _ => 1,
             };
-            // at least one entry, however large
+            // At least one entry is taken, however large it is.
             if !taken.is_empty() && agency_entries > MAX_AGENCY_ENTRIES_PER_MESSAGE {
                 break;
             }
@@ -225,7 +225,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
     async fn save_committed(&mut self, committed: Option<LogId>) -> StorageResult {
         self.lock().log.committed = committed;
         if let (Some(writer), Some(committed)) = (&self.writer, committed) {
-            // fails only if the log is closed
+            // This fails only if the log is closed.
             let _ = writer.send(WriteJob::Committed(committed));
         }
         Ok(())
@@ -245,7 +245,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
 
         let request = {
             let mut state = self.lock();
-            // built first, as it refers to the entry before the new ones
+            // The request is built first, as it refers to the entry before the new ones.
             let request = state.append_request(&entries);
             state
                 .log

@@ -36,7 +36,7 @@ impl AsyncRuntime for AgentRuntime {
     /// checks it at ticks, so two agents whose ticks stay in step could split the vote in every term.
     fn sleep_until(deadline: Instant) -> Sleep {
         let interval = deadline.saturating_duration_since(Instant::now());
-        // a random byte, scaled to less than 0.1
+        // A random byte is scaled to less than 0.1.
         let early = interval.mul_f64(f64::from(environment::random() as u8) / 2560.0);
         tokio::time::sleep_until(deadline - early)
     }

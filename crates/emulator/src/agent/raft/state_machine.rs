@@ -132,7 +132,7 @@ impl StateMachine {
     /// Applies endpoints that are committed from now on to `pool`. Those already in `log` are older than the pool.
     pub fn keep_pool_updated(&self, pool: Pool, log: &RaftLog) {
         let after = log.last_log_id().map_or(0, |last| last.index);
-        // called once per agent
+        // This is called once per agent.
         let _ = self.0.pool_updates.set(PoolUpdates { pool, after });
     }
 
@@ -259,7 +259,7 @@ impl AppliedState {
         let SnapshotDescription { meta, checkpoints } = description;
         let mut committed = snapshot.clone().restore_skipped_fields(rule);
 
-        // first entry that the log still has, and its position in the agency's log
+        // This is the first entry that the log still has, and its position in the agency's log.
         let first = match log.last_purged_index() {
             None => Some((0, AgencyLogPosition::default())),
             Some(purged) => {
@@ -324,7 +324,7 @@ impl AppliedState {
 
         let meta = SnapshotMeta {
             last_log_id,
-            // the set of agents never changes
+            // The set of agents never changes.
             last_membership: self.membership.clone(),
             snapshot_id: environment::uuid().to_string(),
         };
@@ -419,7 +419,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, snapshot: Box<Arc<CommittedState>>) -> StorageResult {
         let committed = CommittedState::clone(&snapshot).restore_skipped_fields(self.0.rule);
         if let Some(snapshots) = &self.0.snapshots {
-            // the log has no entries before this snapshot
+            // The log has no entries before this snapshot.
             let description = SnapshotDescription {
                 meta: meta.clone(),
                 checkpoints: Vec::new(),
@@ -450,7 +450,7 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
         let snapshot = Arc::new(snapshot);
         let meta = description.meta.clone();
         if let Some(snapshots) = &self.0.snapshots {
-            // a restart restores the earlier entries from the raft log
+            // A restart restores the earlier entries from the raft log.
             snapshots
                 .write(description, Arc::new(snapshot.without_earlier_entries()))
                 .await?;
@@ -458,7 +458,7 @@ impl RaftSnapshotBuilder<TypeConfig> for StateMachine {
         self.trace().snapshot_taken(meta.last_log_id);
 
         let mut state = lock(&self.0.state);
-        // the leader may have sent a newer one meanwhile
+        // The leader may have sent a newer one meanwhile.
         if state
             .snapshot
             .as_ref()

@@ -54,7 +54,7 @@ impl Coordinator {
             first_server_seen: None,
         };
         loop {
-            // the index is read before the tree, so that a change between the two ends the wait below
+            // The index is read before the tree, so that a change between the two ends the wait below.
             let index = self.view().index();
             let tree = self.view().tree();
             if is_bootstrapped(&tree) {

@@ -91,7 +91,7 @@ impl Coordinator {
     }
 
     async fn wait_for_plan_version(&self, version: &str) -> ApiResult {
-        // arangosh sends `undefined` if a script names no version, and expects a success
+        // arangosh sends `undefined` if a script names no version, and expects a success.
         let version = if version == "undefined" {
             Ok(0)
         } else {
@@ -220,7 +220,7 @@ fn analyzers_revision(tree: &Tree, database: &str) -> ApiResult {
         return Err(bad_request(format!("database '{database}' not found")));
     }
 
-    // a database without an entry has never had an analyzer
+    // A database without an entry has never had an analyzer.
     let entry = child_at(tree, paths::PLAN_ANALYZERS, database).map(Json::from);
     plain(entry.unwrap_or_else(|| json!({ "revision": 0, "buildingRevision": 0 })))
 }

@@ -90,7 +90,7 @@ impl Coordinator {
         }
 
         let path = paths::job(state, id);
-        // the supervision may have moved the job on, and the write must not recreate it in its old state
+        // The supervision may have moved the job on, and the write must not recreate it in its old state.
         let transaction = Transaction::new().set(format!("{path}/abort"), true).when_exists(path);
         if !self.write(transaction).await? {
             return Err(precondition_failed(format!("job {id} is no longer in {state}")));

@@ -51,7 +51,7 @@ impl Coordinator {
             Some(seconds) => {
                 let until = timestamp_in(seconds);
                 let warning = format!("supervision suspended until {until}: no failover");
-                // the agency removes the key after `ttl`, which ends the maintenance
+                // The agency removes the key after `ttl`, which ends the maintenance.
                 let operation = json!({ "op": "set", "new": until, "ttl": seconds });
                 let transaction = Transaction::new().operation(MAINTENANCE, operation);
                 (transaction, "Maintenance", warning)

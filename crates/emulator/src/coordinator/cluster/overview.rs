@@ -180,7 +180,7 @@ fn can_be_deleted(tree: &Tree, id: &str, role: MemberRole, record: &Value) -> bo
 
 fn agent_health(agents: &[ProbedAgent]) -> impl Iterator<Item = (String, Json)> {
     let leader = agents.iter().find(|agent| agent.config["leaderId"] == *agent.id);
-    // only the leader knows when the others acknowledged last
+    // Only the leader knows when the others acknowledged last.
     let last_acked = leader.map_or(&Json::Null, |leader| &leader.config["lastAcked"]);
 
     agents.iter().map(move |ProbedAgent { id, endpoint, config }| {

@@ -218,7 +218,7 @@ impl Distribution {
     fn read(tree: &Tree) -> Self {
         let mut shards = Vec::new();
         for (database, _) in tree.children(paths::PLAN_DATABASES) {
-            // collections with `distributeShardsLike` cannot move alone; they add to the weight of their prototype
+            // Collections with `distributeShardsLike` cannot move alone; they add to the weight of their prototype.
             let mut prototypes = Vec::new();
             let mut dependents: BTreeMap<String, u64> = BTreeMap::new();
             for collection in all_collections(tree, database) {
@@ -343,7 +343,7 @@ impl Distribution {
                         destination += led_by(to) + 1;
                     }
 
-                    // a move only helps if the destination ends up with less load than the source has
+                    // A move only helps if the destination ends up with less load than the source has.
                     let gain = source.saturating_sub(destination + shard.weight);
                     if gain <= best.as_ref().map_or(0, |best| best.gain) {
                         continue;

@@ -49,7 +49,7 @@ fn removal(tree: &Tree, server: &str) -> Option<Transaction> {
         return None;
     }
 
-    // with another Plan version, the server may have been given a shard or a log
+    // With another Plan version, the server may have been given a shard or a log.
     let plan_version = tree.get(paths::PLAN_VERSION)?;
     let transaction = Transaction::new()
         .delete_server(server)
@@ -111,7 +111,7 @@ fn is_leader_or_candidate(planned_log: &Value, server: &str) -> bool {
         return child_str(leader, "serverId") == Some(server);
     }
 
-    // in a term without a leader, any participant may win the election
+    // In a term without a leader, any participant may win the election.
     let config = planned_log.get("participantsConfig");
     let participants = config.and_then(|config| config.get("participants"));
     participants.is_some_and(|participants| participants.get(server).is_some())

@@ -191,7 +191,7 @@ impl CreateCollection {
             return Err(invalid_definition(ErrorCode::ClusterUnsupported, detail));
         }
 
-        // a satellite collection is on every DB-server, so none can be avoided
+        // A satellite collection is on every DB-server, so none can be avoided.
         let mut avoid_servers = body.strings("avoidServers")?.unwrap_or_default();
         if factor == ReplicationFactor::SATELLITE {
             avoid_servers.clear();
@@ -481,7 +481,7 @@ fn properties(body: &JsonBody, collection_type: u64) -> ApiResult<Map<String, Js
     let mut properties = default_properties(collection_type);
 
     let mut flags = vec!["isSystem", "syncByRevision"];
-    // only the collections of a graph can be smart
+    // Only the collections of a graph can be smart.
     if collection_type == EDGE_COLLECTION || body.has_field("smartGraphAttribute") {
         flags.extend(["isSmart", "isDisjoint"]);
     }

@@ -261,7 +261,7 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
         insert(name, own(name));
     }
 
-    // with replication version 2, the group has these properties
+    // With replication version 2, the group has these properties.
     let group = collection.group(tree);
     let attributes = |kind: &str| group?.target.get("attributes")?.get(kind);
     for name in ["writeConcern", "replicationFactor", "waitForSync"] {
@@ -269,7 +269,7 @@ pub(crate) fn properties(tree: &Tree, collection: &PlannedCollection) -> Map<Str
         insert(name, value);
     }
 
-    // a collection with hidden collections has `numberOfShards: 0` in its own entry
+    // A collection with hidden collections has `numberOfShards: 0` in its own entry.
     let number_of_shards = own("numberOfShards").or_else(|| attributes("immutable")?.get("numberOfShards"));
     insert("numberOfShards", number_of_shards);
 

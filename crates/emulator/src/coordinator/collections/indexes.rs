@@ -139,7 +139,7 @@ impl Coordinator {
         let (collection, index) = self.change_indexes(request, name, ensure).await?;
         let is_new = index["id"] == new["id"];
 
-        // a duplicate may have been written before the index took effect
+        // A duplicate may have been written before the index took effect.
         if is_new && let Err(error) = self.check_duplicates(&collection, &new).await {
             self.drop_index(request, name, &id.to_string()).await?;
             return Err(error);
@@ -252,7 +252,7 @@ mod tests {
         let coordinator = cluster.coordinator("CRDN-1");
         cluster.add_database("d", "1");
         cluster.set("/arango/Plan/Collections/d/7", json!({"name": "c", "indexes": []}));
-        // reserves ids, which needs a current tree
+        // This reserves ids, which needs a current tree.
         coordinator.unique_id().await.unwrap();
 
         let index = json!({"type": "persistent", "fields": ["x"], "name": "by_x"});
@@ -260,7 +260,7 @@ mod tests {
             ("POST /_db/d/_api/index?collection=c", Some(index), 201),
             ("DELETE /_db/d/_api/index/c/by_x", None, 200),
         ] {
-            // the coordinator sees its own change only together with another
+            // The coordinator sees its own change only together with another.
             cluster.freeze();
             let create_another = async {
                 tokio::time::sleep(Duration::from_secs(1)).await;

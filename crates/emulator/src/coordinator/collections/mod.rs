@@ -100,7 +100,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
             this.show_shards(&request, request.path_parameter("name"))
         })
         .any("/_api/collection/{name}/{*rest}", async |this, request| {
-            // an unknown collection is reported first
+            // An unknown collection is reported first.
             find_collection(&this.view().tree(), &request.database, request.path_parameter("name"))?;
             Err(missing_operation(&request))
         })

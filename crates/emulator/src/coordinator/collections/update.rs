@@ -132,7 +132,7 @@ impl Coordinator {
             })
             .await?;
 
-        // a change of the Target reaches the Plan only through the supervision
+        // A change of the Target reaches the Plan only through the supervision.
         if let Some((group, version)) = group {
             let message = format!("timeout: the supervision has not changed '{name}'");
             self.wait_until(message, |tree| {

@@ -103,7 +103,7 @@ impl Coordinator {
             return Err(ApiError::DatabaseNotFound);
         }
 
-        // a timeout is no error: the remaining reports are removed below
+        // A timeout is no error: the remaining reports are removed below.
         self.wait_for(DROP_REPORT_TIMEOUT, |tree| is_gone(tree, name).then_some(()))
             .await;
 
@@ -118,7 +118,7 @@ impl Coordinator {
 
     /// `POST /_api/database`.
     async fn create_database(&self, request: &ApiRequest) -> ApiResult {
-        // a body that is too large keeps its own error
+        // A body that is too large keeps its own error.
         request.body()?;
         let body = JsonBody::read(request).await.map_err(malformed)?;
         let db_servers = available_db_servers(&self.view().tree()).len();
@@ -209,7 +209,7 @@ impl Coordinator {
 
     /// Removes databases that earlier incarnations of this coordinator have not finished.
     pub(crate) async fn remove_unfinished_databases(&self) {
-        // the reboot id is needed to tell earlier incarnations from this one
+        // The reboot id is needed to tell earlier incarnations from this one.
         let tree = self.wait_for(std::time::Duration::MAX, |tree| {
             (self.backend.reboot_id() > 0 && tree.has(paths::PLAN)).then(|| tree.clone())
         });
@@ -245,7 +245,7 @@ fn malformed(error: impl std::fmt::Display) -> ApiError {
 /// The replication factor and the write concern of a new database.
 fn replication(options: &JsonBody, policy: &CreationPolicy, db_servers: usize) -> ApiResult<(ReplicationFactor, u64)> {
     let factor = options.get("replicationFactor").map(ReplicationFactor::from_json);
-    // the Community Edition ignores "satellite"
+    // The Community Edition ignores "satellite".
     let factor = factor
         .transpose()?
         .filter(|factor| *factor != ReplicationFactor::SATELLITE);

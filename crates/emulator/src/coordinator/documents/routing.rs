@@ -122,7 +122,7 @@ async fn ask_leader(
             // A server withdraws its endpoint in an orderly shutdown, but not in a crash.
             let endpoint = tree.endpoint(leader).ok_or_else(|| no_leader(shard))?;
             let target = format!("{REQUEST_PATH}?to={leader}&index={index}");
-            // a suspended leader never responds, so the request is given up as soon as the shard has another leader
+            // A suspended leader never responds, so the request is given up as soon as the shard has another leader.
             let response = tokio::select! {
                 biased;
                 response = backend.send(endpoint, &Method::POST, &target, Some(&body), timeout) => response,

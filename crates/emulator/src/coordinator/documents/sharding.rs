@@ -79,7 +79,7 @@ impl Sharding {
             }
         }
 
-        // a checksum is linear in its input; the multiplication spreads similar keys evenly
+        // A checksum is linear in its input; the multiplication spreads similar keys evenly.
         let hash = u64::from(crc32fast::hash(&text)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
         hash as usize % self.shards.len()
     }

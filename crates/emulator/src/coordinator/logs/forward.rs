@@ -39,7 +39,7 @@ impl Coordinator {
 
         let body = request.value().await?;
 
-        // inserts skip `catch_up`, which waits for the agency's latest commits, so the local Plan may be stale
+        // Inserts skip `catch_up`, which waits for the agency's latest commits, so the local Plan may be stale.
         let stale = planned_log(&self.view().tree(), log).ok().cloned();
         if stale.is_some()
             && let Some(response) = self.send_to_leader(request, log, call, body.as_ref()).await?
@@ -47,7 +47,7 @@ impl Coordinator {
             return Ok(response);
         }
 
-        // a second attempt makes sense only if the Plan of the log has changed
+        // A second attempt makes sense only if the Plan of the log has changed.
         self.catch_up().await;
         if Some(planned_log(&self.view().tree(), log)?) == stale.as_ref() {
             return Err(no_leader());
@@ -200,7 +200,7 @@ mod tests {
     /// Sends a request to a coordinator that has not yet seen the next leader; returns the status.
     async fn send_with_stale_plan(old: Option<&str>, new: Option<&str>, request: &str) -> u16 {
         let cluster = cluster_with_log(old);
-        // as a follower, the old leader responds to reads and rejects inserts
+        // As a follower, the old leader responds to reads and rejects inserts.
         cluster.serve("tcp://PRMR-a:1", |request, _| {
             if request.starts_with("GET") {
                 (200, json!({}))

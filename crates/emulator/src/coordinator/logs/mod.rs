@@ -64,7 +64,7 @@ pub(super) fn routes() -> Routes<Coordinator> {
                 this.replace_participant(&log_name(&request)?, old, new).await
             },
         )
-        // an invalid id is reported first
+        // An invalid id is reported first.
         .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
         .any("/_api/log/{log}/entry/{index}", async |this, request| {
             this.forward(&request, &log_name(&request)?, "entry").await

@@ -91,7 +91,7 @@ fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
     };
     let (endpoint, drawing) = driver.run(start_drawing, &control).unwrap();
 
-    // the coordinator runs while the script waits for responses
+    // The coordinator runs while the script waits for responses.
     let options = ClientOptions {
         endpoints: vec![endpoint],
         ..ClientOptions::default()

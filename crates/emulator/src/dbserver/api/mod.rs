@@ -63,7 +63,7 @@ pub(super) static ROUTES: LazyLock<Routes<DbServer>> = LazyLock::new(|| {
         .post("/_api/log/{log}/compact", async |server, request| {
             write::compact(&server, log_name(&request)?).await
         })
-        // an invalid id is reported first
+        // An invalid id is reported first.
         .other_methods(async |_, request| log_name(&request).and(Err(ApiError::MethodNotSupported)))
         .any("/_api/log/{log}/{*rest}", async |_, request| {
             log_name(&request).and(Err(ApiError::NotImplemented {
@@ -113,7 +113,7 @@ pub(crate) fn log_name(request: &ApiRequest) -> ApiResult<LogName> {
 /// Waits for a commit until the timeout.
 async fn committed(server: &DbServer, commit: CommitReceiver) -> ApiResult<CommitState> {
     match tokio::time::timeout(server.timing.commit_timeout, commit).await {
-        // the engine drops a waiter without a result only when it ends
+        // The engine drops a waiter without a result only when it ends.
         Ok(committed) => Ok(committed.unwrap_or(Err(ReplicatedLogError::ShuttingDown))?),
         Err(_) => {
             let message = "timeout: the entry is not committed";

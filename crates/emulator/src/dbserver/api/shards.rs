@@ -90,7 +90,7 @@ pub(super) async fn follow(server: &DbServer, request: &ApiRequest) -> ApiResult
     let message: LeaderMessage = read_body(request).await?;
     check_receiver(server, &message.to)?;
 
-    // a new follower may not have seen its Plan yet
+    // A new follower may not have seen its Plan yet.
     let view = &server.member.view;
     if message.is_catch_up() || !is_planned(&view.tree(), &message) {
         view.catch_up(message.index).await;

@@ -21,7 +21,7 @@ use crate::web::{ApiError, ApiRequest, ApiResult, response};
 const COMPACT_TIMEOUT: Duration = Duration::from_secs(5);
 
 async fn body(request: &ApiRequest) -> ApiResult<Option<Value>> {
-    // checked before parsing: values take many times the memory of their text
+    // The size is checked before parsing: values take many times the memory of their text.
     if request.body()?.len() > MAX_INSERT_BYTES {
         return Err(ApiError::BodyTooLarge);
     }

@@ -74,10 +74,10 @@ impl RunningLog {
             return Ok((outcomes, None));
         }
 
-        // unlike a read, a write has to see the uncommitted writes before it
+        // Unlike a read, a write has to see the uncommitted writes before it.
         let last = self.participant.persisted.last().index;
         let replica = self.latest_shards.replica_at(&self.participant.persisted, last, &shard);
-        // a repeated write has its entry already, so it must not be refused
+        // A repeated write has its entry already, so it must not be refused.
         if !has_write_concern && operation.write_id().is_some_and(|id| !replica.has_applied(id)) {
             return Err(Refusal::WriteConcern);
         }
@@ -89,7 +89,7 @@ impl RunningLog {
                 self.insert(vec![entry], operation.waits_for_sync())
                     .map(|(_, commit)| commit)
             }
-            // the outcomes may depend on writes that are not committed yet
+            // The outcomes may depend on writes that are not committed yet.
             None => self.wait_for_commit(last),
         };
         Ok((outcomes, Some(commit.map_err(|_| Refusal::NotLeader)?)))

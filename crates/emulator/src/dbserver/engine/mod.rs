@@ -239,7 +239,7 @@ impl LogEngineHandle {
         let (reply, response) = oneshot::channel();
         let command: EngineCommand = Box::new(move |engine| {
             let result = run(engine);
-            // the caller may have stopped waiting
+            // The caller may have stopped waiting.
             engine.replies.push(Box::new(move || drop(reply.send(result))));
         });
         self.commands

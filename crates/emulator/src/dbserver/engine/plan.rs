@@ -16,7 +16,7 @@ impl LogEngine {
     /// Adopts the latest tree and handles its changes.
     pub(super) fn apply_tree_changes(&mut self, now: Instant) {
         let tree = self.member.view.tree();
-        // without a tree, every log would seem to be dropped; without a reboot id, none can start
+        // Without a tree, every log would seem to be dropped; without a reboot id, none can start.
         if self.member.view.index() == 0 || self.member.reboot_id() == 0 {
             return;
         }

@@ -105,14 +105,14 @@ impl RunningLog {
             .partition(|(index, _)| *index <= committed.commit_index);
         self.waiters = waiting;
         for (_, waiter) in ready {
-            // a client may disconnect at any time
+            // A client may disconnect at any time.
             let _ = waiter.send(Ok(committed.clone()));
         }
     }
 
     pub(super) fn fail_waiters(&mut self, error: ReplicatedLogError) {
         for (_, waiter) in self.waiters.drain(..) {
-            // a client may disconnect at any time
+            // A client may disconnect at any time.
             let _ = waiter.send(Err(error));
         }
     }

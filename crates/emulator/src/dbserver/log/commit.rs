@@ -110,7 +110,7 @@ impl CommitRule {
 
     /// The last entry that may be committed.
     pub(crate) fn committable_index(&self) -> Option<u64> {
-        // an entry that a quorum has still waits for all forced servers
+        // An entry that a quorum has still waits for all forced servers.
         self.forced().try_fold(self.quorum_index()?, |index, (_, voter)| {
             let acknowledged = voter.acknowledged;
             (acknowledged.term == self.term).then(|| index.min(acknowledged.index))

@@ -100,7 +100,7 @@ impl Participant {
             }
         }
 
-        // a log that is replicated from its first entry needs no snapshot
+        // A log that is replicated from its first entry needs no snapshot.
         if previous.index == 0 && !self.persisted.snapshot_available() {
             self.apply(LogChange::Snapshot(true));
         }

@@ -382,9 +382,9 @@ impl Participant {
             }
             AppendResult::Conflict(agreed) => {
                 progress.finish_request();
-                // steps back by at least one entry, so that the search for the common prefix ends
+                // The leader steps back by at least one entry, so that the search for the common prefix ends.
                 progress.next = progress.next.saturating_sub(1).min(agreed.saturating_add(1)).max(1);
-                // the follower has lost entries that it had acknowledged
+                // The follower has lost entries that it had acknowledged.
                 if agreed < progress.acknowledged.index {
                     progress.acknowledged = TermIndex::default();
                 }

@@ -78,7 +78,7 @@ impl Participant {
         let fits = self.persisted.apply(&change);
         if fits {
             self.changes.push(change);
-            // the change may have removed entries
+            // The change may have removed entries.
             let last = self.persisted.last().index;
             self.synced = self.synced.min(last);
             self.commit_index = self.commit_index.min(last);

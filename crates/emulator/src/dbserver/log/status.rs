@@ -54,7 +54,7 @@ impl Participant {
             followers.insert(id.to_string(), status);
         }
 
-        // with `waitForSync`, everything that is committed is on disk
+        // With `waitForSync`, everything that is committed is on disk.
         let sync_commit_index = if leader.active.config.config.wait_for_sync {
             self.commit_index
         } else {
@@ -119,7 +119,7 @@ impl Participant {
             report = report.set(format!("{path}/leader"), leader);
         }
 
-        // reboot ids of servers that have all committed entries
+        // These are the reboot ids of servers that have all committed entries.
         if let Some(committed) = self.leader().and_then(|leader| leader.committed.as_ref())
             && read_at(current, &["safeRebootIds"]).as_ref() != Some(&committed.reboot_ids)
         {

@@ -92,7 +92,7 @@ fn built_indexes(planned: Option<&Value>) -> Value {
             for name in ["isBuilding", "coordinator", "coordinatorRebootId", "inBackground"] {
                 index.remove(name);
             }
-            // the id in the storage engine, which is opaque and never 0
+            // This is the id in the storage engine, which is opaque and never 0.
             index.insert("objectId".into(), Value::String(format!("1{id}").into()));
         }
         indexes.push(index);

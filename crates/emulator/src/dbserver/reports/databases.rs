@@ -24,7 +24,7 @@ pub(super) fn reports(tree: &Tree, me: &str) -> Vec<(String, Transaction)> {
     let current = tree.children(paths::CURRENT_DATABASES).map(|(name, _)| name);
     reports.extend(current.filter_map(|name| removal(tree, name, me)));
 
-    // entries that dropped databases have left in Current
+    // The entries that dropped databases have left in Current are deleted.
     for key in DATABASE_KEYS {
         let [plan, current] = ["Plan", "Current"].map(|section| paths::in_section(section, key));
         for (name, _) in tree.children(&current) {

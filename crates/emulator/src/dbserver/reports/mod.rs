@@ -100,7 +100,7 @@ impl ReportTracker {
             reports.extend(collections::reports(tree, &database, &id, &self.me, &in_sync));
         }
 
-        // one write at a time for each path: see `report_completed`
+        // Each path has only one write at a time: see `report_completed`.
         reports.retain(|(path, _)| self.in_progress.insert(path.clone()));
         reports
     }

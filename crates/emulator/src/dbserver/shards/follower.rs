@@ -66,7 +66,7 @@ impl Shard {
             return None;
         }
 
-        // with an older Plan, this server could still decide to delete the copy that it is about to confirm
+        // With an older Plan, this server could still decide to delete the copy that it is about to confirm.
         if message.is_catch_up() && self.context.member.view.index() < message.index {
             return None;
         }
@@ -101,7 +101,7 @@ impl Shard {
                 following.session = Some(message.session);
                 following.last_write = 0;
 
-                // the leader counts this follower as in sync from now on, so the copy has to survive a crash
+                // The leader counts this follower as in sync from now on, so the copy has to survive a crash.
                 let wait_for_sync = true;
                 self.store(ReplicaChange::Replace(Arc::new(copy)), wait_for_sync)
                     .await

@@ -93,7 +93,7 @@ impl Shard {
         let mut role = self.role.lock().await;
         let leadership = self.leadership(&mut role).ok_or(Refusal::NotLeader)?;
 
-        // an attempt that was meant for an earlier leadership has been abandoned, and may have succeeded elsewhere
+        // An attempt that was meant for an earlier leadership has been abandoned, and may have succeeded elsewhere.
         if index < leadership.since.min(self.context.member.view.index()) {
             return Err(Refusal::NotLeader);
         }
@@ -110,7 +110,7 @@ impl Shard {
 
         let written = self.write(leadership, operation, change).await;
         if written.is_err() {
-            // some followers may have the write
+            // Some followers may have the write.
             *role = Role::default();
             self.wake();
         }
@@ -329,7 +329,7 @@ impl Shard {
                 .when_equal(&*planned, tree.get(&planned))
                 .when_unchanged(&*path, tree.get(&path));
 
-            // the write may be applied even if its response is lost
+            // The write may be applied even if its response is lost.
             leadership.reported_at = None;
             if let Ok(AgencyOutcome::Applied { index }) = member.agency.write(report).await {
                 leadership.reported_at = Some(index);
@@ -350,7 +350,7 @@ impl Shard {
 
         let mut servers: Vec<ServerId> = all.iter().copied().filter(is_in_sync).cloned().collect();
         if placement.is_resigning {
-            // the prefix confirms that this leader has resigned
+            // The prefix confirms that this leader has resigned.
             servers[0] = format!("_{}", servers[0]).into();
         }
 

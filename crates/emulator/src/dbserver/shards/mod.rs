@@ -87,10 +87,10 @@ impl Shards {
         let view = &self.context.member.view;
         let mut changes = view.changes();
 
-        // before the first poll, every collection would seem to be dropped
+        // Before the first poll, every collection would seem to be dropped.
         view.wait_for_index(1).await;
 
-        // a stored shard that is no longer planned has to be deleted
+        // A stored shard that is no longer planned has to be deleted.
         for name in self.context.store.names() {
             self.wake_or_start(&mut lock(&self.known), name);
         }
@@ -132,7 +132,7 @@ impl Shards {
             .iter()
             .any(has_new_version)
         {
-            // compared with an empty tree, everything counts as changed
+            // Compared with an empty tree, everything counts as changed.
             before = Tree::default();
         }
 
@@ -152,7 +152,7 @@ impl Shards {
                 .iter()
                 .any(|key| &**key != "shards")
             {
-                // the shards of a collection are adjacent in the map, and the empty name sorts before all of them
+                // The shards of a collection are adjacent in the map, and the empty name sorts before all of them.
                 let own = known.shards.range(name("".into())..);
                 let own = own.take_while(|(name, _)| name.database == database && name.collection == collection);
                 own.for_each(|(_, (shard, _))| shard.wake());
@@ -187,7 +187,7 @@ impl Shards {
             .filter_map(|(name, (_, task))| task.try_join_next().map(|_| name.clone()));
         for name in ended.collect::<Vec<_>>() {
             known.shards.remove(&name);
-            // its collection may have been restored
+            // Its collection may have been restored.
             if self.is_planned(&known.tree, &name) || self.context.store.get(&name).is_some() {
                 self.wake_or_start(known, name);
             }

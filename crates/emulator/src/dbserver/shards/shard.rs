@@ -131,7 +131,7 @@ impl Shard {
             change,
         };
         self.context.store.write(vec![record], sync).await.map_err(|error| {
-            // without a receiver, the server is ending anyway
+            // Without a receiver, the server is ending anyway.
             let _ = self.context.failures.send(error);
             Refusal::NotLeader
         })

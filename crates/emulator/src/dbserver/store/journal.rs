@@ -74,7 +74,7 @@ fn rewrite_at(file: &LogFile) -> u64 {
 }
 
 fn create<R: Serialize>(path: &Path, records: &[R]) -> Result<LogFile> {
-    // each record is a whole log or shard; together they might exceed the size of a frame
+    // Each record is a whole log or shard; together they might exceed the size of a frame.
     let frames = records.iter().map(|record| Frame::new([record]));
     LogFile::create(path, FORMAT, FileSize::Growing, FIRST_FRAME, frames)
 }

@@ -210,7 +210,7 @@ fn candidate_servers(group: &GroupTarget, servers: &ClusterServers) -> Vec<Serve
     };
     candidates.retain(|server| !group.avoid_servers.contains(server));
 
-    // servers that are cleaned out remain candidates only if the others are too few
+    // Servers that are cleaned out remain candidates only if the others are too few.
     let available = candidates
         .iter()
         .filter(|server| !servers.cleaned.contains(*server))

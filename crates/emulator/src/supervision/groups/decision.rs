@@ -82,7 +82,7 @@ fn next_target(
 ) -> Option<LogTarget> {
     let config = log_config(attributes, servers);
     if log.config != config {
-        // does not increment the version
+        // This change does not increment the version.
         return Some(LogTarget { config, ..log.clone() });
     }
 

@@ -91,7 +91,7 @@ impl Group {
             .filter(|(id, collection)| collection.target.is_some() && !self.is_planned(id))
             .count() as u64;
 
-        // each shard needs an id, and so does each log of a new group
+        // Each shard needs an id, and so does each log of a new group.
         match &self.plan {
             Some(plan) => new.saturating_mul(plan.shard_sheaves.len() as u64),
             None => (new + 1).saturating_mul(self.target.attributes.immutable.number_of_shards),

@@ -108,7 +108,7 @@ pub(super) fn changed_groups(old: &Tree, new: &Tree) -> BTreeSet<GroupName> {
                     continue;
                 }
 
-                // a member may have moved to another group, so both trees count
+                // A member may have moved to another group, so both trees count.
                 let path = format!("{kind}/{database}/{id}/{attribute}");
                 let numbers = [old, new]
                     .into_iter()

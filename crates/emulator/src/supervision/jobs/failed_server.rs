@@ -42,7 +42,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
 
     let lock = tree.server(server).lock();
     if lock != Lock::Free {
-        // the failover starts in a later round, once the lock is free
+        // The failover starts in a later round, once the lock is free.
         let holders = lock.holders().iter().filter_map(|id| Job::find_open(tree, id));
         let abortable = holders.filter(|job| {
             matches!(
@@ -60,7 +60,7 @@ fn start(context: &JobContext<'_>, parameters: &FailedServer) -> StepResult {
     let mut start = JobStart::new(context);
     for shard in prototype_shards(tree) {
         let index = shard.servers.iter().position(|id| server_id(id) == server);
-        // a factor of 0 stands for a satellite collection; with a factor of 1 no other server has the data
+        // A factor of 0 stands for a satellite collection; with a factor of 1 no other server has the data.
         let (kind, key, value) = match (index, shard.collection.replication_factor()) {
             (Some(0), Some(0 | 2..)) => (
                 JobKind::FailedLeader,
@@ -157,7 +157,7 @@ fn start_replacement(
     let new_leader = choose_random(group.successors().into_iter(), random).ok_or(EarlyExit::Wait)?;
     let mut planned = vec![new_leader];
     planned.extend(servers.iter().skip(1).filter(|server| **server != new_leader));
-    // the failed leader stays planned, as the last follower
+    // The failed leader stays planned, as the last follower.
     planned.push(from);
 
     let replication_factor = shard.collection.replication_factor().unwrap_or(0);

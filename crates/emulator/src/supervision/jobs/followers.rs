@@ -109,7 +109,7 @@ fn remaining<'a>(
     }
 
     if alive == replication_factor {
-        // a failed follower may have data that its replacement still lacks
+        // A failed follower may have data that its replacement still lacks.
         let are_in_sync = servers.iter().all(|server| !is_alive(server) || is_in_sync(server));
         remaining.retain(|server| *server == servers[0] || is_alive(server));
         return (are_in_sync || remaining == servers).then_some(remaining);

@@ -124,7 +124,7 @@ fn target_after_move(target: &LogTarget, parameters: &MoveShard) -> Result<LogTa
         target.participants.contains_key(from),
         target.participants.contains_key(to),
     ) {
-        // only the leadership moves
+        // Only the leadership moves.
         (true, true) if parameters.is_leader => {}
         (_, true) => return Err("the new server already has a replica".into()),
         (false, false) => return Err("the old server has no replica".into()),

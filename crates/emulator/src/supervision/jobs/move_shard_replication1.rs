@@ -50,7 +50,7 @@ pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepR
     let tree = context.tree;
     let shard = parameters.shard.find(tree)?;
     let group = shard.group();
-    // a collection that is created during the move may have missed a step
+    // A collection that is created during the move may have missed a step.
     if group.shards().iter().any(|member| member.servers != shard.servers) {
         return Ok(vec![Transaction::new().plan_servers(&group, &shard.servers)]);
     }
@@ -65,7 +65,7 @@ pub(super) fn advance(context: &JobContext<'_>, parameters: &MoveShard) -> StepR
         return Ok(vec![finish_move(context, parameters, from_server_has_replica)]);
     };
 
-    // the leader may drop a follower at any time
+    // The leader may drop a follower at any time.
     let transaction = Transaction::new().when_reported_as_now(&group);
     Ok(vec![transaction.plan_servers(&group, &servers)])
 }
@@ -86,7 +86,7 @@ fn next_servers<'a>(
     let is_leader = |server: &str| current.iter().all(|current| current.first() == Some(&server));
     let without = |removed| servers.iter().copied().filter(move |server| *server != removed);
 
-    // a failed follower is not replaced before this job has released the shard
+    // A failed follower is not replaced before this job has released the shard.
     let all_in_sync = servers.iter().all(|server| is_in_sync(server) || has_failed(server));
     let plan_is_executed = all_in_sync && current.iter().flatten().all(|server| is_planned(server));
     let leader = servers.first().copied().unwrap_or_default();
@@ -108,7 +108,7 @@ fn next_servers<'a>(
     }
 
     if leader == from && is_leader(from) && is_in_sync(to) {
-        // the new server has caught up: the old leader has to resign
+        // The new server has caught up: the old leader has to resign.
         Ok(Some(once(resigned).chain(without(from)).collect()))
     } else if leader == resigned && is_leader(resigned) && !is_in_sync(to) {
         // One of the last writes dropped the new server. It needs a leader to catch up, so the old one resumes.
@@ -118,7 +118,7 @@ fn next_servers<'a>(
         let others = without(to).filter(|server| *server != resigned);
         Ok(Some(once(to).chain(others).chain([from]).collect()))
     } else if leader == to && is_leader(to) && all_in_sync && (removes_old || plan_is_executed) {
-        // the move is complete, except that the old replica may have to go
+        // The move is complete, except that the old replica may have to go.
         Ok(removes_old.then(|| without(from).collect()))
     } else {
         Err(EarlyExit::Wait)

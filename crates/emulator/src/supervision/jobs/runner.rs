@@ -112,7 +112,7 @@ fn execute(
         .map(|(id, _)| id)
         .collect();
     if ids.len() > MAX_JOBS {
-        // chosen at random, so that jobs that wait do not keep the others from running
+        // The jobs are chosen at random, so that those that wait do not keep the others from running.
         ids = ids.into_iter().sample(round.random, MAX_JOBS);
     }
 
@@ -177,7 +177,7 @@ fn validate(job: &Job) -> Result<(), EarlyExit> {
         return Err(DeserializeError::missing_field(key).into());
     }
 
-    // these become parts of paths
+    // These values become parts of paths.
     let keys = ["database", "collection", "shard", "server", "fromServer", "toServer"];
     match keys
         .into_iter()
@@ -309,7 +309,7 @@ impl JobContext<'_> {
             return ended.release_locks(tree, &job.id, job.string("shard"));
         }
 
-        // a damaged job may no longer name the shard that it has locked
+        // A damaged job may no longer name the shard that it has locked.
         let locks = tree.children(paths::SHARD_LOCKS);
         let held = locks.filter(|(_, holder)| holder.as_str().is_none_or(|holder| holder == job.id));
         ended.release_locks(tree, &job.id, held.map(|(shard, _)| shard))
@@ -460,7 +460,7 @@ mod tests {
             assert_eq!(run(state, 1002, 4000, json!({})), oldest);
         }
 
-        // subjobs of a pending job and recent jobs remain, and do not count
+        // Subjobs of a pending job and recent jobs remain, and do not count.
         let removed = run(JobState::Finished, 1002, 4000, json!({"7": {}}));
         assert_eq!(removed, ["/arango/Target/Finished/10001"]);
         assert_eq!(run(JobState::Finished, 1500, 3600, json!({})).len(), 0);

@@ -80,7 +80,7 @@ impl LogAction {
     /// Returns the `desc` of the action in the trace, where all types end in `Action`.
     pub(super) fn description(&self) -> Json {
         let mut description = json!(self);
-        // serde writes the tag for every variant
+        // serde writes the tag for every variant.
         let kind = description["type"].as_str().unwrap_or_default();
         description["type"] = json!(format!("{kind}Action"));
         description

@@ -174,7 +174,7 @@ fn first_leader(target: &LogTarget, health: &HealthMap) -> Option<ServerInstance
     let allowed = target.participants.iter().filter(|(_, flags)| flags.allowed_as_leader);
     let allowed: Vec<ServerInstance> = allowed.filter_map(|(id, _)| server_instance(id, health)).collect();
 
-    // choosing by the id of the log spreads the leaders over the servers
+    // Choosing by the id of the log spreads the leaders over the servers.
     let index = target.id.checked_rem(allowed.len() as u64)?;
     allowed.into_iter().nth(usize::try_from(index).ok()?)
 }
@@ -317,8 +317,8 @@ fn update_planned_config(log: &LogContext<'_>) -> Option<LogAction> {
     let planned = log.plan.participants_config.config;
     let effective = log.effective_write_concern();
 
-    // the assumed values are lower bounds: they fall at once, and rise only after the commit, in
-    // `update_assumed_config`
+    // The assumed values are lower bounds: they fall at once, and rise only after the commit, in
+    // `update_assumed_config`.
     if effective != planned.effective_write_concern {
         return Some(LogAction::UpdateEffectiveAndAssumedWriteConcern {
             new_effective_write_concern: effective,

@@ -94,7 +94,7 @@ fn hold_election(log: &LogContext<'_>, term: u64, participants_required: u64) ->
         })
         .collect();
 
-    // cluster-model.md §4.6, step 3: participants that cannot be elected attend, too. With waitForSync=false, unclean
+    // Participants that cannot be elected attend, too (cluster-model.md §4.6, step 3). With waitForSync=false, unclean
     // servers may thus outvote the only one that has a committed entry, if that one is FAILED or excluded from
     // leadership.
     let attending = candidates.iter().filter(|(_, status, _)| status.is_some()).count();
@@ -140,7 +140,7 @@ pub(super) fn end_term_of_failed_leader(log: &LogContext<'_>) -> Option<LogActio
         return None;
     }
 
-    // the new term has to be later than every entry's term, even if the Plan was edited
+    // The new term has to be later than every entry's term, even if the Plan was edited.
     let terms = current.local_status.values().map(|status| status.spearhead.term);
     Some(LogAction::WriteEmptyTerm {
         min_term: terms.fold(term, u64::max),

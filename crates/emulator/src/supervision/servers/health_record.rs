@@ -48,7 +48,7 @@ pub(super) fn health_record(
             None => tree.string(&format!("{}/{recorded}", paths::health(id))),
         };
         let value = value.unwrap_or_default();
-        // the only attribute that is omitted if it is empty
+        // `AdvertisedEndpoint` is the only attribute that is omitted if it is empty.
         if recorded != "AdvertisedEndpoint" || !value.is_empty() {
             record[recorded] = json!(value);
         }
@@ -176,7 +176,7 @@ mod tests {
         let good = json!({"ShortName": "x", "Endpoint": "e", "Host": "h", "SyncStatus": "UNKNOWN",
             "Status": "FAILED", "Version": "v", "Engine": "r"});
         let matches = |persisted: Json| {
-            // not registered: the details of the persisted record are kept
+            // If the server is not registered, the details of the persisted record are kept.
             let tree = tree(json!({}), good.clone());
             let now = environment::system_now();
             let record = health_record(&tree, "PRMR-a", "y", None, None, HealthStatus::Failed, now);

@@ -243,7 +243,7 @@ fn c9_a_new_leader_stops_waiting_after_heartbeats_of_all_servers() {
     cluster.run(15.0);
     assert_eq!(cluster.status("PRMR-b"), "FAILED");
 
-    // the heartbeats are lost with the leader, the persisted status is not
+    // The heartbeats are lost with the leader, but the persisted status is not.
     cluster.agency.new_leader();
     cluster.resume("PRMR-b");
     cluster.run(0.5);

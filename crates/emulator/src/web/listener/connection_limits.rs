@@ -189,7 +189,7 @@ impl TrackedConnection {
             state.active_requests += 1;
             state.last_activity = Instant::now();
             if is_rejected {
-                // ends after the response
+                // The connection ends after the response.
                 state.closing.cancel();
             }
         }
@@ -332,7 +332,7 @@ mod tests {
         assert!(!agent.begin_request(|| true).is_rejected && !is_closing(&agent));
 
         drop(busy);
-        // the first client is idle again
+        // The first client is idle again.
         let third = accept(&limiter);
         assert!(!third.begin_request(|| false).is_rejected && is_closing(&client));
         assert!(!agent.begin_request(|| false).is_rejected, "known as an agent");

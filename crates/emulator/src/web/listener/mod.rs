@@ -106,7 +106,7 @@ struct OwnedListener(TcpListener);
 
 impl Drop for OwnedListener {
     fn drop(&mut self) {
-        // some systems refuse this for a listening socket; it is closed next in any case
+        // Some systems refuse this for a listening socket; it is closed next in any case.
         let _ = shutdown(self.0.as_raw_fd(), Shutdown::Both);
     }
 }
@@ -139,7 +139,7 @@ async fn receive(mut requests: mpsc::Receiver<Delivery>, config: ListenerConfig,
             };
             let (head, body) = response.into_parts();
             if let Ok(body) = axum::body::to_bytes(body, usize::MAX).await {
-                // the client may have given up
+                // The client may have given up.
                 let _ = client.send(Response::<Bytes>::from_parts(head, body));
             }
         });
@@ -159,7 +159,7 @@ pub(crate) async fn accept(listener: &TcpListener, config: ListenerConfig, conne
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) => stream,
                 Err(error) => {
-                    // most likely out of file descriptors
+                    // The process is most likely out of file descriptors.
                     tracing::warn!(%error, "connection not accepted");
                     limiter.free_file_descriptor();
                     tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
@@ -244,7 +244,7 @@ async fn serve(stream: impl ClientStream, connection: Arc<TrackedConnection>, co
         biased;
         result = http.as_mut() => result,
         () = connection.closing.cancelled() => {
-            // ends at once if idle, otherwise after the active requests
+            // The connection ends at once if it is idle, and otherwise after the active requests.
             let timeout = if connection.is_authenticated() {
                 stall_timeout
             } else {
@@ -282,7 +282,7 @@ async fn respond_on_connection(
     };
     let mut response = respond(config, Request::from_parts(head, body), handle).await;
 
-    // the rest of the body would be mistaken for the next request
+    // The rest of the body would be mistaken for the next request.
     if version < Version::HTTP_2 && connection.has_unread_body() {
         response
             .headers_mut()
@@ -305,7 +305,7 @@ async fn respond(
     if method == Method::CONNECT && response.status().is_success() {
         *response.body_mut() = Body::empty();
     } else if let Some(length) = response.body().size_hint().exact() {
-        // hyper omits this for HEAD, and for empty bodies in HTTP/2
+        // hyper omits this for HEAD, and for empty bodies in HTTP/2.
         response.headers_mut().insert(header::CONTENT_LENGTH, length.into());
     }
     if method == Method::HEAD {

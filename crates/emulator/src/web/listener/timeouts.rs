@@ -225,7 +225,7 @@ impl<S: ClientStream> TimeoutStream<S> {
         self.preface.extend(bytes.iter().take(missing));
 
         let has_timer = self.head_timer.as_ref().is_some_and(|(before, _)| *before == requests);
-        // later HTTP/2 frames may belong to no request
+        // Later HTTP/2 frames may belong to no request.
         let is_exempt = self.preface == HTTP2_PREFACE && requests > 0;
         if !has_timer && !is_exempt {
             self.head_timer = Some((requests, Box::pin(sleep(self.head_timeout))));
@@ -236,7 +236,7 @@ impl<S: ClientStream> TimeoutStream<S> {
         let requests = self.connection.request_count();
         match &mut self.head_timer {
             Some((before, timer)) if *before == requests => timer.as_mut().poll(context).is_ready(),
-            // a request has begun since, so its headers were complete
+            // A request has begun since, so its headers were complete.
             _ => {
                 self.head_timer = None;
                 false
@@ -254,7 +254,7 @@ impl<S: ClientStream> TimeoutStream<S> {
         }
 
         ready!(self.write_timeout.poll_expired(context));
-        // drops unsent data, which the operating system would keep
+        // This drops unsent data, which the operating system would keep.
         let _ = self.stream.tcp().set_zero_linger();
         Poll::Ready(Err(timeout("timeout while sending the response")))
     }

@@ -63,7 +63,7 @@ fn add(
 fn write_error(archive: &Path, error: ZipError) -> NativeError {
     match error {
         ZipError::Io(error) => cannot_write(PACKING, archive)(error),
-        // such as a duplicate name
+        // An example of such an error is a duplicate name.
         other => NativeError::bad_parameter(zip_error(PACKING, archive, other).message()),
     }
 }

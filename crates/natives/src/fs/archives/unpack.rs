@@ -106,12 +106,12 @@ fn check_conflicts(members: &[ArchiveMember], target: &Path, overwrite: bool) ->
 /// `fs.no_space`
 fn check_free_space(members: &[ArchiveMember], target: &Path) -> Result<()> {
     let required: u128 = members.iter().map(|member| u128::from(member.size)).sum();
-    // the target may not have been created yet
+    // The target may not have been created yet.
     let existing = target.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."));
     let Ok(disk) = statvfs(existing) else { return Ok(()) };
     let free = u128::from(disk.blocks_available()) * u128::from(disk.fragment_size());
 
-    // some file systems report no sizes
+    // Some file systems report no sizes.
     if required > free && disk.blocks() > 0 {
         let message = format!("{required} bytes are required, but only {free} are free");
         return Err(fs_error(
@@ -240,7 +240,7 @@ pub(crate) mod natives {
         let mut archive = ZipArchive::new(reader).map_err(|error| zip_error(UNPACKING, source, error))?;
         let members = members(run, &mut archive, source, flatten)?;
 
-        // all checks come first, so that a rejected archive leaves nothing behind
+        // All checks come first, so that a rejected archive leaves nothing behind.
         if password.is_none() && members.iter().any(|member| member.is_encrypted) {
             return Err(wrong_password(UNPACKING, source, "a password is required"));
         }

@@ -47,7 +47,7 @@ pub(super) fn build(program: &Program) -> Scopes<'_> {
 
     for id in ids {
         let binding = &mut scopes.bindings[id];
-        // a `var` is undefined until its declaration has run
+        // A `var` is undefined until its declaration has run.
         if binding.kind == BindingKind::Var && is_used_early(binding) {
             binding.sources.push(Source::Uninitialized);
         }
@@ -118,7 +118,7 @@ impl<'a> Walker<'a> {
             self.scopes.early_uses.insert(at);
         }
 
-        // all functions between the use and the declaration capture the variable
+        // All functions between the use and the declaration capture the variable.
         let mut inner = function;
         while inner != owner && inner != FILE {
             self.scopes.functions[inner].free.insert(id);
@@ -396,7 +396,7 @@ impl<'a> Walker<'a> {
             }
         }
 
-        // parameters and variables may hide that name
+        // Parameters and variables may hide that name.
         self.open(function.span);
         let patterns = function.params.iter().chain(function.rest.as_deref());
         for pattern in patterns {
@@ -553,7 +553,7 @@ impl<'a> Walker<'a> {
             ExprKind::Update { target, .. } => {
                 self.expr(target, here);
                 if let Some(id) = self.scopes.binding_of(target) {
-                    // unlike `+`, the result is always a number
+                    // Unlike with `+`, the result is always a number.
                     self.source(id, Source::Compound(BinaryOp::Sub, None));
                 }
             }

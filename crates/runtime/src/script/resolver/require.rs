@@ -65,7 +65,7 @@ pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Required> {
         }
     };
 
-    // the script is never loaded as a module, not even when only its functions are called, as in tests
+    // The script is never loaded as a module, not even when only its functions are called, as in tests.
     if let Some(script) = resolver.linker.script()
         && source.text.is_none()
         && ModuleSource::file(script.name().into()).id == source.id

@@ -370,7 +370,7 @@ fn same_element(a: &Json, b: &Json) -> bool {
             (None, None) => a.as_f64() == b.as_f64(),
             (Some(whole), None) | (None, Some(whole)) => {
                 let double = if a.is_f64() { a.as_f64() } else { b.as_f64() };
-                // doubles of this size are whole, and i128 holds every one that matters
+                // Doubles of this size are whole, and i128 holds every one that matters.
                 double.is_some_and(|d| d.fract() == 0.0 && d.abs() < 1e30 && d as i128 == whole)
             }
         },

@@ -290,7 +290,7 @@ fn w56_locks_fail_on_foreign_values_and_without_holder() {
         for op in ["read-lock", "write-lock", "write-unlock"] {
             rejects(Some(node.clone()), &json!({"op": op, "by": "b"}));
         }
-        // in an array, a foreign value is a structural error
+        // In an array, a foreign value is a structural error.
         if !node.is_array() {
             rejects(Some(node), &json!({"op": "read-unlock", "by": "b"}));
         }

@@ -288,7 +288,7 @@ proptest! {
             prop_assert_eq!(Json::from(copy.root()), before);
         }
 
-        // a replay of the log results in the same tree
+        // A replay of the log results in the same tree.
         let mut again = original;
         for operations in &log {
             prop_assert_eq!(again.apply(operations.as_object().unwrap()), Ok(()));

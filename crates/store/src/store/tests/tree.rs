@@ -36,13 +36,13 @@ fn w21_operations_are_applied_in_byte_order_of_their_paths() {
     let tree = after(&json!({}), &json!({"/a/b": 1, "/a": {"c": 2}}));
     assert_eq!(tree, json!({"a": {"b": 1, "c": 2}}));
 
-    // the root comes first, however it is written
+    // The root comes first, however it is written.
     for root in ["", "/", "//"] {
         let tree = after(&json!({"old": 1}), &json!({"a": 1, root: {"b": 2}}));
         assert_eq!(tree, json!({"a": 1, "b": 2}));
     }
 
-    // a trailing slash sorts after the path without it
+    // A trailing slash sorts after the path without it.
     let tree = after(&json!({}), &json!({"/a/": 1, "a": {"op": "increment"}}));
     assert_eq!(tree, json!({"a": 1}));
 

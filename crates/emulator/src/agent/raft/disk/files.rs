@@ -67,7 +67,7 @@ pub(super) fn clean_and_list_files(directory: &Path, extension: &str) -> Result<
     for file in fs::read_dir(directory).map_err(io_error("list", directory))? {
         let path = file.map_err(io_error("list", directory))?.path();
         if path.extension() == Some(OsStr::new("tmp")) {
-            // left by a crash during a write
+            // The file was left by a crash during a write.
             fs::remove_file(&path).map_err(io_error("remove", &path))?;
         } else if path.extension() == Some(OsStr::new(extension)) {
             let number = path

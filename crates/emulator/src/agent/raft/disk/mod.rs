@@ -139,7 +139,7 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
     let snapshots_path = directory.join(SNAPSHOT_FOLDER);
     let restarted = identity.complete;
     if !restarted {
-        // nothing has been acknowledged yet, so the first start can be repeated after a crash
+        // Nothing has been acknowledged yet, so the first start can be repeated after a crash.
         Segments::create(&log_path, SEGMENT_BYTES)?;
         files::write_checksummed(&vote_path, &None::<Vote>)?;
         wal::create_directory(&snapshots_path)?;
@@ -159,14 +159,14 @@ pub(super) fn open(directory: &Path, id: &str, rule: CompactionRule, sync: bool)
         .as_ref()
         .and_then(|(description, _)| description.meta.last_log_id);
 
-    // purged entries must be covered by a snapshot
+    // Purged entries must be covered by a snapshot.
     if log.purged > in_snapshot {
         return Err(DataDirectoryError::Missing {
             path: snapshots_path.join("*.snapshot"),
         });
     }
 
-    // the vote is saved before any entry of its term
+    // The vote is saved before any entry of its term.
     let newest_term = log.last().max(in_snapshot).map_or(0, |log_id| log_id.leader_id.term);
     if vote.map_or(0, |vote| vote.leader_id.term) < newest_term {
         let reason = format!("the log has entries of term {newest_term}");

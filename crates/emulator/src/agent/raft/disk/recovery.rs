@@ -61,7 +61,7 @@ pub(super) fn open(directory: &Path, size: u64, sync: bool) -> Result<(Segments,
     if let Some(purged) = log.purged {
         log.purge(purged);
     }
-    // entries before the first segment may be missing only if they were purged
+    // Entries before the first segment may be missing only if they were purged.
     if gap.is_some_and(|gap| log.purged.is_none_or(|purged| purged.index < gap)) {
         return Err(missing_segment(directory, first.saturating_sub(1)));
     }
@@ -98,7 +98,7 @@ fn list_segments(directory: &Path) -> Result<Vec<(u64, PathBuf)>> {
     }
 
     match files.last() {
-        // a new segment is created before `newest` names it
+        // A new segment is created before `newest` names it.
         Some((last, _)) if *last == newest || *last == newest + 1 => Ok(files),
         _ => Err(missing_segment(directory, newest)),
     }
@@ -126,7 +126,7 @@ impl LogReplay {
         })?;
         self.next_frame = Some(file.next_frame());
 
-        // a segment is created with its first frame, and synced before the next one is created
+        // A segment is created with its first frame, and synced before the next one is created.
         match file.torn_at() {
             Some(offset) if is_last && file.has_frames() => tracing::warn!(
                 path = %path.display(), offset,
@@ -143,7 +143,7 @@ impl LogReplay {
         let log = &mut self.log;
         match record {
             RaftLogRecord::Base(base) if is_first => {
-                // the summary matters only if the earlier segments have been removed
+                // The summary matters only if the earlier segments have been removed.
                 if log.entries.is_empty() && log.purged.is_none() {
                     log.purged = base.purged;
                     log.committed = base.committed;

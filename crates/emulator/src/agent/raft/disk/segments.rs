@@ -86,7 +86,7 @@ impl Segments {
 
     /// Closes the active segment and starts one with room for a frame of this length.
     fn rotate(&mut self, frame_length: u64) -> Result<()> {
-        // the new segment begins with a summary of the old ones, so these have to be durable
+        // The new segment begins with a summary of the old ones, so these have to be durable.
         self.active.file.sync()?;
 
         let number = self.active.number + 1;
@@ -110,7 +110,7 @@ impl Segments {
         {
             let path = segment_path(&self.directory, oldest.number);
             fs::remove_file(&path).map_err(io_error("remove", &path))?;
-            // one by one, so that a crash leaves no gap between segments
+            // The removals are synced one by one, so that a crash leaves no gap between segments.
             sync_directory(&self.directory)?;
             self.closed.pop_front();
         }

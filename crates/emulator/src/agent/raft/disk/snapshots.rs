@@ -57,7 +57,7 @@ impl SnapshotFiles {
 
     /// Writes a durable snapshot and removes older ones except the last. Blocks.
     pub(crate) fn write(&self, description: &SnapshotDescription, state: &CommittedState) -> Result<()> {
-        // held during the write, so that `close` waits for it
+        // The lock is held during the write, so that `close` waits for it.
         let directory_lock = lock(&self.lock);
         let index = last_index(&description.meta);
         let path = self.directory.join(format!("{index:020}.snapshot"));

@@ -184,7 +184,7 @@ fn rf4_an_unknown_format_is_rejected() {
     let path = log.segment(1);
     let mut later = fs::read(&path).unwrap();
 
-    // the format number in the header, and then the header's checksum
+    // This changes the format number in the header, and then the header's checksum.
     later[8] = 2;
     let checksum = crc32fast::hash(&later[..20]);
     later[20..24].copy_from_slice(&checksum.to_le_bytes());
@@ -261,7 +261,7 @@ fn rf4_truncating_and_purging_survive_a_crash_at_any_time() {
                 purged = Some(upto);
             }
             2 => {
-                // as an installed snapshot: purges everything before it
+                // Like an installed snapshot, this purges everything before it.
                 if random.random_range(0..10) == 0 {
                     next += 50;
                     log.put(vec![RaftLogRecord::Purge(log_id(next - 1))]);
@@ -331,7 +331,7 @@ fn rf4_log_vote_and_snapshot_are_there_again() {
     block_on(async {
         let mut stored = start(directory.path()).unwrap();
         assert!(stored.restarted);
-        // the lease of another leader continues
+        // The lease of another leader continues.
         assert_eq!(stored.log.read_vote().await.unwrap(), Some(Vote::new_committed(1, 7)));
         assert_eq!(stored.log.read_committed().await.unwrap(), Some(log_id(3)));
         let state = stored.log.get_log_state().await.unwrap();
@@ -374,7 +374,7 @@ fn rf4_nothing_is_purged_before_a_snapshot_has_it() {
         stored.log.record_durable_snapshot(4);
         stop(stored).await;
 
-        // there is no snapshot with the purged entries
+        // There is no snapshot with the purged entries.
         assert_eq!(start(directory.path()).unwrap_err().kind(), "disk.missing");
     });
 }
@@ -556,7 +556,7 @@ fn rf4_a_damaged_snapshot_is_made_good_by_the_one_before_it() {
     assert_eq!(applied_index(&directory), 14);
     damage(&newest, || assert_eq!(applied_index(&directory), 9));
 
-    // if both are damaged, the error names the newest
+    // If both are damaged, the error names the newest.
     fs::write(&before, b"").unwrap();
     damage(&newest, || {
         let error = start(directory.path()).unwrap_err();

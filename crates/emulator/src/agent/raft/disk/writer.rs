@@ -74,7 +74,7 @@ pub(super) fn start(writer: Writer, lock: Arc<DirectoryLock>) -> io::Result<Unbo
         drop(thread);
         drop(lock);
         if let Some(closed) = closed {
-            // the caller may have stopped waiting
+            // The caller may have stopped waiting.
             let _ = closed.send(());
         }
     })?;
@@ -163,7 +163,7 @@ impl WriterThread {
                 self.frame.completions.push(done);
             }
             WriteJob::Vote { vote, done } => {
-                // the vote for a term precedes its entries
+                // The vote for a term precedes its entries.
                 self.write_frame();
                 done(self.try_write(|writer| files::write_checksummed(&writer.vote_path, &Some(vote))));
             }
@@ -172,7 +172,7 @@ impl WriterThread {
                 self.writer.snapshot = self.writer.snapshot.max(Some(index));
                 self.purge_if_covered_by_snapshot();
             }
-            // handled by `run`
+            // This is handled by `run`.
             WriteJob::Close(_) => {}
         }
     }
@@ -184,7 +184,7 @@ impl WriterThread {
             match self.jobs.blocking_recv() {
                 Some(job @ WriteJob::Snapshot(_)) => self.process(job),
                 Some(job) => {
-                    // no snapshot follows a `Close`
+                    // No snapshot follows a `Close`.
                     self.has_failed = matches!(job, WriteJob::Close(_));
                     later.push_back(job);
                 }
@@ -239,7 +239,7 @@ impl WriterThread {
 
     /// Writes the frame and calls its completions.
     fn write_frame(&mut self) {
-        // the commit position alone is not worth a write
+        // The commit position alone is not worth a write.
         if self.frame.records.has_records() {
             self.add_committed();
         }
@@ -266,7 +266,7 @@ impl WriterThread {
             });
         }
 
-        // the next frame reuses the memory
+        // The next frame reuses the memory.
         frame.records.clear(2 * FRAME_FLUSH_BYTES);
         self.frame.records = frame.records;
     }

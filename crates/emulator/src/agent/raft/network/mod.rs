@@ -198,7 +198,7 @@ impl RaftPeer {
             }
         };
 
-        // a task ends without a response only at shutdown
+        // A task ends without a response only at shutdown.
         response.unwrap_or_else(|_| Err(self.outbox.connection.timeout_error()))
     }
 
@@ -224,7 +224,7 @@ async fn encode_snapshot(
     match task.await {
         Ok(Ok(body)) => Ok(body.into()),
         Ok(Err(source)) => Err(connection.codec_error(source)),
-        // the runtime is shutting down
+        // The runtime is shutting down.
         Err(_) => Err(connection.timeout_error()),
     }
 }
@@ -285,7 +285,7 @@ impl RaftNetwork<TypeConfig> for RaftPeer {
         };
         let response = response.map_err(|error| StreamingError::Unreachable(Unreachable::new(&error)))?;
 
-        // an agent with a higher vote follows another leader
+        // An agent with a higher vote follows another leader.
         if response.vote == vote {
             self.trace.snapshot_sent(connection.target, last);
             connection.peers.record_response(connection.target, sent, None);
@@ -382,7 +382,7 @@ impl PeerConnection {
         let timeout = HEARTBEAT_TIMEOUT_INTERVALS * self.heartbeat_interval;
         let response = self.post_within(timeout, APPEND_ROUTE, body).await?;
 
-        // an agent with a higher vote follows another leader
+        // An agent with a higher vote follows another leader.
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
             self.peers.record_response(self.target, sent, None);
         }

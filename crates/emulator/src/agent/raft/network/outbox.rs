@@ -149,7 +149,7 @@ impl Outbox {
         }
 
         loop {
-            // enabled before the check, so that no result is missed
+            // The notification is enabled before the check, so that no result is missed.
             let mut result_received = pin!(self.result_received.notified());
             result_received.as_mut().enable();
             {
@@ -167,7 +167,7 @@ impl Outbox {
                             return failure;
                         }
                     }
-                    // another leadership has begun
+                    // Another leadership has begun.
                     _ => return Err(self.connection.timeout_error()),
                 }
             }
@@ -226,7 +226,7 @@ impl Outbox {
         let is_success = matches!(result, Ok(AppendEntriesResponse::Success));
         if is_success {
             peers.record_response(*target, append.sent, append.last.map(|last| last.index));
-        // a conflict also shows that the agent accepts this leader
+        // A conflict also shows that the agent accepts this leader.
         } else if !matches!(result, Ok(AppendEntriesResponse::HigherVote(_)) | Err(_)) {
             peers.record_response(*target, append.sent, None);
         }
@@ -307,7 +307,7 @@ impl Outbox {
                 leader_commit: state.commit,
             }
         };
-        // after a failure the next heartbeat sends it
+        // After a failure the next heartbeat sends it.
         if let Ok(AppendEntriesResponse::Success) = self.connection.send_heartbeat(&message).await {
             let mut state = lock(&self.state);
             if state.vote == Some(message.vote) {
@@ -358,7 +358,7 @@ impl Outboxes {
         }
 
         environment::spawn(boxed(async move {
-            // encoded once for all agents
+            // The message is encoded once for all agents.
             let body = serde_json::to_vec(&message).map(Bytes::from);
             drop(message);
             for (outbox, append) in started {

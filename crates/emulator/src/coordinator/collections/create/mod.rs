@@ -30,7 +30,7 @@ impl Coordinator {
         let tree = self.view().tree();
         let defaults = DatabaseDefaults::from_plan(database(&tree, &request.database), &self.policy);
 
-        // in a one-shard database, all collections are on the servers of the system collections
+        // In a one-shard database, all collections are on the servers of the system collections.
         if defaults.one_shard
             && ReplicationFactor::requested(&body)? != Some(ReplicationFactor::SATELLITE)
             && let Ok(graphs) = find_collection(&tree, &request.database, GRAPHS_COLLECTION)
@@ -50,7 +50,7 @@ impl Coordinator {
             create.replication_factor.check_limits(&self.policy)?;
         }
 
-        // the number of collections does not depend on their ids, so any id will do for counting them
+        // The number of collections does not depend on their ids, so any id will do for counting them.
         let count = create.collections(0).len() as u64;
         let collections = create.collections(self.unique_ids(count).await?);
         self.create_collections(&request.database, create, &collections).await?;
@@ -230,7 +230,7 @@ fn prototype(tree: &Tree, database: &str, name: Option<&str>) -> ApiResult<Optio
         ));
     }
 
-    // the named collection may have its shards in hidden collections
+    // The named collection may have its shards in hidden collections.
     let shadow = like.shadow_collections().first().map(|&id| id.to_owned());
     match shadow {
         Some(id) => find(&id).map(Some),

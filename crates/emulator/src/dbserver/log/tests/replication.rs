@@ -150,7 +150,7 @@ fn a_follower_keeps_its_log_until_the_snapshot_replaces_it() {
     group.at("a").release(5).unwrap();
     group.at("a").compact();
 
-    // b restarts without its unsynced entries.
+    // Server `b` restarts without its unsynced entries.
     assert!(group.at("b").apply(LogChange::Truncate(4)));
     group.reboot_ids.insert("b".into(), 2);
     group.follow_plan();
@@ -233,7 +233,7 @@ fn only_the_leader_of_the_term_is_followed_and_rejected_requests_are_retried() {
     let now = group.now;
     let message = group.at("a").next_append_entries("b", now).unwrap();
 
-    // b does not know the term yet, or knows a later one.
+    // Server `b` does not know the term yet, or knows a later one.
     for wrong in [0, 2] {
         let other_term = AppendEntries {
             term: wrong,

@@ -709,7 +709,7 @@ impl Simulation {
             .iter()
             .all(|participant| participant.commit_index == participant.persisted.last().index);
 
-        // participants compact independently, so only the entries that all still have are compared
+        // Participants compact independently, so only the entries that all still have are compared.
         let compacted = participants
             .iter()
             .map(|participant| participant.persisted.last_compacted().index)

@@ -73,7 +73,7 @@ fn s49_the_preconditions_of_a_removal_hold_after_the_failover() {
     cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
     assert!(!cluster.agency.tree().has("/arango/Supervision/DBServers/PRMR-b"));
 
-    // the deleted entries are not written again, although the process sends heartbeats
+    // The deleted entries are not written again, although the process sends heartbeats.
     let gone = [
         "Plan/DBServers",
         "Current/ServersRegistered",
@@ -155,7 +155,7 @@ fn c7_4_a_follower_in_sync_replaces_a_failed_leader() {
     );
     assert_eq!(cluster.agency.get("/arango/Supervision/Shards"), Some(json!({})));
 
-    // otherwise the failed server could never be removed (S49)
+    // Otherwise the failed server could never be removed (S49).
     cluster.until(|cluster| planned(cluster, "s6") == json!([servers[0], servers[2]]));
 }
 

@@ -239,7 +239,7 @@ fn c7_4_a_shard_with_a_log_moves_to_a_new_server() {
     assert_eq!(servers, ["PRMR-b", "PRMR-c", "PRMR-d"]);
     assert_eq!(target["leader"], "PRMR-d");
 
-    // the shard is locked
+    // The shard is locked.
     create_job(&mut cluster, move_shard("2", "PRMR-b", "PRMR-a", false));
     cluster.run(1.0);
     assert_eq!(cluster.job("2").0, "ToDo");

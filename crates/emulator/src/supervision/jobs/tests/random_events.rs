@@ -46,7 +46,7 @@ fn execute_plan(cluster: &mut SimulatedCluster, suspended: &BTreeSet<&str>) {
         };
         let is_silent = |server: &Json| suspended.contains(server.as_str().unwrap_or_default().trim_start_matches('_'));
 
-        // the leader reports
+        // The leader reports.
         if planned.first().is_some_and(|leader| !is_silent(leader)) {
             let servers: Vec<_> = planned.into_iter().filter(|server| !is_silent(server)).collect();
             cluster.agency.set(
@@ -257,7 +257,7 @@ fn c7_1_jobs_end_and_release_their_locks_after_random_events() {
         }
     }
 
-    // each type has succeeded and failed
+    // Each type has succeeded and failed.
     for kind in [
         "cleanOutServer",
         "moveShard",

@@ -29,7 +29,7 @@ fn s6_a_converged_log_reports_the_version_of_its_target() {
     case.supervision().target_version = Some(4);
     case.assert_reports(&[]);
 
-    // the version may also decrease
+    // The version may also decrease.
     case.supervision().target_version = Some(9);
     assert_eq!(case.action(), converged(4));
 
@@ -126,7 +126,7 @@ fn s42_a_log_waits_for_the_status_of_its_target_leader() {
     case.current().local_status.insert("b".into(), status);
     assert!(matches!(case.action(), Some(LogAction::UpdateParticipantFlags { .. })));
 
-    // a failed server is not waited for
+    // A failed server is not waited for.
     case.current().local_status.remove("b");
     case.fail("b");
     assert_eq!(case.action(), converged(4));

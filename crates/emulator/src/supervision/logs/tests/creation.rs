@@ -59,7 +59,7 @@ fn s4_the_first_plan_has_term_1_generation_1_and_the_owner_target() {
 
 #[test]
 fn c4_4_the_first_effective_write_concern_counts_healthy_participants() {
-    // write concern, soft write concern, failed servers, effective write concern
+    // The columns are write concern, soft write concern, failed servers and effective write concern.
     for (write_concern, soft, failed, effective) in [
         (2, Some(3), 0, 3),
         (2, Some(3), 1, 2),
@@ -118,7 +118,7 @@ fn c4_5_without_a_target_leader_the_log_id_decides_among_eligible_servers() {
     case.target_flags("a").allowed_as_leader = false;
     assert_eq!(case.plan_after().leader(), Some(&leader("c", 1)));
 
-    // a failed server is still known
+    // A failed server is still known.
     case.fail("c");
     assert_eq!(case.plan_after().leader(), Some(&leader("c", 1)));
 

@@ -99,7 +99,7 @@ fn s18_each_verdict_has_its_code_and_the_first_that_applies_counts() {
         json!([{"serverId": "f", "rebootId": 1}])
     );
 
-    // only `e` and `f` have confirmed the term
+    // Only `e` and `f` have confirmed the term.
     assert_eq!(election["participantsAttending"], json!(2));
 }
 
@@ -128,7 +128,7 @@ fn s18_only_servers_with_the_newest_entry_are_electable_and_the_term_counts_firs
         assert_eq!(elected(&case), expected, "{spearheads:?}");
     }
 
-    // only electable participants count
+    // Only electable participants count.
     let mut case = Case::leaderless(&["a", "b", "c"]);
     case.status("b").spearhead.index = 99;
     case.planned_flags("b").allowed_as_leader = false;
@@ -155,7 +155,7 @@ fn s28_votes_need_a_clean_server_or_all_participants() {
         (&["a"], &["b"], true, true, 2),
         (&["a", "b"], &[], false, false, 1),
         (&["a", "b"], &[], true, false, 1),
-        // all are unclean, but all attend
+        // All are unclean, but all attend.
         (&[], &["a", "b", "c"], false, true, 3),
     ] {
         let mut case = Case::leaderless(&["a", "b", "c"]);
@@ -192,7 +192,7 @@ fn s28_a_log_that_never_committed_needs_all_participants() {
     assert_eq!(elected(&case), ["a", "b", "c"]);
 
     case.fail("a");
-    // a failed server attends, too
+    // A failed server attends, too.
     assert_eq!(elected(&case), ["b", "c"]);
 
     case.current().local_status.remove("a");
@@ -203,7 +203,7 @@ fn s28_a_log_that_never_committed_needs_all_participants() {
 #[test]
 fn c4_6_unclean_servers_do_not_vote_and_can_be_elected() {
     let mut case = Case::leaderless(&["a", "b", "c", "d"]);
-    // two votes are required: those of `b` and `c`
+    // Two votes are required: those of `b` and `c`.
     case.supervision().assumed_write_concern = 3;
     case.fail("a");
     case.current().local_status.remove("a");
@@ -227,7 +227,7 @@ fn s29_with_a_write_concern_of_all_one_vote_is_enough() {
 
 #[test]
 fn c4_5_an_election_adapts_the_write_concerns() {
-    // soft write concern, failed servers, planned and assumed before; effective and assumed after
+    // Each row has soft write concern, failed servers, planned and assumed before, and effective and assumed after.
     for (soft, failed, planned, assumed, effective, supervision) in [
         (2, 0, 2, 2, 2, 2),
         (3, 0, 3, 3, 3, 3),

@@ -18,7 +18,7 @@ fn empty_term(cluster: &mut Cluster) {
 #[test]
 fn s28_one_returning_server_is_enough_if_its_new_incarnation_was_known_to_the_leader() {
     let mut cluster = cluster();
-    // the leader commits the new reboot id while `c` is running
+    // The leader commits the new reboot id while `c` is running.
     cluster.fail("b");
     cluster.settle();
     assert_eq!(cluster.get("Current", "safeRebootIds/b"), json!(2));
@@ -60,7 +60,7 @@ fn c4_6_an_outdated_reboot_id_wastes_a_term_and_no_more() {
     cluster.round();
     cluster.servers.maintain(&mut cluster.agency);
 
-    // all servers restart before the leader is elected
+    // All servers restart before the leader is elected.
     for server in SERVERS {
         cluster.reboot(server);
     }

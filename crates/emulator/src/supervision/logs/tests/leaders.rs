@@ -36,7 +36,7 @@ fn s21_a_rebooted_or_unknown_leader_gets_an_empty_term() {
     case.health.retain(|(id, _)| *id != "a");
     assert_eq!(case.action(), Some(LogAction::WriteEmptyTerm { min_term: 3 }));
 
-    // followers do not matter
+    // Followers do not matter.
     let mut case = Case::settled(&["a", "b", "c"]);
     case.server("b").reboot_id = 2;
     case.fail("c");
@@ -104,7 +104,7 @@ fn s15_the_reason_why_a_target_leader_is_ineligible_is_reported() {
     .assert_reports(&[StatusReport::TargetLeaderExcluded]);
     requesting_b(|case| case.target.leader = Some("a".into())).assert_reports(&[]);
 
-    // the planned leader may be excluded
+    // The planned leader may be excluded.
     let mut excluded = requesting_b(|case| case.target.leader = Some("a".into()));
     excluded.planned_flags("a").allowed_as_leader = false;
     excluded.target_flags("a").allowed_as_leader = false;
@@ -145,7 +145,7 @@ fn c4_9_the_switch_is_to_the_present_incarnation() {
     case.planned_flags("b").forced = true;
     case.commit();
     case.server("b").reboot_id = 5;
-    // the server may have lost entries until the leader has committed its reboot id
+    // The server may have lost entries until the leader has committed its reboot id.
     case.assert_reports(&[StatusReport::WaitingForConfigCommitted]);
 
     case.current().safe_reboot_ids.as_mut().unwrap().insert("b".into(), 5);
@@ -211,7 +211,7 @@ fn c4_8_candidates_are_eligible_and_in_sync() {
     lower_write_concerns(&mut case);
     assert_eq!(candidates(&case), ["b"]);
 
-    // healthy candidates are preferred
+    // Healthy candidates are preferred.
     let mut case = dropped();
     lower_write_concerns(&mut case);
     case.fail("b");

@@ -72,7 +72,7 @@ fn s33_a_follower_leaves_the_quorum_before_it_leaves() {
     case.plan = Some(case.plan_after());
     assert_eq!(case.config().generation, 7);
 
-    // the number of participants is as requested
+    // The number of participants is as requested.
     case.assert_reports(&[]);
 }
 
@@ -116,12 +116,12 @@ fn c4_7_a_participant_rejoins_the_quorum_when_too_few_remain() {
     assert_eq!(case.action(), flags("c", ParticipantFlags::default()));
     assert_eq!(case.reports(), Vec::<String>::new());
 
-    // then `c` stays
+    // Then `c` stays.
     case.plan = Some(case.plan_after());
     case.commit();
     case.assert_reports(&[]);
 
-    // unless the Target excludes it; unusable servers do not count
+    // It does not stay if the Target excludes it; unusable servers do not count.
     let mut case = Case::settled(&["a", "b", "c", "d"]);
     case.target.participants.remove("d");
     *case.planned_flags("c") = without;
@@ -147,7 +147,7 @@ fn c4_7_a_soft_write_concern_keeps_a_leaving_participant_although_the_log_conver
     case.supervision().target_version = Some(4);
     case.assert_reports(&[]);
 
-    // lowering it removes the participant
+    // Lowering the soft write concern removes the participant.
     case.target.config.soft_write_concern = Some(2);
     case.plan = Some(case.plan_after());
     case.supervision().assumed_write_concern = 2;
@@ -182,7 +182,7 @@ fn s35_the_leader_goes_when_another_one_has_reported() {
     case.plan().participants_config.participants.remove("d");
     case.commit();
 
-    // the leader is replaced before it is removed
+    // The leader is replaced before it is removed.
     assert!(matches!(case.action(), Some(LogAction::UpdateParticipantFlags { flags, .. }) if flags.forced));
 
     case.plan().current_term.as_mut().unwrap().leader = Some(super::case::leader("b", 1));

@@ -155,7 +155,7 @@ impl Walk {
             }
         }
 
-        // all servers recover
+        // All servers recover.
         for server in SERVERS {
             self.cluster.recover(server);
         }

@@ -72,7 +72,7 @@ fn a_round_checks_the_logs_of_servers_whose_health_has_changed() {
     assert_eq!(due(&mut cluster), ["2", "3"]);
 
     cluster.settle();
-    // a deleted log has no servers
+    // A deleted log has no servers.
     cluster.agency.delete(&paths::target_log(DATABASE, "3"));
     cluster.settle();
     cluster.reboot("e");
@@ -81,7 +81,7 @@ fn a_round_checks_the_logs_of_servers_whose_health_has_changed() {
     cluster.reboot("d");
     assert_eq!(due(&mut cluster), ["2"]);
 
-    // the requested leader counts, too
+    // The requested leader counts, too.
     cluster
         .agency
         .set(&format!("{}/leader", paths::target_log(DATABASE, "2")), json!("e"));
@@ -157,14 +157,14 @@ fn an_outdated_decision_changes_nothing_and_is_repeated() {
         assert_eq!(due(&mut cluster), ["1"], "{script:?}");
     }
 
-    // a log does not replace one that was created meanwhile
+    // A log does not replace one that was created meanwhile.
     let mut cluster = three_logs();
     let plan = cluster.get("Plan", "");
     cluster.delete("Plan", "");
     let expected = contested(&mut cluster, Transaction::new().set(at("Plan", ""), plan));
     assert_eq!(cluster.agency.tree(), expected);
 
-    // a log is not removed if its Target was created again
+    // A log is not removed if its Target was created again.
     let target = cluster.get("Target", "");
     cluster.delete("Target", "");
     let expected = contested(&mut cluster, Transaction::new().set(at("Target", ""), target));
@@ -247,7 +247,7 @@ fn s13_an_invalid_log_is_reported_once_and_skipped() {
     let reached = format!("{}/leader/leadershipEstablished", paths::current_log(DATABASE, "2"));
     assert_eq!(cluster.agency.get(&reached), Some(json!(true)));
 
-    // the same error is logged once
+    // The same error is logged once.
     assert_eq!(errors_after_setting(&mut cluster, "version", json!(2)), 0);
     assert_eq!(errors_after_setting(&mut cluster, "config", json!(2)), 1);
 
@@ -308,7 +308,7 @@ fn s11_only_logs_that_were_made_from_a_target_are_removed_without_one() {
     foreign.as_object_mut().unwrap().remove("owner");
     let logs = format!("/arango/Plan/ReplicatedLogs/{DATABASE}");
 
-    // an empty key and unusual forms of numbers are no log ids
+    // An empty key and unusual forms of numbers are no log ids.
     let strange = [
         ("5", json!({"owner": "target"})),
         ("05", planned.clone()),

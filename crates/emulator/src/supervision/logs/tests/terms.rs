@@ -50,7 +50,7 @@ fn s16_the_target_leader_takes_over_after_the_election() {
         cluster.settle();
         let term = cluster.term();
         for _ in 0..seed {
-            // changes the random choices
+            // This changes the random choices.
             cluster.agency.stage(|round| rand::Rng::next_u64(round.random));
         }
 

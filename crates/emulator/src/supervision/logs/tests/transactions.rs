@@ -202,7 +202,7 @@ fn c4_5_the_trace_is_written_before_under_the_same_conditions() {
             assert_eq!(trace.preconditions(), change.preconditions());
         }
 
-        // a report has no trace
+        // A report has no trace.
         assert_eq!(written(&case, None, vec![StatusReport::TargetLeaderFailed]).len(), 1);
     }
 }
@@ -322,7 +322,7 @@ fn c4_10_reports_are_written_when_they_differ_and_removed_when_there_are_none() 
     let transaction = only_transaction(&case, None, vec![]);
     assert_eq!(transaction.operations()[&report], json!({"op": "delete"}));
 
-    // an action removes old reports
+    // An action removes old reports.
     let transaction = only_transaction(&case, Some(some_action()), vec![]);
     assert_eq!(transaction.operations()[&report], json!({"op": "delete"}));
 

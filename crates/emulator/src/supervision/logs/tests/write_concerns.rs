@@ -33,7 +33,7 @@ fn action_after(change: fn(&mut Case)) -> Option<LogAction> {
 
 #[test]
 fn s38_the_effective_write_concern_depends_on_the_target_and_the_usable_servers() {
-    // write concern, soft write concern, unusable servers, effective write concern
+    // The columns are write concern, soft write concern, unusable servers and effective write concern.
     for (write_concern, soft, unusable, effective) in [
         (3, None, 0, 3),
         (5, None, 0, 5),
@@ -79,7 +79,7 @@ fn c4_4_usable_servers_are_ok_with_a_snapshot_in_the_term() {
         planned(2, 2)
     );
 
-    // flags do not matter
+    // Flags do not matter.
     assert_eq!(
         action_after(|case| {
             case.planned_flags("b").allowed_in_quorum = false;
@@ -88,7 +88,7 @@ fn c4_4_usable_servers_are_ok_with_a_snapshot_in_the_term() {
         None
     );
 
-    // without a term every snapshot counts
+    // Without a term every snapshot counts.
     assert_eq!(
         action_after(|case| {
             case.plan().current_term = None;
