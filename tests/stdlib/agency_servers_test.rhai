@@ -13,6 +13,14 @@ fn test_md84_a_server_is_found_by_all_its_names() {
     assert::throws(|| cluster::current().find("agent1").remove(), "usage.role");
 }
 
+fn test_m64_a_removal_waits_for_the_failure_and_can_be_repeated() {
+    let server = cluster::current().add_dbserver();
+    server.kill();
+    server.remove();
+    assert(!agency::current().exists(`Plan/DBServers/${server.id}`));
+    server.remove();
+}
+
 fn test_m61_suspended_and_stopped_servers_are_revived() {
     let dbserver = cluster::current().find("dbserver1");
     let coordinator = cluster::current().find("coordinator1");
