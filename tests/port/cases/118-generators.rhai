@@ -1,6 +1,6 @@
 // Generators run lazily, keep their variables, and end when a loop leaves them.
 
-let show = js::variadic(0, js::function(|function__, values| { print(js::stringify(values)); }, #{ name: "show" }));
+let show = js::variadic(0, js::function(|function__, values| print(js::stringify(values)), #{ name: "show" }));
 
 fn tickets(counter) {
     js::generator(|| {
@@ -155,4 +155,30 @@ try {
 } catch (error) {
     let error = js::caught(error);
     js::invoke(show, js::property(error, "name"), js::property(itself.next(), "done"));
+}
+
+fn steps() {
+    js::generator(|| {
+        print("first");
+        ["then", ["yield", 1], || {
+            print("second");
+            throw js::error("broken");
+            ()
+        }]
+    })
+}
+
+try {
+    for step in js::iterate(steps()) {
+        continue;
+    }
+} catch (error) {
+    let error = js::caught(error);
+    js::invoke(show, js::property(error, "message"));
+}
+try {
+    js::list_from(steps(), show);
+} catch (error) {
+    let error = js::caught(error);
+    js::invoke(show, js::property(error, "message"));
 }
