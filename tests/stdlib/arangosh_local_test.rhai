@@ -34,7 +34,7 @@ fn test_files_are_written_read_and_removed() {
     let root = files::getTempFile();
     assert(root.starts_with(files::getTempPath()) && !files::exists(root));
     files::makeDirectoryRecursive(files::join([root, "a", "b"]));
-    let file = files::safeJoin(root, "a/notes.txt");
+    let file = files::safeJoin([root, "a", "notes.txt"]);
 
     files::write(file, 1, true);
     files::append(file, "2");
