@@ -18,3 +18,19 @@ fn flush(waitForSync, waitForCollector) {
     requests::raw("PUT", "/_admin/wal/flush" + values::query(flags), (), ());
     ()
 }
+
+/// Returns the settings of the write-ahead log, after it has sent the changes if there are any.
+///
+/// `wal::properties(changes?: Object) -> Object`
+///
+/// As in arangosh, a refusal is returned and not thrown.
+fn properties() { properties(()) }
+fn properties(changes) {
+    let method = if changes == () { "GET" } else { "PUT" };
+    requests::body_of(requests::raw(method, "/_admin/wal/properties", changes, ()))
+}
+
+/// Returns the number of running transactions as `runningTransactions`, or the server's refusal.
+///
+/// `wal::transactions() -> Object`
+fn transactions() { requests::body_of(requests::raw("GET", "/_admin/wal/transactions", (), ())) }

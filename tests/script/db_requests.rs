@@ -443,6 +443,10 @@ fn helpers_of_tests() {
             value!({"nodes": []})),
         (r#"js::require("arangosh/test_helper").helper.waitUnload("orders")"#,
             "PUT /_admin/wal/flush?waitForCollector=false&waitForSync=true", NONE, NONE),
+        (r#"js::require("arangosh/wal").properties(#{ historicLogfiles: 0 }).revision"#,
+            "PUT /_admin/wal/properties", value!({"historicLogfiles": 0}), value!(4)),
+        (r#"js::require("arangosh/wal").properties().revision"#, "GET /_admin/wal/properties", NONE, value!(4)),
+        (r#"js::require("arangosh/wal").transactions().revision"#, "GET /_admin/wal/transactions", NONE, value!(4)),
     ]);
 
     let network = MockNetwork::new();

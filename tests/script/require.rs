@@ -411,6 +411,14 @@ fn an_assignment_hides_the_getter_of_a_module_or_handle() {
 }
 
 #[test]
+fn the_loader_can_be_required_but_not_used() {
+    let loader = r#"js::require("module")"#;
+    assert_results(&[], &[(&format!("js::typeof({loader}._appPath)"), "undefined")]);
+    let error = run(&folder(&[]), &format!("{loader}._load(`fs`)")).unwrap_err();
+    assert!(error.to_string().contains("_load has no translation"), "{error}");
+}
+
+#[test]
 fn a_method_that_a_module_of_arangosh_lacks_ends_the_run() {
     let folder = folder(&[]);
     let path = r#"js::require("arangosh/path")"#;

@@ -4,7 +4,7 @@
 //! as in arangosh. `cargo xtask upstream members` compares our modules with a checkout of ArangoDB.
 
 /// For the modules that have been compared, the members that they lack. Capitalized names count as lacking, too.
-const MEMBERS: [(&str, &str); 11] = [
+const MEMBERS: [(&str, &str); 12] = [
     ("aql/queries", ""),
     ("analyzers", ""),
     (
@@ -30,10 +30,15 @@ const MEMBERS: [(&str, &str); 11] = [
          startColorPrint startPager stdOutput stopColorPrint stopPager threadNumber trustedProxies unitTestFilter \
          unitTests",
     ),
+    (
+        "loader",
+        "_cache _cleanupCancelation _dbCache _extensions _findPath _load _nodeModulePaths _pathCache _resolveDbModule \
+         _resolveFilename _resolveLookupPaths globalPaths prototype",
+    ),
     ("statement", "_database _help"),
     ("tasks", ""),
     ("users", "configData isAuthActive updateConfigData"),
-    ("wal", "properties transactions"),
+    ("wal", ""),
 ];
 
 /// The modules besides those of [`MEMBERS`] whose parameters have been compared.

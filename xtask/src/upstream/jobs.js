@@ -12,16 +12,18 @@ const [definitions, program] = ARGUMENTS;
 const RUN = ['replication_aql', 'server_secrets', 'shell_client_traffic'];
 
 /** Findings in code that a test sends to the server, which has these names. */
-const OF_THE_SERVER = /^the name (ArangoAgent|params)$|^internal\.reloadRouting$|^the module @arangodb\/(cluster|foxx)/;
+const OF_THE_SERVER =
+  /^(the name (ArangoAgent|params)|internal\.reloadRouting|aql\.flush)$|^the module @arangodb\/(cluster|foxx)/;
 
 /** Findings that come from not knowing the framework's own objects and the variables of the shell. */
 const OF_THE_FRAMEWORK = /^server\.|^the name more$/;
 
-/** Obstacles that `check` does not see, by the text of a test. */
-const PATTERNS = {
-  allowlists: /javascript\.(files|endpoints|environment-variables|startup-options)-(allow|deny)list/,
-  'joi or qs': /require\(['"](joi|qs)['"]\)/,
-};
+/** Obstacles that `check` does not see: the name, the tests that may have it, and their text. */
+const PATTERNS = [
+  // The tests in `server_permissions` pass the same options to the server.
+  ['allowlists', /client\/permissions/, /javascript\.(files|endpoints|environment-variables|startup-options)-\w+list/],
+  ['joi or qs', /./, /require\(['"](joi|qs)['"]\)/],
+];
 
 /** Returns the directories of the tests for the name of each suite. */
 function suitePaths() {
@@ -46,8 +48,8 @@ function findObstacles(files) {
   const findings = JSON.parse(fs.read(report))
     .map(({ file, message }) => [file, message.replace(/ has no translation.*/, '')])
     .filter(([file, name]) => files.includes(file) && !OF_THE_SERVER.test(name) && !OF_THE_FRAMEWORK.test(name));
-  const seen = Object.entries(PATTERNS).flatMap(([name, pattern]) => {
-    return files.filter((file) => pattern.test(fs.read(file))).map((file) => [file, name]);
+  const seen = PATTERNS.flatMap(([name, path, text]) => {
+    return files.filter((file) => path.test(file) && text.test(fs.read(file))).map((file) => [file, name]);
   });
   return [...findings, ...seen];
 }

@@ -129,6 +129,8 @@ impl ShellModule {
         let module = match name.as_str() {
             "console" | "lodash" | "underscore" => return Some(Self::Builtin(name)),
             "@arangodb" | "@arangodb/index" => "arangodb",
+            // `module` is a reserved word of Rhai, so it could not be the name of an import.
+            "module" => "loader",
             "buffer" | "chai" | "fs" | "internal" | "jsunity" | "mocha" | "path" | "process" | "semver" => &name,
             _ => name.strip_prefix("@arangodb/")?.trim_end_matches(".js"),
         };
