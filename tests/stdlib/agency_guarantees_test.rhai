@@ -296,7 +296,7 @@ fn test_the_table_has_every_operation() {
 
     // Another test keeps this list equal to the public API.
     let names = fs::read_lines(fs::join(env::script_dir(), "../../docs/reference/names.md"));
-    names.retain(|name| regex::is_match(name, "^(agency(/[a-z]+)?|cluster|server|shard)::"));
+    names.retain(|name| regex::is_match(name, "^(agency(/[a-z]+)*|cluster|server|shard)::"));
     names = names.map(|name| name.split("/")[-1]);
     assert::equal(names.filter(|name| name !in listed), []);
     assert::equal(listed.filter(|name| name !in names), []);
