@@ -8,19 +8,17 @@
 
 use std::time::Duration;
 
-use agencysh::{AgencyClient, ClientError, Cluster, Endpoint, LaunchOptions, Outcome, RunControl, Transaction};
+use agencysh::{AgencyClient, Cluster, Host, LaunchOptions, RunningServers};
 use serde_json::json;
 
 type AnyError = Box<dyn std::error::Error>;
 
 /// Creates a client of running agents.
 fn connect(endpoints: &[String]) -> Result<AgencyClient, AnyError> {
-    let mut options = AgencyClient::builder().timeout(Duration::from_secs(10));
-    for endpoint in endpoints {
-        options = options.endpoint(Endpoint::parse(endpoint)?);
-    }
-    // Requests fail after the deadline, or after `interrupt` has been called on the `RunControl`.
-    Ok(options.build(RunControl::after(Some(Duration::from_secs(60))))?)
+    let host = Host::builder().target(RunningServers::new(endpoints)?).build()?;
+    // Each operation may take ten seconds, and all of them together a minute.
+    let agency = host.agency()?.with_timeout(Duration::from_secs(10));
+    Ok(agency.with_deadline(Duration::from_secs(60)))
 }
 
 /// Reads, writes and preconditions.
@@ -32,14 +30,11 @@ fn use_client(agency: &AgencyClient) -> Result<i64, AnyError> {
     assert!(!lock("you")?, "the key exists");
 
     // This write has a precondition.
-    let done = Transaction::new().push("/arango/Jobs/Done", 7);
-    let outcome = agency.write(&[done.when_equal("/arango/Jobs/Owner", "you")])?;
-    assert!(matches!(outcome.outcome(0), Outcome::PreconditionFailed));
+    let done = json!([{ "Jobs/Done": { "op": "push", "new": 7 } }, { "Jobs/Owner": "you" }]);
+    assert_eq!(agency.write(&done)?, None);
 
     // This reads, modifies and writes the value, and retries if another client was faster.
-    agency.update("Jobs/Next", |next| {
-        Ok::<_, ClientError>(Some(json!(next.and_then(|next| next.as_i64()).unwrap_or(0) * 2)))
-    })?;
+    agency.update("Jobs/Next", |next| Some(json!(next?.as_i64()? * 2)))?;
 
     let next = agency.get("Jobs/Next")?;
     Ok(next.and_then(|next| next.as_i64()).unwrap_or_default())

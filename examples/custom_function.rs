@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use agencysh::rhai::{Module, NativeCallContext};
-use agencysh::{Host, HostError, NativeContext, NativeError, Target, native_call};
+use agencysh::{Host, HostError, NativeContext, native_call};
 
 /// Number of pieces by article; shared between scripts and program.
 type Stock = Arc<Mutex<BTreeMap<String, i64>>>;
@@ -31,14 +31,14 @@ fn module(stock: &Stock) -> Module {
 }
 
 /// Waits a moment, but not beyond the deadline of the script; then takes the pieces from stock.
-fn take(run: &NativeContext, shelf: &Stock, article: &str, number: i64) -> Result<i64, NativeError> {
-    run.control.sleep(Duration::from_millis(1))?;
+fn take(run: NativeContext<'_>, shelf: &Stock, article: &str, number: i64) -> Result<i64, HostError> {
+    run.sleep(Duration::from_millis(1))?;
 
     let mut shelf = shelf.lock().unwrap_or_else(PoisonError::into_inner);
     let in_stock = shelf.get_mut(article).filter(|pieces| **pieces >= number);
     let Some(remaining) = in_stock else {
         let message = format!("less than {number} of '{article}' in stock");
-        return Err(NativeError::arango("stock.short", 10, message).with_context("article", article.to_owned()));
+        return Err(HostError::new("stock.short", message).with_context("article", article));
     };
 
     *remaining -= number;
@@ -48,7 +48,6 @@ fn take(run: &NativeContext, shelf: &Stock, article: &str, number: i64) -> Resul
 
 fn host(stock: &Stock) -> Result<Host, HostError> {
     Host::builder()
-        .target(Target::None)
         .module("stock", module(stock))
         .notes(|line| println!("note: {line}"))
         .build()
@@ -86,7 +85,7 @@ mod tests {
 
         let error = host.eval("let x = 1;\nstock::take(\"disk\", 2)").unwrap_err();
         assert_eq!((error.kind(), error.line()), ("stock.short", Some(2)));
-        assert_eq!(error.to_json()["context"]["article"], "disk");
+        assert_eq!(error.context()["article"], "disk");
     }
 
     #[test]

@@ -6,13 +6,13 @@
 
 #![allow(clippy::print_stdout, reason = "a program prints")]
 
-use agencysh::{Cluster, LaunchOptions};
+use agencysh::{Action, Cluster, LaunchOptions};
 
 /// Kills the leader; returns the id of the next one.
 fn replace_leader(cluster: &Cluster) -> Result<String, Box<dyn std::error::Error>> {
     let agency = cluster.agency()?;
     let before = agency.leader()?.id;
-    cluster.kill(&before)?;
+    cluster.act(&before, &Action::KILL)?;
 
     // Requests are retried until there is a new leader.
     agency.set("Test/Survived", before.into())?;
@@ -30,7 +30,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 mod tests {
     use std::time::Duration;
 
-    use agencysh::{Host, Target};
+    use agencysh::{Host, State};
 
     use super::*;
 
@@ -47,9 +47,9 @@ mod tests {
         assert_eq!(agency.get("Test/Survived")?, Some(first.clone().into()));
 
         // The first leader returns as a follower, and a script waits for it.
-        cluster.restart(&first)?;
+        cluster.act(&first, &Action::Restart(Vec::new()))?;
         let host = Host::builder()
-            .target(Target::Shared(cluster.clone()))
+            .target(cluster.clone())
             .deadline(Duration::from_secs(60))
             .build()?;
         let followers = "
@@ -57,7 +57,7 @@ mod tests {
             while !agency.health().healthy { sleep(0.05); }
             agency.agents().len()";
         assert_eq!(host.eval(followers)?.to_json()?, 3);
-        assert!(cluster.crashes()?.is_empty(), "a killed agent is not a crash");
+        assert!(cluster.servers()?.iter().all(|agent| agent.state == State::Running));
         Ok(())
     }
 

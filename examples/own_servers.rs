@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use agencysh::{Action, Cluster, Host, ServerControl, Target};
+use agencysh::{Action, Cluster, Host, ServerControl};
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
@@ -79,7 +79,7 @@ pub(crate) fn run(arangod: &[String]) -> Result<()> {
 
     let servers = serde_json::json!({ "agents": agents });
     let cluster = Cluster::attach(&servers, Processes(Mutex::new(processes)), Duration::from_secs(60))?;
-    let host = Host::builder().target(Target::Shared(cluster)).build()?;
+    let host = Host::builder().target(cluster).build()?;
     host.eval(
         r#"
         agency::current().set("Shop/open", true);

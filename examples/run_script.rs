@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use agencysh::{Host, HostError, LaunchOptions, Permissions};
+use agencysh::{Host, HostError, LaunchOptions, Permissions, Script};
 
 /// The exit code of timeout(1).
 const EXIT_DEADLINE: u8 = 124;
@@ -40,7 +40,7 @@ fn run(script: &Path, arguments: &[String], output: impl Fn(&str) + Send + Sync 
         .output(output)
         .build()?;
 
-    let outcome = host.run_file_with_args(script, arguments)?;
+    let outcome = host.run(Script::file(script).arguments(arguments))?;
     Ok(u8::try_from(outcome.exit_code.unwrap_or(0)).unwrap_or(u8::MAX))
 }
 

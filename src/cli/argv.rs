@@ -215,8 +215,8 @@ pub(super) struct RewrittenArgs {
     settings: BTreeMap<&'static str, Vec<String>>,
     /// Those of `args` that come from configuration files.
     configured: Vec<OsString>,
-    /// The user's arguments, without those of a script file.
-    typed: Vec<OsString>,
+    /// The number of arguments at the end that belong to a script file.
+    pub(super) script_tail: usize,
 }
 
 impl RewrittenArgs {
@@ -332,7 +332,8 @@ impl RewrittenArgs {
 
     /// Lets the last value of an option count, as in arangosh, if only arangosh's spelling repeats it.
     pub(super) fn allow_repetition(&self, option: clap::Arg) -> clap::Arg {
-        let names = self.typed.iter().filter_map(|arg| Some(split_option(arg.to_str()?).0));
+        let args = &self.args[..self.args.len() - self.script_tail];
+        let names = args.iter().filter_map(|arg| Some(split_option(arg.to_str()?).0));
         let (aliases, ours): (Vec<_>, Vec<_>) = names
             .filter(|name| is_named(&option, name))
             .partition(|name| name.contains('.'));
@@ -342,22 +343,6 @@ impl RewrittenArgs {
 
         let id = option.get_id().clone();
         option.overrides_with(id)
-    }
-
-    /// Returns whether a repeatable option stands on both sides of a word of a command such as `shard move`.
-    /// clap would drop the earlier values.
-    pub(super) fn is_split_by_command(&self, option: &clap::Arg, program: &clap::Command) -> bool {
-        let mut command = program;
-        let mut is_value = false;
-        let parts = self.typed.split(|arg| {
-            let inner = command.find_subcommand(arg).filter(|_| !is_value);
-            command = inner.unwrap_or(command);
-            is_value = !is_value && takes_value(&arg.to_string_lossy(), program);
-            inner.is_some()
-        });
-
-        matches!(option.get_action(), clap::ArgAction::Append)
-            && parts.filter(|part| contains_option(part, option)).count() > 1
     }
 }
 
@@ -382,8 +367,6 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     // These are the names of the options that have been translated.
     let mut given = Vec::new();
     let mut has_command = false;
-    // This is the number of arguments at the end that belong to the script.
-    let mut script_tail = 0;
     while let Some(arg) = rest.pop_front() {
         let arg = arg
             .to_str()
@@ -446,7 +429,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
                     if next.is_some_and(|next| is_known_option(next, command)) {
                         result.args.push("--".into());
                     }
-                    script_tail = rest.len();
+                    result.script_tail = rest.len();
                 }
 
                 break;
@@ -460,7 +443,7 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
     result.args.splice(after_program..after_program, translated);
 
     // Our own arguments end where those of the script begin, or at `--`.
-    let end = result.args.len() - script_tail;
+    let end = result.args.len() - result.script_tail;
     let end = result.args[..end].iter().position(|arg| arg == "--").unwrap_or(end);
     result.has_arangosh_options |= expand_aliases(&mut result.args[..end], command, &config);
     result.has_arangosh_options |= !has_command && profile.speaks_javascript;
@@ -481,7 +464,6 @@ pub(super) fn rewrite(argv: Vec<OsString>, command: &clap::Command) -> CommandRe
         ));
     }
 
-    result.typed = result.args[..end].to_vec();
     result.configured.clone_from(&from_files.args);
     result.settings.extend(from_files.settings);
 
@@ -669,7 +651,7 @@ fn is_given(option: &str, args: &[OsString], command: &clap::Command) -> bool {
         .any(|argument| is_named(argument, option) && contains_option(args, argument))
 }
 
-fn contains_option(args: &[OsString], argument: &clap::Arg) -> bool {
+pub(super) fn contains_option(args: &[OsString], argument: &clap::Arg) -> bool {
     args.iter()
         .filter_map(|arg| Some(split_option(arg.to_str()?).0))
         .any(|name| name.starts_with('-') && is_named(argument, name))
@@ -716,7 +698,7 @@ fn take_script(rest: &mut VecDeque<OsString>, result: &mut RewrittenArgs, comman
     false
 }
 
-/// Returns whether an argument is a global option or an option of `run`, with or without a value.
+/// Returns whether an argument is a shared option or an option of `run`, with or without a value.
 fn is_known_option(text: &str, command: &clap::Command) -> bool {
     let (option, _) = split_option(text);
     // clap adds these only when it parses.

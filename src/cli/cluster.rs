@@ -16,6 +16,7 @@ use clap::builder::RangedU64ValueParser;
 use clap::{Args, Subcommand};
 
 use super::help::examples;
+use super::shared_options::{CLUSTER_STATUS, CLUSTER_UP};
 use super::{ExitCode, Failure, GlobalOptions, dump, option_hints, output, parse_seconds};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -30,12 +31,14 @@ pub(super) enum ClusterCommand {
         "cluster up --dbservers 3 --coordinators 1 --topology t.json",
         "cluster up --from dump.zip --topology t.json",
     ]))]
+    #[command(add = CLUSTER_UP)]
     Up(UpArgs),
     /// Stop all servers of a cluster
     #[command(after_help = examples(&["cluster down --topology t.json"]))]
     Down,
     /// Show the state of the servers; exit code 5 if one has crashed
     #[command(after_help = examples(&["cluster status --topology t.json"]))]
+    #[command(add = CLUSTER_STATUS)]
     Status,
     /// Kill servers with SIGKILL
     #[command(after_help = examples(&["cluster kill dbserver1 agent2 --topology t.json"]))]

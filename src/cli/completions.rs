@@ -7,15 +7,16 @@ use agencysh_os::atomic_file;
 use clap_complete::{Shell, generate};
 use rhai::Engine;
 
-use super::{ExitCode, GlobalOptions, full_command, output};
+use super::{ExitCode, GlobalOptions, full_command, output, shared_options};
 
 /// Prints completions for a shell, or else the manual page.
 pub(super) fn print(shell: Option<Shell>) -> ExitCode {
+    let mut program = shared_options::add_to_all(full_command());
     let mut text = Vec::new();
     match shell {
-        Some(shell) => generate(shell, &mut full_command(), "agencysh", &mut text),
+        Some(shell) => generate(shell, &mut program, "agencysh", &mut text),
         // Writing to a vector does not fail.
-        None => drop(clap_mangen::Man::new(full_command()).render(&mut text)),
+        None => drop(clap_mangen::Man::new(program).render(&mut text)),
     }
     output::write(&String::from_utf8_lossy(&text));
     ExitCode::OK

@@ -255,7 +255,7 @@ impl ConnectionArgs {
         // A script may generate code from random numbers, and then even a syntax error depends on the seed.
         let has_drawn = host.has_drawn_from(seed);
 
-        if !has_drawn && error.is_some_and(|error| error.as_script_error().is_source_error()) {
+        if !has_drawn && error.is_some_and(|error| error.error.is_source_error()) {
             *lock(&self.used_seed) = None;
         } else if has_drawn || host.is_simulated_with(seed) {
             *lock(&self.used_seed) = Some(seed);

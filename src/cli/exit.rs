@@ -62,10 +62,7 @@ impl ExitCode {
 
     /// The code for an aborted run.
     pub(super) fn of_error(error: &HostError) -> Self {
-        match error {
-            HostError::Script(error) => Self::of_script_error(error),
-            _ => Self::FAILED,
-        }
+        crate::host::script_error(error).map_or(Self::FAILED, Self::of_script_error)
     }
 
     /// The code for a run that was ended.

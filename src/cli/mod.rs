@@ -4,7 +4,7 @@
 //! `inspect`, `admin` and `script_commands`; `run` is the one to read first. They share:
 //!
 //! * `argv`, `options`, `connection`, `restrictions`, `project`: from the command line to a host
-//! * `option_scope`: which shared options each command honours
+//! * `shared_options`, `option_checks`: the shared options that each command takes
 //! * `output`, `report`, `option_hints`, `exit`: stdout and stderr, errors, the options that help with them, exit codes
 //! * `command_context`: the cluster of `inspect` and `admin`; it also runs their commands, and so knows both
 //! * `interrupt`: Ctrl-C
@@ -26,8 +26,8 @@ mod init;
 mod inspect;
 mod interrupt;
 mod lsp;
+mod option_checks;
 mod option_hints;
-mod option_scope;
 mod options;
 mod output;
 mod port;
@@ -43,6 +43,7 @@ mod script_commands;
 mod script_files;
 mod seconds;
 mod secrets;
+mod shared_options;
 mod test;
 mod ui;
 mod usage;
@@ -54,13 +55,14 @@ use std::path::PathBuf;
 
 use crate::host::debugging::PausedFailures;
 use argv::{RewrittenArgs, ScriptAction};
-use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use exit::ExitCode;
 use help::examples;
 use options::GlobalOptions;
 use output::OutputFormat;
 use report::Reporter;
 use seconds::parse_seconds;
+use shared_options::SelectedCommand;
 use usage::UsageError;
 
 /// Result of a command, or the error in its options.
@@ -96,6 +98,7 @@ enum Command {
         "run --simulated=3,4,1 --seed 7 logs.rhai          # with DB-servers, in simulated time",
         "run --watch first.rhai",
     ]))]
+    #[command(add = shared_options::RUN)]
     Run {
         /// Run again after each change of the script or a module that it imports, until Ctrl-C
         #[arg(long)]
@@ -118,6 +121,7 @@ enum Command {
         "eval --json 'agency::current().get(\"Plan\")'",
         "eval --dump dump.zip --at 15:09:23 'agency::current().get(\"Target/ToDo\")'",
     ]))]
+    #[command(add = shared_options::EVAL)]
     Eval {
         /// Use an integer result as the exit code: its low byte, or 1 for a multiple of 256
         #[arg(long)]
@@ -138,9 +142,11 @@ enum Command {
         "test failover_test.rhai::test_leader      # one test, named as in the report",
         "test --filter leader --seeds 100          # tests with this word, with 100 seeds each",
     ]))]
+    #[command(add = shared_options::TEST)]
     Test(Box<test::TestArgs>),
     /// Find mistakes in scripts without running them
     #[command(after_help = examples(&["check", "check first.rhai", "check --json tests"]))]
+    #[command(add = shared_options::CHECK)]
     Check {
         /// Scripts, or directories of scripts [default: the working directory]
         paths: Vec<PathBuf>,
@@ -149,14 +155,17 @@ enum Command {
     ///
     /// Without files, formats stdin to stdout.
     #[command(after_help = examples(&["fmt first.rhai", "fmt --check scripts tests", "fmt --diff ."]))]
+    #[command(add = shared_options::WRITES_FILES)]
     Fmt(fmt::FmtArgs),
     /// Create a test project with a first test, agencysh.toml and a CI file
     ///
     /// Existing files are not changed.
     #[command(after_help = examples(&["init", "init cluster-tests"]))]
+    #[command(add = shared_options::WRITES_FILES)]
     Init(init::InitArgs),
     /// Run the language server (LSP) for an editor, over stdin and stdout
     #[command(after_help = examples(&["lsp --module-path lib"]))]
+    #[command(add = shared_options::LSP)]
     Lsp,
     /// Write the state of all agents into one archive, or inspect such a dump
     ///
@@ -167,6 +176,7 @@ enum Command {
         "dump log before.zip Plan/Version",
         "dump diff before.zip after.zip",
     ]))]
+    #[command(add = shared_options::TAKES_DUMP)]
     Dump(dump::DumpArgs),
     /// Apply the log in a dump again, and compare the result with the recorded tree
     ///
@@ -175,6 +185,7 @@ enum Command {
         "replay dump.zip",
         "replay dump.zip --agent agent2",
     ]))]
+    #[command(add = shared_options::READS_DUMP)]
     Replay(replay::ReplayArgs),
     /// Show a cluster or a dump as a web page
     ///
@@ -185,6 +196,7 @@ enum Command {
         "ui dump.zip --html report.html",
         "ui before.zip after.zip",
     ]))]
+    #[command(add = shared_options::UI)]
     Ui(ui::UiArgs),
     #[command(flatten)]
     Agency(command_context::AgencyCommand),
@@ -195,6 +207,7 @@ enum Command {
         "cluster kill dbserver1 --topology t.json",
         "cluster down --topology t.json",
     ]))]
+    #[command(add = shared_options::SIGNALS_SERVERS)]
     Cluster(cluster::ClusterCommand),
     /// Run one emulated server, with arangod's options
     ///
@@ -206,6 +219,7 @@ enum Command {
     /// Writes `FILE.rhai` beside each file, also for the modules that it requires, and lists what could not be
     /// translated.
     #[command(after_help = examples(&["port tests/", "port --stdout failover.js"]))]
+    #[command(add = shared_options::PORT)]
     Port(port::PortOptions),
     /// Show the reference: built-in functions, the standard library, doctor's findings
     #[command(after_help = examples(&[
@@ -226,12 +240,14 @@ enum Command {
     },
     /// Write `.d.rhai` definition files for editors
     #[command(after_help = examples(&["definitions .rhai/definitions"]))]
+    #[command(add = shared_options::WRITES_FILES)]
     Definitions {
         /// Directory for the files; created if missing
         dir: PathBuf,
     },
     /// Print the manual page, in the format of `man`
     #[command(after_help = examples(&["man | man -l -"]))]
+    #[command(add = shared_options::WRITES_FILES)]
     Man,
     /// Print the completion script for a shell
     #[command(after_help = examples(&[
@@ -256,22 +272,36 @@ pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
         return arangod::run(vec!["--help".into()]).0;
     }
 
-    let command = script_commands::add_mentioned_commands(base_command(), &argv);
-    let mut command = without_empty_variables(options::add_format_shortcuts(command));
-    let code = parse_and_run(&mut command, &argv)
-        .unwrap_or_else(|error| profile::Profile::of(&argv).exit_code(print_clap_error(&error.format(&mut command))));
+    let code =
+        parse_and_run(&argv).unwrap_or_else(|error| profile::Profile::of(&argv).exit_code(print_clap_error(&error)));
     output::failure().unwrap_or(code).0
 }
 
 /// Parses the command line and runs it. As usual with clap, the help and the version are errors, too.
-fn parse_and_run(command: &mut clap::Command, argv: &[OsString]) -> clap::error::Result<ExitCode> {
-    let rewritten = argv::rewrite(argv.to_vec(), command)
-        .map_err(|problem| clap::Error::raw(clap::error::ErrorKind::InvalidValue, problem))?;
-    let matches = parse(command, &rewritten)?;
+fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
+    let wants_help = argv.iter().any(|arg| arg == "--help" || arg == "-h" || arg == "help");
+    let is_mentioned = |name: &str| wants_help || argv.iter().any(|arg| arg == name);
+    let mut program = script_commands::add(base_command(), is_mentioned);
+
+    let rewritten = argv::rewrite(argv.to_vec(), &program)
+        .map_err(|problem| program.error(clap::error::ErrorKind::InvalidValue, problem))?;
+    let command = SelectedCommand::find(&program, &rewritten);
+    if wants_help || command.is_incomplete {
+        program = help::add_pages(program);
+    }
+
+    program = without_empty_variables(program).mut_args(|option| rewritten.allow_repetition(option));
+    program = command.add_options(program);
+    let matches = program
+        .try_get_matches_from_mut(&command.args)
+        .map_err(|error| command.explain(help::with_suggestion(error, &command.args), &program))?;
 
     let mut cli = Cli::from_arg_matches(&matches)?;
     cli.options.complete(&matches, &rewritten);
-    cli.options.target_option = match option_scope::check(command, argv, &rewritten, &matches) {
+    let target_option = option_checks::check_restrictions(&program, &command, &matches)
+        .and_then(|()| option_checks::check_script_arguments(&program, argv, &matches))
+        .and_then(|()| option_checks::target_option(&program, &command, &rewritten, &matches));
+    cli.options.target_option = match target_option {
         Ok(option) => option,
         Err(error) => return Ok(usage_error(&cli.options, Err(error))),
     };
@@ -330,57 +360,18 @@ fn print_clap_error(error: &clap::Error) -> ExitCode {
     }
 }
 
-/// Parses with only the commands that `args` mention, because clap copies the shared options into every command, which
-/// costs a tenth of the start-up time. For help and errors, the full `command` gets its pages and is used instead.
-fn parse(command: &mut clap::Command, rewritten: &RewrittenArgs) -> clap::error::Result<ArgMatches> {
-    let args = &rewritten.args;
-
-    let mentioned = command
-        .get_subcommands()
-        .filter(|child| is_mentioned(child, args))
-        .cloned();
-    let root = without_empty_variables(options::add_format_shortcuts(root_command()));
-    let matches = root
-        .mut_args(|option| rewritten.allow_repetition(option))
-        .subcommands(mentioned)
-        .try_get_matches_from(args);
-
-    matches.or_else(|error| {
-        if error.kind() == clap::error::ErrorKind::DisplayVersion {
-            return Err(error);
-        }
-        *command = help::add_pages(std::mem::take(command).mut_args(|option| rewritten.allow_repetition(option)));
-        command
-            .try_get_matches_from_mut(args)
-            .map_err(|error| help::with_suggestion(error, args))
-    })
-}
-
-fn is_mentioned(command: &clap::Command, args: &[OsString]) -> bool {
-    let mut names = command.get_all_aliases().chain([command.get_name()]);
-    names.any(|name| args.iter().any(|arg| arg == name))
-}
-
 /// The command line without the commands of the standard library.
 fn base_command() -> clap::Command {
     // clap would replace the program's description by the doc comment of a flattened enum.
-    let root = root_command();
+    let root = Cli::command();
     let about = root.get_about().cloned().unwrap_or_default();
     let long_about = root.get_long_about().cloned().unwrap_or_default();
     Command::augment_subcommands(root).about(about).long_about(long_about)
 }
 
-/// The command line without commands.
-fn root_command() -> clap::Command {
-    Cli::command().mut_args(|argument| {
-        let is_global = argument.get_help_heading() != Some(repl::HELP_HEADING);
-        argument.global(is_global)
-    })
-}
-
-/// The command line with all commands.
+/// The command line with all commands. They do not have their shared options yet.
 fn full_command() -> clap::Command {
-    options::add_format_shortcuts(script_commands::add_all(base_command()))
+    script_commands::add(base_command(), |_| true)
 }
 
 /// Treats empty environment variables as unset.

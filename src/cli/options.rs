@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use agencysh_runtime::FinalSymlink;
 use agencysh_runtime::script::translation::is_javascript;
-use clap::{Arg, ArgAction, ArgMatches, Args, ColorChoice, Command, ValueEnum, value_parser};
+use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
 use rhai::Dynamic;
 
 use super::argv::{self, RewrittenArgs};
@@ -20,41 +20,6 @@ use super::seconds::parse_seconds;
 use super::{CommandResult, UsageError, option_hints};
 use crate::host::debugging::Debugging;
 use crate::host::{Host, HostBuilder, Permissions, Target};
-
-const SHORT_FORMAT: &str = "short_format";
-/// The long name of the shortcut for `--format json`.
-pub(super) const JSON: &str = "json";
-
-/// Adds `-o FORMAT` and `--json`, short for `--format`, to a command and its subcommands.
-pub(super) fn add_format_shortcuts(command: Command) -> Command {
-    let json = Arg::new(JSON).long(JSON).action(ArgAction::SetTrue).hide(true);
-    let format = Arg::new(SHORT_FORMAT)
-        .short('o')
-        .value_parser(value_parser!(OutputFormat));
-
-    // In `dump`, `-o` is short for `--output`.
-    let is_taken = command
-        .get_arguments()
-        .any(|argument| argument.get_short() == Some('o'));
-    let command = if is_taken {
-        command
-    } else {
-        command.arg(format.hide(true))
-    };
-    command.arg(json).mut_subcommands(add_format_shortcuts)
-}
-
-/// Returns the format that `-o` or `--json` selects. They may follow any command in `matches`, and the last one counts.
-pub(super) fn format_shortcut(matches: &ArgMatches) -> Option<OutputFormat> {
-    let own = match matches.try_get_one(JSON) {
-        Ok(Some(true)) => Some(OutputFormat::Json),
-        _ => matches.try_get_one(SHORT_FORMAT).ok().flatten().copied(),
-    };
-    matches
-        .subcommand()
-        .and_then(|(_, inner)| format_shortcut(inner))
-        .or(own)
-}
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "General")]
@@ -89,9 +54,12 @@ pub(super) struct GlobalOptions {
     /// Do not show warnings for scripts that are run
     #[arg(long, env = "AGENCYSH_NO_WARNINGS")]
     no_warnings: bool,
-    /// Output format; `-o FORMAT` and `--json` for short
-    #[arg(long, value_enum, default_value_t, value_name = "FORMAT", env = "AGENCYSH_FORMAT")]
+    /// Output format; `--json` is short for `--format json`
+    #[arg(short = 'o', long, value_enum, default_value_t)]
+    #[arg(value_name = "FORMAT", env = "AGENCYSH_FORMAT")]
     pub(super) format: OutputFormat,
+    #[arg(long, hide = true)]
+    json: bool,
     /// Use colours; `auto` uses them if the output is a terminal
     #[arg(long, value_enum, default_value_t, value_name = "WHEN", env = "AGENCYSH_COLOR")]
     color: ColorChoice,
@@ -126,9 +94,11 @@ impl GlobalOptions {
         }
     }
 
-    /// Adds what clap does not derive: `-o`, `--json`, the precedence of options, and the defaults of arangosh.
+    /// Adds what clap does not derive: `--json`, the precedence of options, and the defaults of arangosh.
     pub(super) fn complete(&mut self, matches: &ArgMatches, rewritten: &RewrittenArgs) {
-        self.format = format_shortcut(matches).unwrap_or(self.format);
+        if self.json {
+            self.format = OutputFormat::Json;
+        }
         self.module_path.extend(rewritten.module_folders());
         self.arangosh_settings = rewritten.settings_json();
         self.compression = rewritten.compression();
@@ -277,7 +247,7 @@ impl GlobalOptions {
     /// A builder with all options except target, deadline and output.
     pub(super) fn builder(&self) -> CommandResult<HostBuilder> {
         let mut builder = Host::builder()
-            .permissions(self.permissions()?)
+            .permissions(self.permissions()?.into())
             .limits(self.restrictions.limits())
             .options(self.to_json())
             .force_json(self.connection.force_json)
@@ -314,7 +284,7 @@ impl GlobalOptions {
 
         if !self.no_warnings {
             let reporter = self.reporter();
-            builder = builder.warnings(move |warning| reporter.script_error(warning));
+            builder = builder.warnings(move |warning| reporter.script_error(&warning.error));
         }
         Ok(builder)
     }

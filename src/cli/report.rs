@@ -41,9 +41,9 @@ impl Reporter {
     }
 
     pub(super) fn host_error(&self, error: &HostError) {
-        match error {
-            HostError::Script(error) => self.script_error(error),
-            other => self.without_location(other, option_hints::for_kind(other.kind())),
+        match crate::host::script_error(error) {
+            Some(error) => self.script_error(error),
+            None => self.without_location(error, option_hints::for_kind(error.kind())),
         }
     }
 

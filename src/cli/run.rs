@@ -22,7 +22,7 @@ use super::{
 };
 use crate::host::testing::{LaunchOverrides, find_files};
 use crate::host::{
-    Host, HostBuilder, HostError, ReplSession, RunResult, ScriptError, ScriptKind, ScriptOutcome, Target,
+    Host, HostBuilder, HostError, ReplSession, RunResult, Script, ScriptError, ScriptKind, ScriptOutcome, Target,
     read_script_from,
 };
 
@@ -42,7 +42,7 @@ pub(super) fn run_file(options: &GlobalOptions, file: &Path, arguments: &[String
         options,
         &host,
         || read_file(&host, file),
-        |text| host.run_script(file, text, arguments),
+        |text| host.run(Script::of_kind(ScriptKind::File, file, text).arguments(arguments)),
     );
     let has_failed_tests = host.has_failed_suites();
     drop(host);
@@ -204,7 +204,8 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
             return Ok(ExitCode::INTERRUPTED);
         }
 
-        let result = read_file(&host, file).and_then(|text| host.run_script(file, &text, arguments));
+        let script = read_file(&host, file).map(|text| Script::of_kind(ScriptKind::File, file, &text));
+        let result = script.and_then(|script| host.run(script.arguments(arguments)));
         note_unsupported(&host);
         print_failure_notes(&host, &result);
         options.connection.record_seed_use(&host, result.as_ref().err());
@@ -212,6 +213,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
         cluster = host
             .cluster()
             .ok()
+            .map(Cluster::from)
             .filter(|cluster| starts_servers && cluster.prepare_reuse());
         drop(host);
         if watch.wait(|| scripts.to_vec()).is_none() {
@@ -232,11 +234,12 @@ fn suggest_command(file: &Path) -> String {
 pub(super) fn run_stdin(options: &GlobalOptions, arguments: &[String]) -> CommandResult {
     let host = options.script_host()?;
     let result = read_and_run(options, &host, read_stdin, |text| {
-        if options.is_javascript(Path::new("-")) {
-            host.run_javascript(STDIN, text, arguments)
+        let kind = if options.is_javascript(Path::new("-")) {
+            ScriptKind::JavaScript
         } else {
-            host.run_text(STDIN, text, ScriptKind::Program, arguments)
-        }
+            ScriptKind::Program
+        };
+        host.run(Script::of_kind(kind, STDIN, text).arguments(arguments))
     });
     let has_failed_tests = host.has_failed_suites();
     drop(host);
@@ -252,7 +255,13 @@ pub(super) fn run_javascript_from_stdin(options: &GlobalOptions) -> CommandResul
     builder.keeps_objects = matches!(options.format, OutputFormat::Text);
     let host = options::build(builder)?;
 
-    let run = |text: &str| host.run_javascript(STDIN, without_exit_command(text), &[]);
+    let run = |text: &str| {
+        host.run(Script::of_kind(
+            ScriptKind::JavaScript,
+            STDIN,
+            without_exit_command(text),
+        ))
+    };
     let result = read_and_run(options, &host, read_stdin, run);
     let has_failed_tests = host.has_failed_suites();
     let result = result.and_then(|outcome| print_handles(&mut ReplSession::new(host), outcome));
@@ -274,7 +283,7 @@ fn without_exit_command(text: &str) -> &str {
 /// Runs the code of `--javascript.execute-string`, whose value is the exit code.
 pub(super) fn run_javascript(options: &GlobalOptions, code: &str, arguments: &[String]) -> CommandResult {
     let host = options.script_host()?;
-    let run = |code: &str| host.run_javascript("<eval>", code, arguments);
+    let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
     let result = read_and_run(options, &host, || Ok(code.to_owned()), run);
     let has_failed_tests = host.has_failed_suites();
     drop(host);
@@ -301,7 +310,7 @@ pub(super) fn run_unit_tests(
     let (files, filters) = (serde_json::json!(files), serde_json::json!(filters));
     let code = format!("require('@arangodb/unit-tests').run({files}, {filters}).status ? 0 : 1");
     let host = options.script_host()?;
-    let run = |code: &str| host.run_javascript("<eval>", code, arguments);
+    let run = |code: &str| host.run(Script::of_kind(ScriptKind::JavaScript, "<eval>", code).arguments(arguments));
     let result = read_and_run(options, &host, || Ok(code), run);
     drop(host);
 
@@ -402,7 +411,7 @@ fn print_result(
 fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResult<RunResult> {
     let host = options.script_host()?;
     let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
-        host.run_text("<eval>", code, ScriptKind::Snippet, args)
+        host.run(Script::of_kind(ScriptKind::Snippet, "<eval>", code).arguments(args))
     });
     note_unsupported(&host);
     print_failure_notes(&host, &result);
@@ -424,7 +433,7 @@ fn run_code_on_dump(
         || {
             options.exclude_dumps(&host);
             use_dump_as_agency(&host, source)?;
-            host.run_text("<eval>", code, ScriptKind::Snippet, args)
+            host.run(Script::of_kind(ScriptKind::Snippet, "<eval>", code).arguments(args))
         },
     ))
 }

@@ -1,31 +1,25 @@
 //! Commands such as `get` and `set`: scripts of the standard library that declare their own options.
 
-use std::ffi::OsString;
-
 use agencysh_natives::command_line::CommandLine;
 use clap::{ArgMatches, Command};
 use rhai::{CallFnOptions, Dynamic, Engine, Map, Scope};
 
+use super::shared_options::{CHANGES_AGENCY, READS_AGENCY};
 use super::{CommandResult, ExitCode, GlobalOptions, Reporter, help, interrupt};
 use crate::host::{Host, HostError, RunResult, ScriptError, stdlib};
 
-/// Adds all commands with their options.
-pub(super) fn add_all(command: Command) -> Command {
-    add(command, |_| true)
-}
+/// The commands that write to the agency.
+const CHANGING_COMMANDS: [&str; 4] = ["cas", "rm", "set", "txn"];
 
-/// Adds all commands, but declares options only for those in `argv`, because reading the options compiles the script.
-pub(super) fn add_mentioned_commands(command: Command, argv: &[OsString]) -> Command {
-    let wants_help = argv.iter().any(|arg| arg == "--help" || arg == "-h" || arg == "help");
-    if wants_help {
-        return add_all(command);
-    }
-    add(command, |name| argv.iter().any(|arg| arg == name))
-}
-
-fn add(command: Command, has_options: impl Fn(&str) -> bool) -> Command {
+/// Adds all commands, but declares the options only of some, because reading the options compiles the script.
+pub(super) fn add(command: Command, has_options: impl Fn(&str) -> bool) -> Command {
     let commands = stdlib::command_names().into_iter().map(|name| {
-        let command = Command::new(name);
+        let shared = if CHANGING_COMMANDS.contains(&name) {
+            CHANGES_AGENCY
+        } else {
+            READS_AGENCY
+        };
+        let command = Command::new(name).add(shared);
         if has_options(name) {
             declaration(name).add_to(command, &format!("agencysh {name}"))
         } else {
@@ -120,15 +114,16 @@ pub(super) fn report_usage(error: &clap::Error) -> ExitCode {
 fn call(host: &Host, name: &str, arguments: Map) -> RunResult {
     let text = stdlib::command_source(name).unwrap_or_default();
     let arguments = vec![Dynamic::from(arguments)];
-    host.call_in(&stdlib::command_source_name(name), text, "main", arguments)
+    host.load(std::path::Path::new(&stdlib::command_source_name(name)), text)?;
+    crate::host::call_function(host, "main", arguments)
 }
 
 /// Reports the error of a command, and returns the exit code.
 pub(super) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
     let exit_code = ExitCode::of_error(error);
-    match error {
-        HostError::Script(error) if is_script_bug(error) => reporter.command_error(error),
-        HostError::Script(error) => {
+    match crate::host::script_error(error) {
+        Some(error) if is_script_bug(error) => reporter.command_error(error),
+        Some(error) => {
             let mut error = error.clone();
             error.location = None;
             error.trace.clear();
@@ -140,7 +135,7 @@ pub(super) fn report(reporter: &Reporter, error: &HostError) -> ExitCode {
             }
             reporter.command_error(&error);
         }
-        error => reporter.host_error(error),
+        None => reporter.host_error(error),
     }
     exit_code
 }

@@ -70,7 +70,7 @@ fn show(options: &GlobalOptions, args: &UiArgs, host: &Host) -> Result<ExitCode,
     });
     let (source, model, code, may_start_browser) = opened.map_err(|error| {
         (
-            option_hints::append(error.kind(), &error.message()),
+            option_hints::append(error.kind(), error.message()),
             ExitCode::of_error(&error),
         )
     })?;

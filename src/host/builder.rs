@@ -11,7 +11,7 @@ use agencysh_natives::env::HostOptions;
 use agencysh_natives::fs::TempDirectory;
 use agencysh_natives::log::{LogFunction, LogLevels, LogRecord, LogSink};
 use agencysh_natives::test::TestRegistry;
-use agencysh_natives::{NAMESPACES, NativeContext, NativeContextBuilder, NativeError, Permissions};
+use agencysh_natives::{NAMESPACES, NativeContext, NativeContextBuilder, Permissions};
 use agencysh_os::{OwnerProcess, lock};
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::script::interpreter::Interpreter;
@@ -21,12 +21,12 @@ use rhai::{Module, Shared};
 use super::interrupt::TestRunCancelHandle;
 use super::target_settings::SharedTargetSettings;
 use super::testing::services::HostTestServices;
-use super::{Host, HostError, InterruptHandle, Limits, ScriptError, Target, stdlib};
+use super::{Host, HostError, InterruptHandle, Limits, Target, stdlib};
 
 /// Called with the warnings for scripts, before they run.
 #[derive(Clone)]
 pub(super) struct WarningSink {
-    pub(super) report: Arc<dyn Fn(&ScriptError) + Send + Sync>,
+    pub(super) report: Arc<dyn Fn(&HostError) + Send + Sync>,
     /// The source texts whose warnings were reported, by name. Without this, each test of a file would repeat them.
     reported: Arc<Mutex<HashMap<String, String>>>,
 }
@@ -75,9 +75,9 @@ pub struct HostBuilder {
 }
 
 impl HostBuilder {
-    /// The agency that `agency::current()` returns: a [`Target`], or the `LaunchOptions` of a cluster to start.
-    pub fn target(mut self, target: impl Into<Target>) -> Self {
-        self.target = target.into();
+    /// The servers that scripts use.
+    pub fn target(mut self, target: impl Into<crate::Target>) -> Self {
+        self.target = target.into().0;
         self
     }
 
@@ -90,7 +90,7 @@ impl HostBuilder {
     /// Timeout of one operation on embedded agents, including retries, and of one request of `arango`; 30 s and 1200 s
     /// by default.
     ///
-    /// For running agents [`ClientOptions`](crate::ClientOptions) contains the timeout of operations.
+    /// For running agents, the setting `timeout` of [`Self::from_json`] is the timeout of operations.
     pub fn operation_timeout(mut self, timeout: impl Into<Option<Duration>>) -> Self {
         self.target_settings.operation_timeout = timeout.into();
         self
@@ -145,8 +145,8 @@ impl HostBuilder {
     }
 
     /// Permissions of scripts.
-    pub fn permissions(mut self, permissions: Permissions) -> Self {
-        self.context.permissions = Some(permissions);
+    pub fn permissions(mut self, permissions: crate::Permissions) -> Self {
+        self.context.permissions = Some(permissions.0);
         self
     }
 
@@ -190,7 +190,7 @@ impl HostBuilder {
 
     /// Called with the warnings for each script that is run and for the files that it imports, as [`Host::check_file`]
     /// returns them. Each source text is reported only once.
-    pub fn warnings(mut self, sink: impl Fn(&ScriptError) + Send + Sync + 'static) -> Self {
+    pub fn warnings(mut self, sink: impl Fn(&HostError) + Send + Sync + 'static) -> Self {
         self.warnings = Some(WarningSink {
             report: Arc::new(sink),
             reported: Arc::default(),
@@ -208,7 +208,7 @@ impl HostBuilder {
     ///
     /// # Errors
     /// Unknown topic or level.
-    pub fn log_level(self, spec: &str) -> Result<Self, NativeError> {
+    pub fn log_level(self, spec: &str) -> Result<Self, HostError> {
         self.log_levels.set(spec)?;
         Ok(self)
     }
@@ -261,28 +261,28 @@ impl HostBuilder {
 
     /// Adds functions: scripts call those of `module` as `name::…`.
     ///
-    /// A function whose first parameter is a [`NativeCallContext`](rhai::NativeCallContext) can access the `RunControl`
-    /// and output of its run with [`native_call`](crate::native_call), which also adds the location of the call to
-    /// errors. Functions that wait must check that control, so that they can be interrupted.
+    /// A function whose first parameter is a [`NativeCallContext`](rhai::NativeCallContext) can reach its run with
+    /// [`native_call`](crate::native_call), which also adds the location of the call to errors. A function that waits
+    /// has to check its run, so that it can be interrupted.
     ///
     /// ```
     /// use std::time::Duration;
     ///
-    /// use agencysh::{NativeError, native_call, rhai};
+    /// use agencysh::{HostError, native_call, rhai};
     ///
     /// let mut module = rhai::Module::new();
     /// module.set_native_fn("half", |call: rhai::NativeCallContext, number: i64| {
     ///     native_call(&call, "math::half", |run| {
-    ///         run.control.sleep(Duration::from_millis(1))?;
+    ///         run.sleep(Duration::from_millis(1))?;
     ///         match number % 2 {
     ///             0 => Ok(number / 2),
-    ///             _ => Err(NativeError::bad_parameter(format!("{number} is odd"))),
+    ///             _ => Err(HostError::new("math.odd", format!("{number} is odd"))),
     ///         }
     ///     })
     /// });
     /// let host = agencysh::Host::builder().module("math", module).build()?;
     /// assert_eq!(host.eval("math::half(42)")?.value.as_int(), Ok(21));
-    /// assert_eq!(host.eval("math::half(7)").unwrap_err().kind(), "argument.invalid");
+    /// assert_eq!(host.eval("math::half(7)").unwrap_err().kind(), "math.odd");
     /// # Ok::<(), agencysh::HostError>(())
     /// ```
     pub fn module(mut self, name: impl Into<String>, module: impl Into<Shared<Module>>) -> Self {
@@ -306,10 +306,9 @@ impl HostBuilder {
         self
     }
 
-    /// Called regularly on threads that wait for this host, at least each
-    /// [`WAIT_HOOK_INTERVAL`](agencysh_control::WAIT_HOOK_INTERVAL), so that it can check for reasons to
-    /// interrupt a run. These are the threads that call the host, run scripts or wait in built-in functions, and the
-    /// threads that use clients from [`Host::agency`] and [`Host::cluster`]. It must return quickly.
+    /// Called regularly on threads that wait for this host, so that it can check for reasons to interrupt a run. These
+    /// are the threads that call the host, run scripts or wait in built-in functions, and the threads that use clients
+    /// from [`Host::agency`] and [`Host::cluster`]. It must return quickly.
     pub fn while_waiting(mut self, hook: impl Fn() + Send + Sync + 'static) -> Self {
         self.while_waiting = Some(Arc::new(hook));
         self
@@ -350,7 +349,7 @@ impl HostBuilder {
 
         let permissions = self.pinned_permissions();
         // The host keeps its configuration for the hosts of its test runs.
-        let builder = self.clone().permissions(permissions.clone());
+        let builder = self.clone().permissions(permissions.clone().into());
         let exit = ExitRequest::default();
         let control = RunControl::in_environment(self.target.environment(self.context.seed)?);
         control.set_backoff(self.backoff);
@@ -444,7 +443,10 @@ impl HostBuilder {
             .find(|name| stdlib::module_source(name).is_some());
 
         match natives.or(scripts) {
-            Some(name) => Err(HostError::NameTaken { name: name.clone() }),
+            Some(name) => Err(HostError::new(
+                "host.name_taken",
+                format!("the name '{name}' is taken by a module of agencysh"),
+            )),
             None => Ok(()),
         }
     }

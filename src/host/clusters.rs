@@ -11,7 +11,9 @@ use agencysh_cluster::{
 use agencysh_control::RunControl;
 use agencysh_natives::cluster::{ClusterLauncher, ClusterSource, Clusters};
 use agencysh_natives::target::TargetAccess;
-use agencysh_natives::{FinalSymlink, NativeContext, NativeResult, Permission, cluster_error, with_causes};
+use agencysh_natives::{
+    FinalSymlink, NativeContext, NativeError, NativeResult, Permission, cluster_error, with_causes,
+};
 use agencysh_runtime::log::{LogLevel, log};
 use serde_json::{Map as JsonMap, Value};
 
@@ -220,7 +222,7 @@ fn check_servers(run: &NativeContext, urls: &[String]) -> NativeResult<()> {
     for url in urls {
         let endpoint = Endpoint::parse(url).map_err(|error| cluster_error(error.into()))?;
         if hosts.as_ref().is_some_and(|hosts| !hosts.contains_endpoint(&endpoint)) {
-            return Err(Permission::Network.denied(Some(url)));
+            return Err(NativeError::denied(Permission::Network, Some(url)));
         }
     }
     Ok(())

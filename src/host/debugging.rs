@@ -119,7 +119,7 @@ impl Host {
     pub(crate) fn pause_at(&self, error: &HostError) {
         let has_started = !self.context.extension::<CurrentLine>().failed_locals.is_empty();
         debugger::pause_at_failure(&self.context, || {
-            Some(error.as_script_error().into_owned()).filter(|error| has_started && error.stop.is_none())
+            Some((*error.error).clone()).filter(|error| has_started && error.stop.is_none())
         });
     }
 }

@@ -1,10 +1,10 @@
 //! Errors of hosts and runs.
 
-use std::borrow::Cow;
+use std::fmt;
 use std::path::PathBuf;
 
-use agencysh_client::JwtSecretError;
 use agencysh_client::http::EndpointError;
+use agencysh_client::{ClientError, JwtSecretError};
 #[cfg(feature = "emulator")]
 use agencysh_cluster::LaunchError;
 use agencysh_control::Stop;
@@ -12,94 +12,72 @@ use agencysh_natives::{NativeError, PermissionError, causes, cluster_error};
 use agencysh_os::ForkedError;
 use agencysh_runtime::script::{Cause, Frame, Location, ScriptError, ScriptFileError};
 use agencysh_testing::DiscoveryError;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
-/// Errors of hosts and runs.
+const NO_TARGET_KIND: &str = "agency.no_target";
+
+/// The error of a script or of any call of this library, or a warning of a check.
 ///
-/// Kind, message, location and stack trace are available without a match, and everything as JSON.
+/// Its [kind](Self::kind) is stable, and is the one that scripts see. Passwords, tokens and keys are masked.
 ///
 /// ```
 /// let host = agencysh::Host::builder().build()?;
-/// let error = host.run_str("main.rhai", "fn f() {\n  throw \"no\";\n}\nf()").unwrap_err();
-/// assert_eq!((error.kind(), error.message().as_str()), ("script.thrown", "no"));
+/// let error = host.run(agencysh::Script::text("main.rhai", "fn f() {\n  throw \"no\";\n}\nf()")).unwrap_err();
+/// assert_eq!((error.kind(), error.message()), ("script.thrown", "no"));
 /// assert_eq!((error.file(), error.line()), (Some("main.rhai"), Some(2)));
 /// assert_eq!(error.trace()[0].function, "f");
 /// assert!(!error.is_deadline());
 /// assert_eq!(error.to_json()["trace"][0]["line"], 4);
 /// # Ok::<(), agencysh::HostError>(())
 /// ```
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-#[allow(missing_docs, reason = "the messages name the fields")]
-pub enum HostError {
-    /// The script failed.
-    #[error(transparent)]
-    Script(Box<ScriptError>),
-    /// A call of the library failed outside of any script, for example because of invalid settings or a missing file.
-    #[error(transparent)]
-    Native(Box<ScriptError>),
-    /// The host has no target.
-    #[error("this host has no agency: give it a target")]
-    NoTarget,
-    /// An added module has the same name as one of agencysh's modules.
-    #[error("the name '{name}' is taken by a module of agencysh")]
-    NameTaken { name: String },
-    /// The target has no endpoint.
-    #[error("the target has no endpoint")]
-    NoEndpoints,
-    /// The thread of a test run or of an asynchronous run cannot be started.
-    #[error("cannot start a thread for the run")]
-    Thread(#[source] std::io::Error),
-    /// The stack for scripts cannot be allocated.
-    #[error("cannot allocate a stack for the script")]
-    Stack(#[source] std::io::Error),
-    /// A function or callback has called back into the host that is running it.
-    #[error("this host is running the script that made this call: use another host here")]
-    Busy,
-    /// The host or cluster is used in a forked child.
-    #[error(transparent)]
-    Forked(
-        #[doc(hidden)]
-        #[from]
-        ForkedError,
-    ),
-    /// A function was called before any script was run.
-    #[error("no script has been run that could define '{function}'")]
-    NothingToCall { function: String },
+#[derive(Debug, Clone)]
+pub struct HostError {
+    pub(crate) error: Box<ScriptError>,
+    /// Whether a script has failed, rather than a call of the library outside of any script.
+    is_from_script: bool,
 }
 
 impl HostError {
+    /// Creates an error, for example for an added function to fail with. A kind has the form `area.reason`.
+    pub fn new(kind: impl Into<String>, message: impl Into<String>) -> Self {
+        Self::outside_scripts(ScriptError::new(kind, message).without_secrets())
+    }
+
+    /// Adds a member to the `context` of the error.
+    #[must_use]
+    pub fn with_context(mut self, key: &str, value: impl Into<Value>) -> Self {
+        *self.error = self.error.with_context(key, value).without_secrets();
+        self
+    }
+
     /// Error kind, such as `agency.no_leader`, `script.unknown_variable` or `host.settings`.
     pub fn kind(&self) -> &str {
-        match self {
-            Self::Script(error) | Self::Native(error) => &error.kind,
-            Self::NoTarget => "agency.no_target",
-            Self::NameTaken { .. } => "host.name_taken",
-            Self::NoEndpoints => "agency.no_endpoints",
-            Self::Thread(_) => "host.thread",
-            Self::Stack(_) => "host.stack",
-            Self::Busy => "host.busy",
-            Self::Forked(_) => ForkedError::KIND,
-            Self::NothingToCall { .. } => "host.nothing_to_call",
-        }
+        &self.error.kind
     }
 
     /// Error message without location and causes; [`Self::report`] includes both.
-    pub fn message(&self) -> String {
-        self.as_script_error().message.clone()
+    pub fn message(&self) -> &str {
+        &self.error.message
     }
 
-    /// The error of the script, if the script failed.
-    pub fn script(&self) -> Option<&ScriptError> {
-        match self {
-            Self::Script(error) => Some(error),
-            _ => None,
-        }
+    /// ArangoDB's number for the error.
+    pub fn error_num(&self) -> Option<i64> {
+        self.error.error_num
     }
 
-    /// Location in the script.
+    /// Details such as `path` or `endpoint`, or the map that the script has thrown.
+    pub fn context(&self) -> &Map<String, Value> {
+        &self.error.context
+    }
+
+    /// A suggested fix.
+    pub fn hint(&self) -> Option<&str> {
+        self.error.hint.as_deref()
+    }
+
+    /// The innermost location in the user's scripts.
     pub fn location(&self) -> Option<&Location> {
-        self.script().and_then(|error| error.location.as_ref())
+        self.error.location.as_ref()
     }
 
     /// The script file, or a name such as `<eval>`.
@@ -114,20 +92,17 @@ impl HostError {
 
     /// Stack trace of the script, the outermost call first.
     pub fn trace(&self) -> &[Frame] {
-        self.script().map_or(&[], |error| &error.trace)
+        &self.error.trace
     }
 
     /// The deadline, interrupt or limit that ended the run.
     pub fn stop(&self) -> Option<&Stop> {
-        match self {
-            Self::Script(error) | Self::Native(error) => error.stop.as_ref(),
-            _ => None,
-        }
+        self.error.stop.as_ref()
     }
 
     /// Returns whether a deadline ended the run, including one that the script has set.
     pub fn is_deadline(&self) -> bool {
-        self.as_script_error().stop_name() == Some("deadline")
+        self.error.stop_name() == Some("deadline")
     }
 
     /// Returns whether an interrupt ended the run.
@@ -135,22 +110,22 @@ impl HostError {
         self.stop() == Some(&Stop::Interrupted)
     }
 
-    /// Returns whether the host or a script needed an agency, but there is no target.
-    pub fn is_no_target(&self) -> bool {
-        self.kind() == Self::NoTarget.kind()
+    /// Returns whether this is a warning of a check, so that the script can be run.
+    pub fn is_warning(&self) -> bool {
+        self.error.is_warning()
     }
 
-    /// Returns whether the script file does not exist.
-    pub fn is_missing_script(&self) -> bool {
-        self.kind() == ScriptFileError::MISSING_KIND
-    }
-
-    /// The error as JSON, see [`ScriptError::to_json`].
+    /// The error as a JSON object.
+    ///
+    /// `kind`, `name`, `message`, `error_num`, `code` and `context` are as in scripts. `causes` is an array of strings.
+    /// `file`, `line`, `column` and `source_line` are the location. `trace` has the outermost call first, and each call
+    /// has `function`, `file`, `line` and `column`. `hint` is a suggested fix, and `stop` is `deadline`, `interrupted`
+    /// or `limit`. Absent members are null.
     pub fn to_json(&self) -> Value {
-        self.as_script_error().to_json()
+        self.error.to_json()
     }
 
-    /// The complete error on several lines, see [`ScriptError::report`].
+    /// The complete error on several lines, with its causes, its line of code and its stack trace.
     ///
     /// ```
     /// let host = agencysh::Host::builder().build()?;
@@ -161,47 +136,101 @@ impl HostError {
     /// # Ok::<(), agencysh::HostError>(())
     /// ```
     pub fn report(&self) -> String {
-        self.as_script_error().report()
+        self.error.report()
     }
 
-    /// The error as a script would report it.
-    pub(crate) fn as_script_error(&self) -> Cow<'_, ScriptError> {
-        match self {
-            Self::Script(error) | Self::Native(error) => Cow::Borrowed(error),
-            other => Cow::Owned(describe(other.kind(), other)),
+    pub(crate) fn into_script_error(self) -> ScriptError {
+        *self.error
+    }
+
+    /// Returns whether the host or a script needed an agency, but there is no target.
+    pub(crate) fn is_no_target(&self) -> bool {
+        self.kind() == NO_TARGET_KIND
+    }
+
+    /// Returns whether the script file does not exist.
+    pub(crate) fn is_missing_script(&self) -> bool {
+        self.kind() == ScriptFileError::MISSING_KIND
+    }
+
+    pub(super) fn no_target() -> Self {
+        Self::new(NO_TARGET_KIND, "this host has no agency: give it a target")
+    }
+
+    pub(super) fn busy() -> Self {
+        let message = "this host is running the script that made this call: use another host here";
+        Self::new("host.busy", message)
+    }
+
+    pub(super) fn no_thread(source: std::io::Error) -> Self {
+        Self::new("host.thread", "cannot start a thread for the run").caused_by(&source)
+    }
+
+    pub(super) fn caused_by(mut self, source: &std::io::Error) -> Self {
+        self.error.cause = Cause::chain([source.to_string()]);
+        self
+    }
+
+    fn outside_scripts(error: ScriptError) -> Self {
+        Self {
+            error: Box::new(error),
+            is_from_script: false,
         }
+    }
+
+    /// Keeps the message and the causes of an error, but not its type, which users of the library cannot name.
+    fn describing(kind: &str, source: &(dyn std::error::Error + 'static)) -> Self {
+        let mut error = ScriptError::new(kind, source.to_string());
+        error.cause = Cause::chain(causes(source).collect::<Vec<_>>());
+        Self::outside_scripts(error)
     }
 }
 
-/// Keeps the message and the causes of an error, but not its type, which users of the library may be unable to name.
-fn describe(kind: &str, source: &(dyn std::error::Error + 'static)) -> ScriptError {
-    let mut error = ScriptError::new(kind, source.to_string());
-    error.cause = Cause::chain(causes(source).collect::<Vec<_>>());
-    error
+/// Returns the details of an error if a script has failed, and `None` if a call of the library has.
+pub fn script_error(error: &HostError) -> Option<&ScriptError> {
+    error.is_from_script.then_some(&*error.error)
+}
+
+impl fmt::Display for HostError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.error.fmt(formatter)
+    }
+}
+
+impl std::error::Error for HostError {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        self.error.source()
+    }
 }
 
 #[cfg(feature = "emulator")]
 impl From<LaunchError> for HostError {
     fn from(error: LaunchError) -> Self {
-        Self::Native(Box::new(describe(error.kind(), &error)))
+        Self::describing(error.kind(), &error)
     }
 }
 
 impl From<ScriptFileError> for HostError {
     fn from(error: ScriptFileError) -> Self {
-        Self::Native(Box::new(describe(error.kind(), &error)))
+        Self::describing(error.kind(), &error)
     }
 }
 
 impl From<SettingsError> for HostError {
     fn from(error: SettingsError) -> Self {
-        Self::Native(Box::new(describe(error.kind(), &error)))
+        Self::describing(error.kind(), &error)
     }
 }
 
 impl From<DiscoveryError> for HostError {
     fn from(error: DiscoveryError) -> Self {
-        Self::Native(Box::new(describe("test.not_found", &error)))
+        Self::describing("test.not_found", &error)
+    }
+}
+
+impl From<ForkedError> for HostError {
+    fn from(error: ForkedError) -> Self {
+        Self::describing(ForkedError::KIND, &error)
     }
 }
 
@@ -214,15 +243,30 @@ impl From<agencysh_cluster::ClusterError> for HostError {
     }
 }
 
+impl From<ClientError> for HostError {
+    fn from(error: ClientError) -> Self {
+        NativeError::from(error).into()
+    }
+}
+
+impl From<Stop> for HostError {
+    fn from(stop: Stop) -> Self {
+        NativeError::from(stop).into()
+    }
+}
+
 impl From<NativeError> for HostError {
     fn from(error: NativeError) -> Self {
-        Self::Native(Box::new(ScriptError::from(error).without_secrets()))
+        Self::outside_scripts(ScriptError::from(error).without_secrets())
     }
 }
 
 impl From<ScriptError> for HostError {
     fn from(error: ScriptError) -> Self {
-        Self::Script(Box::new(error.without_secrets()))
+        Self {
+            error: Box::new(error.without_secrets()),
+            is_from_script: true,
+        }
     }
 }
 

@@ -68,7 +68,7 @@ impl Host {
             let _ = sender.send(result);
         };
 
-        let thread = spawn_detached("agencysh-async", run).map_err(HostError::Thread)?;
+        let thread = spawn_detached("agencysh-async", run).map_err(HostError::no_thread)?;
         Ok(HostFuture {
             result,
             host: Arc::downgrade(self),

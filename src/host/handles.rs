@@ -4,21 +4,14 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use agencysh_client::AgencyClient;
-use agencysh_cluster::{Cluster, Crash};
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::cluster::Clusters;
 
 use super::testing::{self, Observer, Selection, TestRun, TestRunner, TestSettings, TestTarget};
 use super::{Host, HostError, InterruptHandle};
+use crate::{AgencyClient, Cluster, TestOptions};
 
 impl Host {
-    /// Servers of the run's clusters that have crashed so far.
-    #[doc(hidden)]
-    pub fn crashes(&self) -> Vec<Crash> {
-        self.context.extension::<Clusters>().crashes()
-    }
-
     /// The unsupported features requested from the emulator since the last call, such as `POST /_api/view`. An ignored
     /// option or failure point is returned for as long as it is set on a server.
     pub fn take_unsupported(&self) -> Vec<String> {
@@ -60,15 +53,14 @@ impl Host {
     /// Client of the host's agency for use without a script; always the same one. Starts the servers if needed, within
     /// the time limit of [`HostBuilder::deadline`](super::HostBuilder::deadline).
     ///
-    /// The client has its own [`AgencyClient::control`], whose deadline only the caller sets. Permissions of scripts do
-    /// not apply to it.
+    /// Neither the deadline and the interrupts of the host nor the permissions of its scripts apply to the client.
     ///
     /// # Errors
     /// The host has no agency, or its servers do not start. Running agents are not contacted yet.
     pub fn agency(&self) -> Result<AgencyClient, HostError> {
         self.owner.check()?;
         if let Some(client) = self.client.get() {
-            return Ok(client.clone());
+            return Ok(AgencyClient(client.clone()));
         }
 
         let target = self.context.extension::<AgencyTarget>();
@@ -78,12 +70,12 @@ impl Host {
                 let _running = self.lock_run()?;
                 self.start_run(None, self.timeout);
                 let client = target.client(&self.context.control);
-                client?.ok_or(HostError::NoTarget)?
+                client?.ok_or_else(HostError::no_target)?
             }
         };
 
         let own = shared.with_control(self.context.control.independent());
-        Ok(self.client.get_or_init(|| own).clone())
+        Ok(AgencyClient(self.client.get_or_init(|| own).clone()))
     }
 
     /// Cluster of the target. Its servers are started on first use.
@@ -93,32 +85,28 @@ impl Host {
     pub fn cluster(&self) -> Result<Cluster, HostError> {
         self.owner.check()?;
         let clusters = self.context.extension::<Clusters>();
-        let cluster = clusters.current()?;
-        Ok(cluster
-            .with_control(self.context.control.independent())
-            .restrict_hosts(None))
+        let cluster = clusters.current()?.with_control(self.context.control.independent());
+        Ok(Cluster(cluster.restrict_hosts(None)))
     }
 
     /// Runs the tests in script files, and in the files `*_test.rhai` below directories. Failed tests are part of the
-    /// result, not errors. The observer is notified during the run; `&()` ignores the notifications.
+    /// result, not errors.
     ///
     /// If the target starts servers, each file gets its own; running servers are shared by all files, which then run
     /// one at a time. Output, log messages and errors are part of the result and not passed to the callbacks of the
-    /// host. The deadline of the host does not apply to tests; see [`TestSettings::timeout`] and
-    /// [`TestSettings::ends_at`].
+    /// host. The deadline of the host does not apply to tests; see [`TestOptions::timeout`].
     ///
     /// ```
-    /// use agencysh::{Host, Selection, TestSettings, Verdict};
+    /// use agencysh::{Host, TestOptions, Verdict};
     ///
     /// let folder = tempfile::tempdir()?;
     /// let file = folder.path().join("sum_test.rhai");
     /// std::fs::write(&file, "fn test_sum() { if 1 + 1 != 2 { throw 2; } }\nfn test_no() { throw \"no\"; }")?;
     ///
     /// let host = Host::builder().build()?;
-    /// let run = host.tests(&[file], TestSettings::default(), &Selection::default(), &())?;
+    /// let run = host.tests(&[file], TestOptions::default())?;
     /// assert_eq!((run.count(Verdict::Passed), run.count(Verdict::Failed)), (1, 1));
-    /// let failure = &run.files[0].tests[1].failures[0];
-    /// assert_eq!(failure.error.location.as_ref().map(|location| location.line), Some(2));
+    /// assert_eq!(run.results()[1].failures[0].line(), Some(2));
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     ///
@@ -128,49 +116,53 @@ impl Host {
     /// # Panics
     /// Propagates a panic in the hook of [`HostBuilder::while_waiting`](super::HostBuilder::while_waiting) after
     /// interrupting all tests. A panic in an added function only fails its test.
-    pub fn tests(
-        &self,
-        paths: &[PathBuf],
-        settings: TestSettings,
-        selection: &Selection,
-        observer: &dyn Observer,
-    ) -> Result<TestRun, HostError> {
-        self.owner.check()?;
-        if self.run_lock.is_held_by_this_thread() {
-            return Err(HostError::Busy);
-        }
+    pub fn tests(&self, paths: &[PathBuf], options: TestOptions) -> Result<crate::TestRun, HostError> {
+        run_tests(self, paths, options.settings, &options.selection, &()).map(crate::TestRun)
+    }
+}
 
-        let files = testing::find_files(paths)?;
-        self.builder.pinned_permissions().pin_found_scripts(paths, &files);
-        let target = TestTarget::from_target(&self.builder.target);
-        let runner = TestRunner::new(self.builder.clone(), target, settings);
-        let cancel = runner.cancel_handle();
-        self.interrupt_handle.add_test_run(&cancel);
-        let run = catch_unwind(AssertUnwindSafe(|| {
-            runner.run_while(&files, selection, observer, || self.context.control.run_wait_hook())
-        }));
-        self.interrupt_handle.remove_test_run(&cancel);
-        run.unwrap_or_else(|panic| resume_unwind(panic))
+/// As [`Host::tests`], with all settings, and with an observer that is notified during the run.
+pub fn run_tests(
+    host: &Host,
+    paths: &[PathBuf],
+    settings: TestSettings,
+    selection: &Selection,
+    observer: &dyn Observer,
+) -> Result<TestRun, HostError> {
+    host.owner.check()?;
+    if host.run_lock.is_held_by_this_thread() {
+        return Err(HostError::busy());
     }
 
-    /// Lists the tests of a file as a run in which all are skipped. The code that adds suites runs, but no hook does.
-    #[doc(hidden)]
-    pub fn collect_tests(&self, file: PathBuf) -> TestRun {
-        let target = TestTarget::from_target(&self.builder.target);
-        let runner = TestRunner::new(self.builder.clone(), target, TestSettings::default());
-        let selection = Selection {
-            named: [file.clone()].into(),
-            ..Selection::default()
-        };
+    let files = testing::find_files(paths)?;
+    host.builder.pinned_permissions().pin_found_scripts(paths, &files);
+    let target = TestTarget::from_target(&host.builder.target);
+    let runner = TestRunner::new(host.builder.clone(), target, settings);
+    let cancel = runner.cancel_handle();
+    host.interrupt_handle.add_test_run(&cancel);
+    let run = catch_unwind(AssertUnwindSafe(|| {
+        runner.run_while(&files, selection, observer, || host.context.control.run_wait_hook())
+    }));
+    host.interrupt_handle.remove_test_run(&cancel);
+    run.unwrap_or_else(|panic| resume_unwind(panic))
+}
 
-        let cancel = runner.cancel_handle();
-        self.interrupt_handle.add_test_run(&cancel);
-        let files = runner.list(&[file], &selection);
-        self.interrupt_handle.remove_test_run(&cancel);
-        TestRun {
-            files,
-            duration: Duration::ZERO,
-            stopped: None,
-        }
+/// Lists the tests of a file as a run in which all are skipped. The code that adds suites runs, but no hook does.
+pub fn collect_tests(host: &Host, file: PathBuf) -> TestRun {
+    let target = TestTarget::from_target(&host.builder.target);
+    let runner = TestRunner::new(host.builder.clone(), target, TestSettings::default());
+    let selection = Selection {
+        named: [file.clone()].into(),
+        ..Selection::default()
+    };
+
+    let cancel = runner.cancel_handle();
+    host.interrupt_handle.add_test_run(&cancel);
+    let files = runner.list(&[file], &selection);
+    host.interrupt_handle.remove_test_run(&cancel);
+    TestRun {
+        files,
+        duration: Duration::ZERO,
+        stopped: None,
     }
 }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, Weak};
 use agencysh_control::{RunControl, Stop};
 use agencysh_os::lock;
 
-/// Interrupts a host from any thread. Does not keep the host alive.
+/// Interrupts a host or an agency client from any thread. It does not keep the host alive.
 #[derive(Debug, Clone)]
 pub struct InterruptHandle {
     control: RunControl,
@@ -16,7 +16,7 @@ pub struct InterruptHandle {
 }
 
 impl InterruptHandle {
-    pub(super) fn new(control: RunControl) -> Self {
+    pub(crate) fn new(control: RunControl) -> Self {
         Self {
             control,
             test_runs: Arc::default(),
@@ -25,9 +25,9 @@ impl InterruptHandle {
 
     /// Interrupts the current run or test run: waits end within 20 ms, computations after some steps. Scripts can catch
     /// the interrupt only after `time::interrupt_sets_deadline(true)`. It has no effect on runs that start later. Added
-    /// functions end when they check the `RunControl` of their run.
+    /// functions end when they [check](crate::NativeContext::check) their run.
     ///
-    /// Clients from [`Host::agency`](super::Host::agency) have their own `RunControl` and continue.
+    /// Clients from [`Host::agency`](super::Host::agency) have their own handle, and continue.
     pub fn interrupt(&self) {
         lock(&self.test_runs).iter().for_each(TestRunCancelHandle::cancel);
         self.control.interrupt();

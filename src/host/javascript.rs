@@ -9,7 +9,7 @@ use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
 use agencysh_runtime::script::lookup::{Lookup, Search};
 use agencysh_runtime::script::translation::{Form, TranslatedScript};
 
-use super::{ErrorName, Host, HostError, RunResult, ScriptError, ScriptKind};
+use super::{ErrorName, Host, HostError, ScriptError};
 
 /// The translation of an input of a session.
 pub(crate) struct TranslatedEntry {
@@ -62,13 +62,6 @@ impl Host {
             undeclared_names: undeclared_names.unwrap_or_default(),
             script: script_of(text, result).map_err(ScriptError::from)?,
         })
-    }
-
-    /// As [`Self::run_str`], for JavaScript. Returns the value of the last statement.
-    pub(crate) fn run_javascript(&self, name: &str, text: &str, arguments: &[String]) -> RunResult {
-        let script = self.interpreter.resolver.translate(name, text, &Form::Entry);
-        let script = script.map_err(ScriptError::from)?;
-        self.run_text(name, &script.text, ScriptKind::Program, arguments)
     }
 
     /// Where the translator finds the modules of this host's scripts.

@@ -9,7 +9,7 @@
 //! * `builder`, `settings`: configuration of a host, in Rust and as JSON
 //! * `target`: the agency and the cluster that scripts use; `target_settings`: what applies to every target
 //! * `clusters`: creates the clusters of a run, within its permissions
-//! * `run`: runs of scripts; `script_stack`: their stack
+//! * `script`: the description of a run; `run`: runs of scripts; `script_stack`: their stack
 //! * `javascript`: JavaScript, translated in memory
 //! * `future`: runs for async programs
 //! * `handles`: the agency, the cluster and test runs of a host; `interrupt`: ends runs from other threads
@@ -30,6 +30,7 @@ mod interrupt;
 mod javascript;
 mod probe;
 mod run;
+mod script;
 mod script_stack;
 #[cfg(feature = "cli")]
 mod session;
@@ -56,31 +57,36 @@ pub(crate) use agencysh_natives::{ErrorName, Permission, PermissionError, Permis
 pub(crate) use agencysh_runtime::script::{ScriptError, ScriptFileError, read_script, read_script_from, stdlib};
 pub(crate) use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
-pub use error::HostError;
 pub(crate) use error::SettingsError;
+pub use error::{HostError, script_error};
+pub use handles::{collect_tests, run_tests};
 pub use interrupt::InterruptHandle;
 use interrupt::TestRunCancelHandle;
 #[cfg(feature = "cli")]
 pub(crate) use javascript::TranslatedEntry;
 pub(crate) use probe::TargetProbe;
-pub use run::ScriptOutcome;
-pub(crate) use run::{RunResult, ScriptKind};
+pub(crate) use run::RunResult;
+pub use run::{ScriptOutcome, call_function, eval_with};
+pub use script::Script;
+pub(crate) use script::ScriptKind;
+pub use script_stack::on_caller_stack;
 #[cfg(feature = "cli")]
 pub(crate) use session::ReplSession;
 pub(crate) use settings::{AllowList, GrantedPermissions, HostSettings, PermissionSettings};
 pub use target::Target;
+pub use testing::hosts::list_tests;
 
 /// Runs scripts, one at a time.
 ///
 /// A host can be shared by threads. A second run or [`Host::call`] waits until the first has ended, and so does
 /// [`Host::agency`] if it has to start servers. To run scripts concurrently, create several hosts; they may share a
-/// [`Cluster`](Target::Shared).
+/// [`Cluster`](crate::Cluster).
 ///
 /// Scripts run on the thread that calls the host, and so do callbacks and added functions: they can use that thread's
-/// locks and thread-local values. If they call their own host, except to interrupt it, they get [`HostError::Busy`].
+/// locks and thread-local values. If they call their own host, except to interrupt it, they get the error `host.busy`.
 /// Only [`Host::tests`] uses several threads.
 ///
-/// A host belongs to the process that created it. In a forked child its methods return [`HostError::Forked`], and
+/// A host belongs to the process that created it. In a forked child its methods return the error `host.forked`, and
 /// dropping it has no effect; a child creates its own.
 ///
 /// A panic in a callback or an added function ends the run and is propagated to the caller of the host, which remains
@@ -204,7 +210,7 @@ impl Host {
     /// This thread runs one, or the host belongs to another process.
     fn lock_run(&self) -> Result<RunGuard<'_>, HostError> {
         self.owner.check()?;
-        let guard = self.run_lock.lock().ok_or(HostError::Busy)?;
+        let guard = self.run_lock.lock().ok_or_else(HostError::busy)?;
         agencysh_runtime::log::log_on_this_thread(&self.context);
         Ok(guard)
     }

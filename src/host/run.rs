@@ -21,7 +21,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{Host, HostError, ScriptError};
+use super::{Host, HostError, Script, ScriptError, ScriptKind, script_error};
 
 /// Result of a script.
 #[derive(Debug, Clone)]
@@ -32,17 +32,10 @@ pub struct ScriptOutcome {
     pub exit_code: Option<i64>,
 }
 
-/// The kind of a script, which selects the checks before it starts.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum ScriptKind<'a> {
-    /// A file gets warnings, and does not start if it is certain to fail.
-    File(&'a Path),
-    /// A whole program without a file, for example from stdin, is checked like a file.
-    Program,
-    /// The text of [`Host::run_str`] only gets warnings.
-    Text,
-    /// Code to evaluate is not checked.
-    Snippet,
+/// A function of the last script.
+pub(super) enum Callee<'a> {
+    Name(&'a str),
+    Closure(FnPtr),
 }
 
 /// Converts objects of the `js` library to arrays and maps, because they do not outlive the host.
@@ -58,8 +51,8 @@ impl ScriptOutcome {
     ///
     /// # Errors
     /// Functions and custom types have no JSON form.
-    pub fn to_json(&self) -> Result<Value, NativeError> {
-        to_json(&self.value)
+    pub fn to_json(&self) -> Result<Value, HostError> {
+        crate::to_json(&self.value)
     }
 
     /// The value, converted to a Rust type.
@@ -106,10 +99,8 @@ fn is_data(value: &Dynamic, budget: &mut usize) -> bool {
 
 /// Removes the references to code that the user has not written.
 fn without_location(mut error: HostError) -> HostError {
-    if let HostError::Script(script) = &mut error {
-        script.location = None;
-        script.trace.clear();
-    }
+    error.error.location = None;
+    error.error.trace.clear();
     error
 }
 
@@ -120,37 +111,20 @@ fn catches_errors(text: &str) -> bool {
 }
 
 impl Host {
-    /// Runs a script file, with the arguments from [`HostBuilder::arguments`](super::HostBuilder::arguments). A file
-    /// `*.js` is arangosh's JavaScript, and is translated in memory. That needs the feature `javascript`.
+    /// Runs a script. Its variables are unknown to later runs, but [`Self::call`] finds its functions until the next.
     ///
     /// # Errors
     /// The file cannot be read or translated, or the script fails.
-    pub fn run_file(&self, path: impl AsRef<Path>) -> Result<ScriptOutcome, HostError> {
-        self.run_file_with_args(path, &self.builder.arguments)
+    pub fn run(&self, script: Script) -> Result<ScriptOutcome, HostError> {
+        self.run_pausing(script, || ())
     }
 
-    /// As [`Self::run_file`], with arguments for this run. Unless the list is empty, it replaces that of the host.
-    ///
-    /// ```
-    /// let folder = tempfile::tempdir()?;
-    /// let script = folder.path().join("twice.rhai");
-    /// std::fs::write(&script, "let n = parse_int(env::args()[0]); if n > 9 { exit(2) } n * 2")?;
-    ///
-    /// let host = agencysh::Host::builder().build()?;
-    /// assert_eq!(host.run_file_with_args(&script, &["4"])?.value.as_int(), Ok(8));
-    /// assert_eq!(host.run_file_with_args(&script, &["10"])?.exit_code, Some(2));
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// Runs [a script file](Script::file), with the arguments and the deadline of the host.
     ///
     /// # Errors
-    /// The file cannot be read, or the script fails.
-    pub fn run_file_with_args(
-        &self,
-        path: impl AsRef<Path>,
-        arguments: &[impl AsRef<str>],
-    ) -> Result<ScriptOutcome, HostError> {
-        let text = self.script_text(path.as_ref())?;
-        self.run_script(path, &text, arguments)
+    /// As [`Self::run`].
+    pub fn run_file(&self, path: impl AsRef<Path>) -> Result<ScriptOutcome, HostError> {
+        self.run(Script::file(path.as_ref()))
     }
 
     /// Returns the Rhai code of a script file: its text, or the translation of its JavaScript.
@@ -168,48 +142,7 @@ impl Host {
         Ok(read_script(path)?)
     }
 
-    /// Runs the text of a script file that [`read_script`] has read.
-    ///
-    /// # Errors
-    /// The script fails.
-    pub(crate) fn run_script(&self, path: impl AsRef<Path>, text: &str, arguments: &[impl AsRef<str>]) -> RunResult {
-        let path = path.as_ref();
-        self.run(&path.to_string_lossy(), text, ScriptKind::File(path), arguments)
-    }
-
-    /// Runs the text of a script. Errors refer to it as `name`. Arguments are as for [`Self::run_file`].
-    ///
-    /// # Errors
-    /// The script fails.
-    pub fn run_str(&self, name: &str, text: &str) -> Result<ScriptOutcome, HostError> {
-        self.run_str_with_args(name, text, &self.builder.arguments)
-    }
-
-    /// As [`Self::run_str`], with arguments as for [`Self::run_file_with_args`].
-    ///
-    /// # Errors
-    /// The script fails.
-    pub fn run_str_with_args(
-        &self,
-        name: &str,
-        text: &str,
-        arguments: &[impl AsRef<str>],
-    ) -> Result<ScriptOutcome, HostError> {
-        self.run_text(name, text, ScriptKind::Text, arguments)
-    }
-
-    /// As [`Self::run_str_with_args`], with the checks for this kind of text.
-    pub(crate) fn run_text(
-        &self,
-        name: &str,
-        text: &str,
-        kind: ScriptKind<'_>,
-        arguments: &[impl AsRef<str>],
-    ) -> RunResult {
-        self.run(name, &strip_bom_and_shebang(text.to_owned()), kind, arguments)
-    }
-
-    /// Evaluates code. Its variables and functions are unknown to later calls.
+    /// Runs code without any check or warning. Errors call it `<eval>`.
     ///
     /// ```
     /// let host = agencysh::Host::builder().build()?;
@@ -220,7 +153,7 @@ impl Host {
     /// # Errors
     /// The code fails.
     pub fn eval(&self, code: &str) -> Result<ScriptOutcome, HostError> {
-        self.run_text("<eval>", code, ScriptKind::Snippet, &self.builder.arguments)
+        self.run(Script::of_kind(ScriptKind::Snippet, "<eval>", code))
     }
 
     /// As [`Self::eval`], but converts the value to a Rust type.
@@ -246,8 +179,9 @@ impl Host {
     ///
     /// # Errors
     /// The file cannot be read.
-    pub fn check_file(&self, path: impl AsRef<Path>) -> Result<Vec<ScriptError>, HostError> {
-        self.check_new_files(path.as_ref(), &mut HashSet::new())
+    pub fn check_file(&self, path: impl AsRef<Path>) -> Result<Vec<HostError>, HostError> {
+        let findings = self.check_new_files(path.as_ref(), &mut HashSet::new())?;
+        Ok(findings.into_iter().map(HostError::from).collect())
     }
 
     /// As [`Self::check_file`], but skips the files in `checked`, and adds each newly checked file to that set.
@@ -262,12 +196,12 @@ impl Host {
             return Ok(Vec::new());
         }
 
-        let mut findings = self.check_with_translation(path, &text)?;
+        let mut findings = self.check_script(path, &text)?;
         for (name, text) in self.linter().imported_files(&path.to_string_lossy(), &text) {
             if !is_new(Path::new(&name)) {
                 continue;
             }
-            for finding in self.check_with_translation(Path::new(&name), &text)? {
+            for finding in self.check_script(Path::new(&name), &text)? {
                 // The first syntax error of a module is also reported as an error of the importing script.
                 let is_known = findings
                     .iter()
@@ -281,26 +215,20 @@ impl Host {
         Ok(findings)
     }
 
-    /// As [`Self::check_script`], with the places of a JavaScript file that have no translation.
-    fn check_with_translation(&self, path: &Path, text: &str) -> Result<Vec<ScriptError>, HostError> {
-        let translation = self.interpreter.sources.translation(&path.to_string_lossy());
-        let places = translation.map(|script| script.findings.clone()).unwrap_or_default();
-        Ok([places, self.check_script(path, text)?].concat())
-    }
-
-    /// As [`Self::check_file`], for a text that need not be saved at `path`, and without the files that it imports.
-    ///
-    /// # Errors
-    /// This thread runs a script, or the host belongs to another process.
-    pub fn check_script(&self, path: impl AsRef<Path>, text: &str) -> Result<Vec<ScriptError>, HostError> {
-        let diagnostics = self.diagnostics(path.as_ref(), &strip_bom_and_shebang(text.to_owned()))?;
+    /// Checks one text, without the files that it imports. Places of JavaScript without a translation come first.
+    fn check_script(&self, path: &Path, text: &str) -> Result<Vec<ScriptError>, HostError> {
+        let diagnostics = self.diagnostics(path, &strip_bom_and_shebang(text.to_owned()))?;
+        let sources = &self.interpreter.sources;
+        let translation = sources.translation(&path.to_string_lossy());
 
         // Warnings are advice for authors of Rhai, except the one about `debugger`.
-        let sources = &self.interpreter.sources;
-        let is_translated = sources.is_translated(&path.as_ref().to_string_lossy());
+        let is_translated = translation.is_some();
         let errors = diagnostics.into_iter().map(|diagnostic| diagnostic.error);
         let errors = errors.filter(|error| !(is_translated && error.is_warning() && error.kind != BREAKPOINT_KIND));
-        Ok(errors.map(|error| sources.with_original_locations(error)).collect())
+
+        let mut findings = translation.map(|script| script.findings.clone()).unwrap_or_default();
+        findings.extend(errors.map(|error| sources.with_original_locations(error)));
+        Ok(findings)
     }
 
     /// As [`Self::check_script`], with ranges and fixes, for a text without byte order mark and shebang.
@@ -329,7 +257,7 @@ impl Host {
     /// ```
     /// use serde_json::json;
     /// let host = agencysh::Host::builder().build()?;
-    /// host.run_str("shards.rhai", "fn plan(db, n) { #{ db: db, shards: n } }")?;
+    /// host.eval("fn plan(db, n) { #{ db: db, shards: n } }")?;
     /// assert_eq!(host.call("plan", json!(["shop", 2]))?, json!({"db": "shop", "shards": 2}));
     /// # Ok::<(), agencysh::HostError>(())
     /// ```
@@ -341,8 +269,8 @@ impl Host {
             Value::Array(arguments) => arguments.into_iter().map(from_json).collect(),
             argument => vec![from_json(argument)],
         };
-        let outcome = self.call_function(function, arguments)?;
-        outcome.to_json().map_err(|error| self.result_error(error))
+        let outcome = call_function(self, function, arguments)?;
+        to_json(&outcome.value).map_err(|error| self.result_error(error))
     }
 
     /// As [`Self::call`], but with Rust types for the arguments and the result. Pass the arguments as a tuple or `()`.
@@ -403,73 +331,8 @@ impl Host {
         result.map_err(|error| ScriptError::from(error).into())
     }
 
-    /// As [`Self::call`], with Rhai values.
-    ///
-    /// # Errors
-    /// As [`Self::call`].
-    pub fn call_function(&self, function: &str, arguments: Vec<Dynamic>) -> Result<ScriptOutcome, HostError> {
-        self.call_with_timeout(function, arguments, self.timeout)
-    }
-
-    /// Evaluates an expression with variables, which is how a binding uses handles. The last script stays callable.
-    ///
-    /// `deadline` is a time on the clock of the host, and applies besides its own. Inside a function that a script of
-    /// this host has called, the expression is part of that run, and the limits of that run apply too.
-    ///
-    /// # Errors
-    /// The expression fails.
-    #[doc(hidden)]
-    pub fn eval_with(&self, expression: &str, mut variables: Scope<'static>, deadline: Option<Instant>) -> RunResult {
-        let expression = expression.to_owned();
-        let control = &self.context.control;
-        let evaluate = |name: &'static str| {
-            control.check_run().map_err(stop_error)?;
-            self.run_on_script_stack(move |interpreter| {
-                let ast = interpreter.compile(&variables, name, &expression)?;
-                interpreter
-                    .engine
-                    .eval_ast_with_scope(&mut variables, &ast)
-                    .map(without_objects)
-            })
-        };
-
-        self.owner.check()?;
-        let remaining = || deadline.map(|deadline| deadline.saturating_duration_since(control.environment().now()));
-        if self.run_lock.is_held_by_this_thread() {
-            let outcome = control.with_script_timeout(remaining().unwrap_or(Duration::MAX), || -> RunResult {
-                // A sleep ends at this kind of deadline without an error.
-                let check = || match remaining() {
-                    Some(Duration::ZERO) => control.check(),
-                    _ => Ok(()),
-                };
-                check().map_err(stop_error)?;
-                let outcome = self.outcome_of_script("<callback>", evaluate("<callback>")?)?;
-                check().map_err(stop_error)?;
-                Ok(outcome)
-            });
-            return outcome.map_err(without_location);
-        }
-
-        let _running = self.lock_run()?;
-        self.start_run(None, remaining().into_iter().chain(self.timeout).min());
-        let outcome = evaluate("<call>").and_then(|result| self.to_outcome("<call>", result));
-
-        // Handles share the control of this host, and may be passed to another host after the deadline.
-        self.reset_limits(None);
-        outcome.map_err(without_location)
-    }
-
-    /// Calls a function of a script without running its statements. Errors refer to the script as `name`.
-    ///
-    /// # Errors
-    /// There is no such function, or it fails.
-    pub(crate) fn call_in(&self, name: &str, text: &str, function: &str, arguments: Vec<Dynamic>) -> RunResult {
-        self.load(Path::new(name), text)?;
-        self.call_function(function, arguments)
-    }
-
     /// Compiles the text of a script file without running it, so that its functions can be called.
-    pub(super) fn load(&self, path: &Path, text: &str) -> Result<AST, HostError> {
+    pub(crate) fn load(&self, path: &Path, text: &str) -> Result<AST, HostError> {
         let _running = self.lock_run()?;
         let name = path.to_string_lossy();
         self.context.set_invocation(Invocation {
@@ -485,58 +348,44 @@ impl Host {
         Ok(ast)
     }
 
-    /// As [`Self::call`], with Rhai values and its own timeout.
-    pub(super) fn call_with_timeout(
+    /// Calls a function that the last script has defined, or a closure that it has created.
+    pub(super) fn call_in_last_script(
         &self,
-        function: &str,
+        callee: Callee<'_>,
         arguments: Vec<Dynamic>,
         timeout: Option<Duration>,
     ) -> RunResult {
         let _running = self.lock_run()?;
-        let Some(script) = &self.last_script() else {
-            return Err(HostError::NothingToCall {
-                function: function.to_owned(),
-            });
+        let function = match &callee {
+            Callee::Name(name) => (*name).to_owned(),
+            Callee::Closure(closure) => closure.fn_name().to_owned(),
+        };
+        let Some(script) = self.last_script() else {
+            let message = format!("no script has been run that could define '{function}'");
+            return Err(HostError::new("host.nothing_to_call", message));
         };
 
         self.start_run(None, timeout);
-        let ast = Arc::clone(script);
-        let function = function.to_owned();
-        let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
-            let options = CallFnOptions::new().eval_ast(true).in_all_namespaces(false);
-            engine.call_fn_with_options(options, &mut Scope::new(), &ast, function, arguments)
-        })?;
-        self.to_outcome(script.source().unwrap_or_default(), result.map(without_objects))
-    }
-
-    /// Calls a closure that the last script has created.
-    pub(super) fn call_closure_with_timeout(
-        &self,
-        closure: FnPtr,
-        arguments: Vec<Dynamic>,
-        timeout: Option<Duration>,
-    ) -> RunResult {
-        let _running = self.lock_run()?;
-        let Some(script) = &self.last_script() else {
-            return Err(HostError::NothingToCall {
-                function: closure.fn_name().to_owned(),
-            });
+        let ast = Arc::clone(&script);
+        let result = match callee {
+            Callee::Name(_) => self.run_on_script_stack(move |Interpreter { engine, .. }| {
+                let options = CallFnOptions::new().eval_ast(true).in_all_namespaces(false);
+                let result = engine.call_fn_with_options(options, &mut Scope::new(), &ast, function, arguments);
+                result.map(without_objects)
+            }),
+            Callee::Closure(closure) => self.run_on_script_stack(move |Interpreter { engine, .. }| {
+                let mut scope = Scope::new();
+                // The closure is passed as a variable, because as a constant it would lose its environment.
+                scope.push("closure", closure);
+                scope.push("arguments", arguments);
+                let call = engine.compile_with_scope(&scope, "js::apply(closure, (), arguments)")?;
+                let mut script = ast.merge(&call);
+                // Imports are relative to the script.
+                script.set_source(ast.source().unwrap_or_default());
+                engine.eval_ast_with_scope(&mut scope, &script)
+            }),
         };
-
-        self.start_run(None, timeout);
-        let ast = Arc::clone(script);
-        let result = self.run_on_script_stack(move |Interpreter { engine, .. }| {
-            let mut scope = Scope::new();
-            // The closure is passed as a variable, because as a constant it would lose its environment.
-            scope.push("closure", closure);
-            scope.push("arguments", arguments);
-            let call = engine.compile_with_scope(&scope, "js::apply(closure, (), arguments)")?;
-            let mut script = ast.merge(&call);
-            // Imports are relative to the script.
-            script.set_source(ast.source().unwrap_or_default());
-            engine.eval_ast_with_scope(&mut scope, &script)
-        })?;
-        self.to_outcome(script.source().unwrap_or_default(), result)
+        self.to_outcome(script.source().unwrap_or_default(), result?)
     }
 
     /// Calls a function in the state of the script that has paused. That run holds the lock of this host.
@@ -555,34 +404,26 @@ impl Host {
         self.to_outcome(&name, result)
     }
 
-    fn run(&self, name: &str, text: &str, kind: ScriptKind<'_>, arguments: &[impl AsRef<str>]) -> RunResult {
-        let arguments = match arguments {
-            [] => self.builder.arguments.clone(),
-            words => words.iter().map(|word| word.as_ref().to_owned()).collect(),
-        };
-        self.run_with_timeout(name, text, kind, arguments, self.timeout, || ())
-    }
-
-    pub(super) fn run_with_timeout(
-        &self,
-        name: &str,
-        text: &str,
-        kind: ScriptKind<'_>,
-        arguments: Vec<String>,
-        timeout: Option<Duration>,
-        on_pause: impl FnMut(),
-    ) -> RunResult {
-        let script = match kind {
-            ScriptKind::File(path) => Some(path),
-            _ => None,
+    /// As [`Self::run`]; `on_pause` runs whenever the script waits for the test runner.
+    pub(super) fn run_pausing(&self, script: Script, on_pause: impl FnMut()) -> RunResult {
+        let kind = script.kind;
+        let file = (kind == ScriptKind::File).then_some(script.name.as_path());
+        let name = &*script.name.to_string_lossy();
+        let text = &match script.text {
+            Some(text) if kind == ScriptKind::JavaScript => {
+                let translated = self.interpreter.resolver.translate(name, &text, &Form::Entry);
+                translated.map_err(ScriptError::from)?.text.clone()
+            }
+            Some(text) => text,
+            None => self.script_text(&script.name)?,
         };
 
         let _running = self.lock_run()?;
         self.context.set_invocation(Invocation {
-            script: script.map(Path::to_owned),
-            arguments,
+            script: file.map(Path::to_owned),
+            arguments: script.arguments.unwrap_or_else(|| self.builder.arguments.clone()),
         });
-        self.start_run(script, timeout);
+        self.start_run(file, script.timeout.or(self.timeout));
 
         let ast = match self.compile(name, text)? {
             Ok(ast) => ast,
@@ -591,7 +432,7 @@ impl Host {
         if kind != ScriptKind::Snippet {
             self.report_warnings(name, text)?;
         }
-        if matches!(kind, ScriptKind::File(_) | ScriptKind::Program) {
+        if !matches!(kind, ScriptKind::Text | ScriptKind::Snippet) {
             self.refuse_certain_error(name, text)?;
         }
 
@@ -652,8 +493,8 @@ impl Host {
 
         let warnings = self.warnings(name, text, |name, text| sink.is_new(name, text))?;
         // A breakpoint is intended in a run that may pause at it.
-        for warning in warnings.iter().filter(|warning| warning.kind != BREAKPOINT_KIND) {
-            (sink.report)(warning);
+        for warning in warnings.into_iter().filter(|warning| warning.kind != BREAKPOINT_KIND) {
+            (sink.report)(&warning.into());
         }
         Ok(())
     }
@@ -702,10 +543,11 @@ impl Host {
 
         match (outcome, self.exit.failed_cleanups()) {
             (Ok(_), Some(failure)) => Err(HostError::from(ScriptError::new("cleanup.failed", failure))),
-            (Err(HostError::Script(mut error)), Some(failure)) => {
+            (Err(error), Some(failure)) if script_error(&error).is_some() => {
+                let mut error = error.into_script_error();
                 error.message = format!("{}; {failure}", error.message);
                 error.context.insert("cleanup".to_owned(), failure.into());
-                Err(error.without_secrets().into())
+                Err(error.into())
             }
             (outcome, _) => outcome,
         }
@@ -753,4 +595,64 @@ impl Host {
             Err(error) => Err(self.explain_error(&error, name)),
         }
     }
+}
+
+/// As [`Host::call`], with Rhai values.
+///
+/// # Errors
+/// As [`Host::call`].
+pub fn call_function(host: &Host, function: &str, arguments: Vec<Dynamic>) -> Result<ScriptOutcome, HostError> {
+    host.call_in_last_script(Callee::Name(function), arguments, host.timeout)
+}
+
+/// Evaluates an expression with variables, which is how a binding uses handles. The last script stays callable.
+///
+/// `deadline` is a time on the clock of the host, and applies besides its own. Inside a function that a script of
+/// the host has called, the expression is part of that run, and the limits of that run apply too.
+///
+/// # Errors
+/// The expression fails.
+pub fn eval_with(
+    host: &Host,
+    expression: &str,
+    mut variables: Scope<'static>,
+    deadline: Option<Instant>,
+) -> Result<ScriptOutcome, HostError> {
+    let expression = expression.to_owned();
+    let control = &host.context.control;
+    let evaluate = |name: &'static str| {
+        control.check_run().map_err(stop_error)?;
+        host.run_on_script_stack(move |interpreter| {
+            let ast = interpreter.compile(&variables, name, &expression)?;
+            interpreter
+                .engine
+                .eval_ast_with_scope(&mut variables, &ast)
+                .map(without_objects)
+        })
+    };
+
+    host.owner.check()?;
+    let remaining = || deadline.map(|deadline| deadline.saturating_duration_since(control.environment().now()));
+    if host.run_lock.is_held_by_this_thread() {
+        let outcome = control.with_script_timeout(remaining().unwrap_or(Duration::MAX), || -> RunResult {
+            // A sleep ends at this kind of deadline without an error.
+            let check = || match remaining() {
+                Some(Duration::ZERO) => control.check(),
+                _ => Ok(()),
+            };
+            check().map_err(stop_error)?;
+            let outcome = host.outcome_of_script("<callback>", evaluate("<callback>")?)?;
+            check().map_err(stop_error)?;
+            Ok(outcome)
+        });
+        return outcome.map_err(without_location);
+    }
+
+    let _running = host.lock_run()?;
+    host.start_run(None, remaining().into_iter().chain(host.timeout).min());
+    let outcome = evaluate("<call>").and_then(|result| host.to_outcome("<call>", result));
+
+    // Handles share the control of the host, and may be passed to another host after the deadline.
+    host.reset_limits(None);
+    outcome.map_err(without_location)
 }

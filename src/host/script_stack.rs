@@ -11,7 +11,7 @@ use agencysh_os::lock;
 use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
 
-use super::{Host, HostError};
+use super::HostError;
 
 /// [`MAX_CALL_DEPTH`](super::MAX_CALL_DEPTH) nested calls fit, even with the deepest expressions.
 const STACK_BYTES: usize = 256 << 20;
@@ -49,7 +49,9 @@ impl ScriptStack {
         let kept = lock(&self.stack).take();
         let stack = match kept {
             Some(stack) => stack,
-            None => DefaultStack::new(STACK_BYTES).map_err(HostError::Stack)?,
+            None => DefaultStack::new(STACK_BYTES).map_err(|error| {
+                HostError::new("host.stack", "cannot allocate a stack for the script").caused_by(&error)
+            })?,
         };
 
         let mut coroutine = Coroutine::with_stack(stack, |caller: &Caller, ()| {
@@ -81,21 +83,19 @@ pub(super) fn pause() {
     }
 }
 
-impl Host {
-    /// Runs a part of a callback or an added function on the stack from which the program called the host. Scripts have
-    /// a stack of their own, on which runtimes that check the bounds of their stack, such as Python's, cannot run.
-    pub fn on_caller_stack<T>(function: impl FnOnce() -> T + Send) -> T {
-        if !IS_ON_SCRIPT_STACK.get() {
-            return function();
-        }
-        CALLER.with(|caller| {
-            caller.on_parent_stack(|| {
-                // The function may run scripts, or call this again.
-                let _left = StackSwitch::to(false);
-                function()
-            })
-        })
+/// Runs a part of a callback or an added function on the stack from which the program called the host. Scripts have
+/// a stack of their own, on which runtimes that check the bounds of their stack, such as Python's, cannot run.
+pub fn on_caller_stack<T>(function: impl FnOnce() -> T + Send) -> T {
+    if !IS_ON_SCRIPT_STACK.get() {
+        return function();
     }
+    CALLER.with(|caller| {
+        caller.on_parent_stack(|| {
+            // The function may run scripts, or call this again.
+            let _left = StackSwitch::to(false);
+            function()
+        })
+    })
 }
 
 /// Restores `IS_ON_SCRIPT_STACK` when dropped.

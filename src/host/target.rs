@@ -22,30 +22,11 @@ use super::target_settings::SharedTargetSettings;
 
 /// The agency that `agency::current()` returns in scripts.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub enum Target {
     /// No agency.
     #[default]
     None,
-    /// A cluster with any backend, started on first use and stopped with the host. [`LaunchOptions`] convert to this.
-    ///
-    /// A simulated cluster shares its virtual time with the host's scripts. Unless its options have a seed, it
-    /// gets the seed from [`HostBuilder::seed`](super::HostBuilder::seed), or a random one.
-    ///
-    /// ```
-    /// use agencysh::{Host, LaunchOptions, Permissions};
-    ///
-    /// let builder = Host::builder().permissions(Permissions::all());
-    /// let host = builder.target(LaunchOptions::simulated(3, 2, 1)).seed(7).build()?;
-    /// let status = host.eval(r#"
-    ///     let server = cluster::current().find("dbserver1");
-    ///     server.kill();
-    ///     time::sleep(60);
-    ///     agency::current().get(`Supervision/Health/${server.id}/Status`)
-    /// "#)?;
-    /// assert_eq!(status.to_json()?, "FAILED");
-    /// # Ok::<(), Box<dyn std::error::Error>>(())
-    /// ```
+    /// A cluster with any backend, started on first use and stopped with the host.
     #[cfg(feature = "emulator")]
     Launched(Box<LaunchOptions>),
     /// Running agents.
@@ -74,7 +55,9 @@ impl Target {
             #[cfg(feature = "emulator")]
             Self::Launched(options) => options.check().map_err(HostError::from),
             Self::Shared(cluster) => Ok(cluster.check_owner()?),
-            Self::Running { agency, .. } if agency.endpoints.is_empty() => Err(HostError::NoEndpoints),
+            Self::Running { agency, .. } if agency.endpoints.is_empty() => {
+                Err(HostError::new("agency.no_endpoints", "the target has no endpoint"))
+            }
             _ => Ok(()),
         }
     }

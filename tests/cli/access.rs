@@ -4,9 +4,11 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh::{AgencyClient, ClientError, Cluster, Endpoint, LaunchOptions, Role, RunControl};
-use agencysh_client::http::{HttpClient, HttpOptions, Request};
-use agencysh_cluster::EmulatorSettings;
+use agencysh::Role;
+use agencysh_client::http::{Endpoint, HttpClient, HttpOptions, Request};
+use agencysh_client::{AgencyClient, ClientError};
+use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_control::RunControl;
 use agencysh_dump::source::{Source, SourceError};
 use agencysh_model::{Revision, Tree};
 use flate2::Compression;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use agencysh::{Cluster, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
 
 use crate::running_cluster::RunningCluster;
 use crate::server::{MockServer, closed_port, json};

@@ -3,14 +3,16 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
-use agencysh::{AgencyClient, LaunchOptions, Role};
+use agencysh::Role;
+use agencysh_client::AgencyClient;
+use agencysh_cluster::LaunchOptions;
 use serde_json::{Value, json};
 
 use crate::support::{Folder, ProgramOutput, output_of, program};
 use crate::wait::wait_until;
 
 struct Cluster {
-    servers: agencysh::Cluster,
+    servers: agencysh_cluster::Cluster,
     client: AgencyClient,
     /// The working directory, for undo files.
     folder: Folder,
@@ -27,7 +29,7 @@ impl Cluster {
             supervision_frequency: Some(0.1),
             ..LaunchOptions::embedded(1, dbservers, dbservers.min(1))
         };
-        let servers = agencysh::Cluster::launch(options).unwrap();
+        let servers = agencysh_cluster::Cluster::launch(options).unwrap();
         let client = servers.agency().unwrap();
 
         let cluster = Self {
@@ -448,7 +450,7 @@ fn commands_and_scripts_make_the_same_decisions() {
         supervision: false,
         ..LaunchOptions::embedded(1, 0, 0)
     };
-    let servers = agencysh::Cluster::launch(options).unwrap();
+    let servers = agencysh_cluster::Cluster::launch(options).unwrap();
     let (client, folder) = (servers.agency().unwrap(), Folder::new());
     let cluster = Cluster {
         servers,

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 
-use agencysh::RunControl;
+use agencysh_control::RunControl;
 use agencysh_doctor::{Impact, Problem, Severity, diagnose, overview};
 use agencysh_dump::replay::RecordedLog;
 use agencysh_dump::source::Source;

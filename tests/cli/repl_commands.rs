@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 use std::time::{Duration, Instant};
 
-use agencysh::LaunchOptions;
+use agencysh_cluster::LaunchOptions;
 
 use crate::repl::{READY, Repl};
 use crate::support::Folder;
@@ -54,7 +54,7 @@ fn unknown_commands_have_a_suggestion() {
 
 #[test]
 fn commands_of_the_program_run_in_the_session() {
-    let agency = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let endpoint = &agency.agent_urls().unwrap()[0];
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("let kept = 41");
@@ -75,7 +75,7 @@ fn commands_of_the_program_run_in_the_session() {
 
 #[test]
 fn a_coordinator_as_the_target_is_not_reported_as_unresponsive() {
-    let cluster = agencysh::Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
+    let cluster = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
     let url = cluster.find("coordinator1").unwrap().url;
     let mut repl = Repl::start_with(&["--endpoint", &url]);
 
@@ -87,7 +87,7 @@ fn a_coordinator_as_the_target_is_not_reported_as_unresponsive() {
 
 #[test]
 fn the_predefined_variables_follow_the_target() {
-    let other = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let other = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let url = &other.agent_urls().unwrap()[0];
     let mut repl = Repl::start();
     repl.run("let old = agency; cluster.servers(); agencyMgr.set(\"Probe\", 1000)");
@@ -473,7 +473,7 @@ fn sh9_ctrl_c_aborts_a_hanging_request() {
 
 #[test]
 fn ctrl_c_ends_a_command_on_running_servers_and_never_the_session() {
-    let agency = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let mut repl = Repl::start_with(&["--endpoint", &agency.agent_urls().unwrap()[0]]);
     // The prompt creates the client that the commands use.
     crate::wait::wait_until("the term in the prompt", || repl.run("").contains(" t1> "));

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use agencysh::LaunchOptions;
+use agencysh_cluster::LaunchOptions;
 
 use crate::repl::{READY, Repl};
 use crate::support::Folder;
@@ -175,7 +175,7 @@ fn sh10_tab_starts_no_agency_and_sends_no_request_without_a_path() {
 #[cfg(feature = "emulator")]
 #[test]
 fn tab_connects_to_existing_targets() {
-    let agency = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let url = agency.agent_urls().unwrap().remove(0);
     let mut repl = Repl::start_with(&["--endpoint", &url]);
 

@@ -1,6 +1,7 @@
 //! Commands of the standard library: output in each format, exit codes, usage errors.
 
-use agencysh::{Cluster, Role};
+use agencysh::Role;
+use agencysh_cluster::Cluster;
 use serde_json::{Value, json};
 
 use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, embedded, output_of, program};

@@ -4,7 +4,7 @@ use std::io::Read;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use agencysh::LaunchOptions;
+use agencysh_cluster::LaunchOptions;
 use nix::sys::signal::{Signal, kill};
 
 use super::support::{AGENT, Folder, agencysh, assert_contains, pid_of, test, with_enough_time};
@@ -537,7 +537,7 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
 #[test]
 fn existing_servers_are_shared_and_must_be_sufficient() {
     let folder = Folder::new();
-    let agency = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let endpoint = agency.agent_urls().unwrap().remove(0);
     folder.file(
         "a_test.rhai",

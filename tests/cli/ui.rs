@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
-use agencysh::{Cluster, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::json;
 
 use crate::page::{RunningPage, dump};

@@ -4,9 +4,10 @@
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use agencysh::{AgencyClient, BackendKind, Cluster, ClusterError, Fault, LaunchOptions, Role, State};
+use agencysh::{Fault, Role, State};
+use agencysh_client::AgencyClient;
 use agencysh_client::http::{HttpClient, HttpError, HttpOptions, Request, Response};
-use agencysh_cluster::EmulatorSettings;
+use agencysh_cluster::{BackendKind, Cluster, ClusterError, EmulatorSettings, LaunchOptions};
 use agencysh_emulator::agent::{AgentConfig, CompactionRule};
 use agencysh_emulator::environment::Simulation;
 use serde_json::{Value, json};

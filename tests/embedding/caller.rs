@@ -7,8 +7,8 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::Duration;
 
-use agencysh::{Host, HostError, LaunchOptions, NativeError, native_call};
-use rhai::{EvalAltResult, Module, NativeCallContext};
+use agencysh::{Host, HostError, LaunchOptions};
+use rhai::{EvalAltResult, Module};
 use serde_json::json;
 
 use crate::{TIMEOUT, eval_json, wait_until};
@@ -56,7 +56,7 @@ fn a_host_is_busy_inside_of_its_own_functions() {
         |host| host.call("f", json!([])).map(drop),
         |host| host.check_file("/dev/null").map(drop),
         |host| host.agency().map(drop),
-        |host| host.tests(&[], Default::default(), &Default::default(), &()).map(drop),
+        |host| host.tests(&[], Default::default()).map(drop),
     ];
 
     let slot = Arc::clone(&own);
@@ -103,19 +103,8 @@ fn errors_name_settings_instead_of_options() {
         caught.contains("allow its directory in the run's permissions"),
         "{caught}"
     );
-    let error = host.cluster().unwrap_err().message();
+    let error = host.cluster().unwrap_err().to_string();
     assert!(error.ends_with("give it a target with servers"), "{error}");
-}
-
-#[test]
-fn errors_of_functions_have_the_line_of_their_call() {
-    let mut module = Module::new();
-    module.set_native_fn("fail", |call: NativeCallContext| {
-        native_call::<()>(&call, "own::fail", |_| Err(NativeError::bad_parameter("broken")))
-    });
-    let host = Host::builder().module("own", module).build().unwrap();
-    let error = host.eval("let x = 1;\nown::fail();").unwrap_err();
-    assert_eq!((error.message().as_str(), error.line()), ("broken", Some(2)));
 }
 
 /// Wakes the thread of [`block_on`].

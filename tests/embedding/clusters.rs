@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use agencysh::{BackendKind, Cluster, Host, HostError, LaunchOptions, Role, State, Target};
+use agencysh::{Host, HostError, Role, State};
 use agencysh_client::http::Request;
+use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
 use serde_json::json;
 
 use crate::{eval_json, wait_until};
@@ -205,7 +206,7 @@ fn agents_in_processes_are_killed_restarted_and_stopped() {
 
     cluster.restart(&leader).unwrap();
     wait_until("healthy agents", || agency.health().is_ok_and(|health| health.healthy));
-    let host = Host::builder().target(Target::Shared(cluster.clone())).build().unwrap();
+    let host = Host::builder().target(cluster.clone()).build().unwrap();
     assert_eq!(eval_json(&host, "agency::current().get(\"Test/Number\")"), 2);
     assert_eq!(
         cluster.partition(&[["agent1"]]).unwrap_err().kind(),

@@ -1,9 +1,9 @@
 //! `HostError` and its JSON.
 
 use std::error::Error;
+use std::time::Duration;
 
-use agencysh::{Host, HostError, Permissions, Target};
-use agencysh_natives::ErrorName;
+use agencysh::{Host, HostError, Permissions, RunningServers, Script};
 use serde_json::json;
 
 /// Returns the messages of all sources of an error.
@@ -24,7 +24,7 @@ fn host() -> Host {
 #[test]
 fn errors_have_accessors_for_all_data() {
     let script = "fn load(name) {\n    fs::read(name)\n}\nload(\"/no/such\")";
-    let error = host().run_str("main.rhai", script).unwrap_err();
+    let error = host().run(Script::text("main.rhai", script)).unwrap_err();
     assert_eq!(
         (error.kind(), error.file(), error.line()),
         ("fs.not_found", Some("main.rhai"), Some(2))
@@ -39,13 +39,16 @@ fn errors_have_accessors_for_all_data() {
         (error.stop(), error.is_deadline(), error.is_interrupted()),
         (None, false, false)
     );
-    assert_eq!(error.script().unwrap().name, ErrorName::ArangoError);
+    assert_eq!(
+        (error.error_num(), &error.context()["path"]),
+        (Some(14), &json!("/no/such"))
+    );
 }
 
 #[test]
 fn an_error_as_json_has_all_members() {
     let script = "fn load(name) {\n    fs::read(name)\n}\nload(\"/no/such\")";
-    let error = host().run_str("main.rhai", script).unwrap_err();
+    let error = host().run(Script::text("main.rhai", script)).unwrap_err();
     let object = error.to_json();
     assert_eq!(object["kind"], "fs.not_found");
     assert_eq!(object["name"], "ArangoError");
@@ -83,27 +86,15 @@ fn causes_are_sources_and_not_part_of_the_message() {
     );
 
     // The same holds for errors outside of scripts.
-    let endpoint = agencysh::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
-    let options = agencysh::ClientOptions {
-        endpoints: vec![endpoint],
-        connect_timeout: std::time::Duration::from_millis(100),
-        ..Default::default()
-    };
-    let client = agencysh::AgencyClient::new(options, Default::default()).unwrap();
-    let error = client.get("x").unwrap_err();
-    let error = HostError::from(agencysh::NativeError::from(error));
+    let unreachable = Host::builder().target(RunningServers::new(["tcp://127.0.0.1:1"]).unwrap());
+    let agency = unreachable.build().unwrap().agency().expect("it sends no request");
+    let error = agency.with_timeout(Duration::from_millis(100)).get("x").unwrap_err();
     let sources = texts(&error);
     assert!(!sources.is_empty(), "{error:?}");
     assert_eq!(error.to_json()["causes"], json!(sources));
     assert!(!error.message().contains(&sources[0]), "{error}");
 
     // It also holds for errors without a request.
-    let endpoint = agencysh::Endpoint::parse("tcp://127.0.0.1:1").unwrap();
-    let target = Target::agency(vec![endpoint], Default::default());
-    assert!(
-        Host::builder().target(target).build().unwrap().agency().is_ok(),
-        "it sends no request"
-    );
     let error = host().run_file("/no/such.rhai").unwrap_err();
     let object = error.to_json();
     assert_eq!(object["causes"], json!(texts(&error)));
@@ -146,16 +137,4 @@ fn errors_can_be_sent_to_other_threads_and_stored() {
     let error = error.downcast::<HostError>().unwrap();
     assert_eq!(error.kind(), "script.unknown_variable");
     assert!(error.to_string().starts_with("<eval>:1:1: "), "{error}");
-}
-
-#[test]
-fn a_failed_assertion_has_the_line_of_the_script() {
-    let script = "import \"assert\" as assert;\nlet a = 1;\nassert::equal(a, 2);";
-    let error = host().run_str("main.rhai", script).unwrap_err();
-    assert_eq!((error.file(), error.line()), (Some("main.rhai"), Some(3)));
-    let report = error.report();
-    assert!(
-        report.contains("\n  --> main.rhai:3:") && report.contains("\n  | assert::equal(a, 2);\n"),
-        "{report}"
-    );
 }

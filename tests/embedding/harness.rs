@@ -1,6 +1,7 @@
 //! Script tests as a test target of Cargo.
 
-use agencysh::{Harness, Host, Permissions, TestSettings};
+use agencysh::TestOptions;
+use agencysh::{Harness, Host, Permissions};
 
 const SCRIPT: &str = "
     fn test_one() { print(\"hello\"); }
@@ -61,16 +62,21 @@ fn an_unsupported_test_counts_as_failed_unless_it_is_allowed() {
     let scripts = Scripts::new(&[("a_test.rhai", script)]);
 
     // Either run fails, because nothing passes.
-    for (allow_unsupported, verdict, totals) in [
-        (false, "... UNSUPPORTED", "0 passed; 1 failed; 0 ignored"),
-        (true, "... ignored, unsupported", "0 passed; 0 failed; 1 ignored"),
+    for (options, verdict, totals) in [
+        (
+            TestOptions::default(),
+            "... UNSUPPORTED",
+            "0 passed; 1 failed; 0 ignored",
+        ),
+        (
+            TestOptions::default().allow_unsupported(),
+            "... ignored, unsupported",
+            "0 passed; 0 failed; 1 ignored",
+        ),
     ] {
         let harness = Harness::new(scripts.0.path())
             .host(Host::builder().permissions(Permissions::all()))
-            .settings(TestSettings {
-                allow_unsupported,
-                ..TestSettings::default()
-            });
+            .options(options);
         let mut output = Vec::new();
         assert_eq!(harness.run(Vec::new(), &mut output), 101);
 

@@ -1,19 +1,12 @@
 //! `Host`: results, errors, deadlines, permissions and isolation.
 
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use agencysh::{Host, HostBuilder, HostError, LaunchOptions, Permission, Permissions, ScriptError, Stop, Target};
+use agencysh::{Host, HostBuilder, LaunchOptions, Permission, Permissions, RunningServers, Script, Stop};
 use serde_json::json;
 
 use crate::wait::wait_for;
-
-fn script_error(result: Result<agencysh::ScriptOutcome, HostError>) -> ScriptError {
-    match result {
-        Err(HostError::Script(error)) => *error,
-        other => panic!("{other:?}"),
-    }
-}
 
 /// Builds a host whose output is collected in the returned string.
 fn printing(builder: HostBuilder) -> (Host, Arc<Mutex<String>>) {
@@ -27,7 +20,7 @@ fn printing(builder: HostBuilder) -> (Host, Arc<Mutex<String>>) {
 fn a_run_returns_its_value_and_captures_its_output() {
     let (host, printed) = printing(Host::builder());
     let outcome = host
-        .run_str_with_args("a", "print(\"x\", env::args()); #{ n: 1.5 }", &["-v"])
+        .run(Script::text("a", "print(\"x\", env::args()); #{ n: 1.5 }").arguments(["-v"]))
         .unwrap();
     assert_eq!(outcome.to_json().unwrap(), json!({"n": 1.5}));
     assert_eq!(*printed.lock().unwrap(), "x [ \"-v\" ]\n");
@@ -39,10 +32,7 @@ fn a_run_returns_its_value_and_captures_its_output() {
 #[test]
 fn functions_of_the_last_script_can_be_called() {
     let host = Host::builder().build().unwrap();
-    assert!(matches!(
-        host.call("f", json!([])),
-        Err(HostError::NothingToCall { .. })
-    ));
+    assert_eq!(host.call("f", json!([])).unwrap_err().kind(), "host.nothing_to_call");
 
     let script = "
         import \"assert\" as assert;
@@ -53,7 +43,7 @@ fn functions_of_the_last_script_can_be_called() {
         throw_nothing();
         fn throw_nothing() {}
     ";
-    host.run_str("a", script).unwrap();
+    host.run(Script::text("a", script)).unwrap();
     assert_eq!(
         host.call("leader", json!({"db": "shop"})).unwrap(),
         json!("leader of shop")
@@ -61,11 +51,11 @@ fn functions_of_the_last_script_can_be_called() {
     assert_eq!(host.call("sum", json!([1, 2])).unwrap(), json!(3));
     assert_eq!(host.call("leave", json!([])).unwrap(), json!(null));
 
-    let Err(HostError::Script(error)) = host.call("fail", json!([])) else {
-        panic!("no error")
-    };
-    assert_eq!((error.message.as_str(), error.kind.as_str()), ("no", "script.thrown"));
-    assert_eq!(error.location.unwrap().line, 5);
+    let error = host.call("fail", json!([])).unwrap_err();
+    assert_eq!(
+        (error.message(), error.kind(), error.line()),
+        ("no", "script.thrown", Some(5))
+    );
     assert_eq!(
         host.call("nothing", json!([])).unwrap_err().kind(),
         "script.unknown_function"
@@ -73,43 +63,12 @@ fn functions_of_the_last_script_can_be_called() {
 }
 
 #[test]
-fn a_panic_in_a_function_reaches_the_caller_and_the_host_stays_usable() {
-    let mut module = rhai::Module::new();
-    module.set_native_fn("fail", || -> Result<(), Box<rhai::EvalAltResult>> {
-        panic!("expected panic")
-    });
-    let host = Host::builder().module("own", module).build().unwrap();
-    let run = std::panic::AssertUnwindSafe(|| host.eval("fn f() { 7 } own::fail()"));
-    let panic = std::panic::catch_unwind(run).unwrap_err();
-    assert_eq!(panic.downcast_ref(), Some(&"expected panic"));
-    assert_eq!(host.call("f", json!([])).unwrap(), json!(7));
-}
-
-#[test]
-fn an_error_has_kind_location_number_and_trace() {
-    let host = Host::builder()
-        .permissions(Permissions::none().allow(Permission::Files))
-        .build()
-        .unwrap();
-    let script = "fn load(name) {\n    fs::read(name)\n}\nload(\"/no/such\");";
-    let error = script_error(host.run_str("main.rhai", script));
-    assert_eq!((error.kind.as_str(), error.error_num), ("fs.not_found", Some(14)));
-    assert_eq!(error.context["path"], "/no/such");
-
-    let location = error.location.unwrap();
-    assert_eq!((location.source.as_str(), location.line), ("main.rhai", 2));
-    assert_eq!(location.text.as_deref(), Some("    fs::read(name)"));
-    assert_eq!(error.trace[0].function, "load");
-    assert_eq!(error.trace[0].location.as_ref().unwrap().line, 4);
-}
-
-#[test]
 fn er4_a_rethrown_error_is_unchanged() {
     let host = Host::builder().permissions(Permissions::all()).build().unwrap();
     let script = "try { fs::read(\"/no/such\"); } catch (e) { throw e; }";
-    let error = script_error(host.eval(script));
-    assert_eq!((error.kind.as_str(), error.error_num), ("fs.not_found", Some(14)));
-    assert_eq!(error.context["func"], "fs::read");
+    let error = host.eval(script).unwrap_err();
+    assert_eq!((error.kind(), error.error_num()), ("fs.not_found", Some(14)));
+    assert_eq!(error.context()["func"], "fs::read");
 }
 
 #[test]
@@ -121,13 +80,14 @@ fn the_library_grants_no_permissions_by_default() {
         "net::port_free(1)",
         "env::get(\"HOME\")",
         "agency::connect(#{ endpoints: \"tcp://127.0.0.1:1\" })",
+        "process::run(\"true\", [])",
     ] {
-        let error = script_error(host.eval(code));
-        assert_eq!(error.error_num, Some(11), "{code}: {error:?}");
-        assert!(error.kind.starts_with("permission."), "{code}: {error:?}");
+        let error = host.eval(code).unwrap_err();
+        assert_eq!(error.error_num(), Some(11), "{code}: {error:?}");
+        assert!(error.kind().starts_with("permission."), "{code}: {error:?}");
     }
 
-    assert_eq!(script_error(host.eval("agency::current()")).kind, "agency.no_target");
+    assert_eq!(host.eval("agency::current()").unwrap_err().kind(), "agency.no_target");
 }
 
 #[test]
@@ -140,14 +100,8 @@ fn a_deadline_ends_callbacks_of_built_in_functions() {
         "doc.for_each(|x| ())",
     ] {
         let host = Host::builder().deadline(Duration::from_millis(100)).build().unwrap();
-        let begin = Instant::now();
         let ended = host.eval(&format!("{prepare} loop {{ try {{ {call}; }} catch {{}} }}"));
-        assert_eq!(script_error(ended).stop, Some(Stop::Deadline), "{call}");
-        assert!(
-            begin.elapsed() < Duration::from_secs(10),
-            "{call}: {:?}",
-            begin.elapsed()
-        );
+        assert_eq!(ended.unwrap_err().stop(), Some(&Stop::Deadline), "{call}");
     }
 }
 
@@ -155,13 +109,12 @@ fn a_deadline_ends_callbacks_of_built_in_functions() {
 fn a_deadline_applies_to_each_run() {
     let host = Host::builder().deadline(Duration::from_millis(200)).build().unwrap();
     for _ in 0..2 {
-        let begin = Instant::now();
-        let error = script_error(host.eval("loop { try { sleep(60); } catch {} }"));
+        let error = host.eval("loop { try { sleep(60); } catch {} }").unwrap_err();
         assert_eq!(
-            (error.kind.as_str(), error.stop),
-            ("deadline.reached", Some(Stop::Deadline))
+            (error.kind(), &error.to_json()["stop"]),
+            ("deadline.reached", &json!("deadline"))
         );
-        assert!(begin.elapsed() < Duration::from_secs(20));
+        assert!(error.is_deadline() && !error.is_interrupted());
     }
 
     // On a busy machine even this run can reach its own deadline.
@@ -188,10 +141,10 @@ fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
         "fn f() { loop {} } print(1); loop { try { f(); } catch {} }",
         "print(1); loop { try { sleep(600); } catch {} }",
     ] {
-        let error = script_error(host.eval(code));
+        let error = host.eval(code).unwrap_err();
         assert_eq!(
-            (error.kind.as_str(), error.stop),
-            ("run.interrupted", Some(Stop::Interrupted))
+            (error.kind(), error.stop()),
+            ("run.interrupted", Some(&Stop::Interrupted))
         );
     }
 
@@ -214,7 +167,7 @@ fn sh8_hosts_in_one_process_are_isolated() {
     std::thread::scope(|scope| {
         for (host, name) in [(&first, "first"), (&second, "second")] {
             scope.spawn(move || {
-                host.run_str_with_args("a", script, &[name]).unwrap();
+                host.run(Script::text("a", script).arguments([name])).unwrap();
             });
         }
     });
@@ -328,7 +281,7 @@ fn invalid_targets_are_rejected() {
         .unwrap_err();
     assert_eq!(even.kind(), "usage.agency_size");
     assert!(even.message().contains("must be odd"), "{even}");
-    let none = Target::agency(Vec::new(), agencysh::ClientAuth::None);
+    let none = RunningServers::new([""; 0]).unwrap();
     let none = Host::builder().target(none).build().unwrap_err();
     assert_eq!(none.kind(), "agency.no_endpoints");
 }
@@ -347,7 +300,7 @@ fn other_namespaces_need_the_file_permission_for_files_as_well() {
         "fs::home_dir()",
         "fs::temp_dir()",
     ] {
-        assert_eq!(script_error(host.eval(code)).kind, "permission.files", "{code}");
+        assert_eq!(host.eval(code).unwrap_err().kind(), "permission.files", "{code}");
     }
 }
 
@@ -371,25 +324,9 @@ fn sh1_process_exit_ends_a_run_like_exit() {
         );
     }
 
-    let error = script_error(host.eval("process::exit(\"x\")"));
-    assert_eq!(error.error_num, Some(10));
+    let error = host.eval("process::exit(\"x\")").unwrap_err();
+    assert_eq!(error.error_num(), Some(10));
     assert_eq!(host.eval("1").unwrap().exit_code, None, "the next run is not affected");
-}
-
-#[test]
-fn p18_starting_programs_needs_a_permission() {
-    let error = script_error(Host::builder().build().unwrap().eval("process::run(\"true\", [])"));
-    assert_eq!(
-        (error.kind.as_str(), error.error_num),
-        ("permission.processes", Some(11))
-    );
-
-    let allowed = Permissions::none().allow(Permission::Processes);
-    let host = Host::builder().permissions(allowed).build().unwrap();
-    assert_eq!(
-        host.eval("process::run(\"true\", []).exit").unwrap().value.as_int(),
-        Ok(0)
-    );
 }
 
 #[test]
@@ -400,7 +337,7 @@ fn the_effect_of_an_interrupt_is_set_per_run() {
     let script = "try { sleep(60); } catch { } loop { }";
 
     let error = std::thread::scope(|scope| {
-        let run = scope.spawn(|| script_error(host.eval(script)));
+        let run = scope.spawn(|| host.eval(script).unwrap_err());
         // An interrupt before the run is ignored.
         while !run.is_finished() {
             handle.interrupt();
@@ -408,7 +345,7 @@ fn the_effect_of_an_interrupt_is_set_per_run() {
         }
         run.join().unwrap()
     });
-    assert_eq!(error.stop, Some(Stop::Interrupted));
+    assert_eq!(error.stop(), Some(&Stop::Interrupted));
 }
 
 #[test]

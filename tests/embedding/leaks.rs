@@ -2,7 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::{Host, LaunchOptions, Target};
+use agencysh::Host;
+use agencysh::unstable::Target;
+use agencysh_cluster::LaunchOptions;
 
 /// Resources of this process.
 #[derive(Debug)]

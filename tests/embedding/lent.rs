@@ -3,7 +3,8 @@
 use std::error::Error;
 use std::time::Duration;
 
-use agencysh::{Action, Cluster, Host, LaunchOptions, Permissions, Role, ServerControl, State, Target};
+use agencysh::{Action, Host, Permissions, Role, ServerControl, State};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::json;
 
 use crate::{CapturedLines, TIMEOUT, eval_json};
@@ -63,7 +64,7 @@ impl Harness {
     }
 
     fn host(&self) -> Host {
-        Host::builder().target(Target::Shared(self.attach())).build().unwrap()
+        Host::builder().target(self.attach()).build().unwrap()
     }
 }
 
@@ -140,7 +141,7 @@ fn the_first_error_of_the_harness_is_the_source() {
     let source = error.source().unwrap().downcast_ref::<std::io::Error>().unwrap();
     assert_eq!(source.to_string(), "call 2 failed");
 
-    let cluster = host.cluster().unwrap();
+    let cluster = Cluster::from(host.cluster().unwrap());
     let error = cluster.restart("coordinator1").unwrap_err();
     assert!(error.source().unwrap().is::<std::io::Error>());
     assert_eq!(cluster.find("coordinator1").unwrap().state, State::Stopped);
@@ -152,7 +153,7 @@ fn a_restart_without_effect_waits_until_the_deadline() {
         ignores: "restart",
         ..Harness::new(&["restart"])
     };
-    let builder = Host::builder().target(Target::Shared(harness.attach()));
+    let builder = Host::builder().target(harness.attach());
     let host = builder.deadline(Duration::from_secs(1)).build().unwrap();
 
     let error = host
@@ -164,7 +165,7 @@ fn a_restart_without_effect_waits_until_the_deadline() {
 #[test]
 fn a_read_only_host_cannot_act() {
     let harness = Harness::new(ALL);
-    let builder = Host::builder().target(Target::Shared(harness.attach()));
+    let builder = Host::builder().target(harness.attach());
     let host = builder.permissions(Permissions::none().read_only()).build().unwrap();
 
     let error = host.eval("cluster::current().leader().kill()").unwrap_err();

@@ -9,7 +9,6 @@ mod backends;
 mod caller;
 mod clusters;
 mod errors;
-mod exports;
 mod harness;
 mod host;
 #[cfg(target_os = "linux")]
@@ -52,4 +51,10 @@ fn eval_json(host: &Host, code: &str) -> serde_json::Value {
         .unwrap_or_else(|error| panic!("{}", error.report()))
         .to_json()
         .unwrap()
+}
+
+/// Starts the agents of a host, and returns their endpoints.
+fn endpoints_of(host: &Host) -> Vec<String> {
+    let agents = host.agency().unwrap().agents().unwrap();
+    agents.into_iter().map(|agent| agent.endpoint).collect()
 }

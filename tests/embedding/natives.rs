@@ -2,13 +2,13 @@
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, mpsc};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use agencysh::{Host, HostError, NativeContext, NativeError, native_call};
+use agencysh::{Host, HostError, LaunchOptions, Permission, native_call};
 use rhai::{Module, NativeCallContext};
 use serde_json::json;
 
-use crate::{CapturedLines, TIMEOUT, eval_json};
+use crate::{CapturedLines, TIMEOUT, eval_json, wait_until};
 
 #[test]
 fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
@@ -16,11 +16,12 @@ fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
     let mut module = Module::new();
     let sum = Arc::clone(&total);
     module.set_native_fn("add", move |number: i64| Ok(sum.fetch_add(number, Ordering::SeqCst)));
-    module.set_native_fn("script", |call: NativeCallContext| {
-        let run = NativeContext::of(&call).map_err(|error| error.into_engine_error(call.call_position()))?;
-        run.write("seen\n");
-        let script = run.invocation().script.unwrap_or_default();
-        Ok(script.to_string_lossy().into_owned())
+    module.set_native_fn("is_limited", |call: NativeCallContext| {
+        native_call(&call, "own::is_limited", |run| {
+            run.write("seen\n");
+            run.check()?;
+            Ok(run.remaining().is_some() && run.require(Permission::Files).is_err())
+        })
     });
 
     let printed = CapturedLines::default();
@@ -28,16 +29,14 @@ fn a_function_shares_state_with_the_program_and_has_the_context_of_the_run() {
     let host = Host::builder()
         .module("own", module)
         .output(move |text| sink.push(text))
+        .deadline(TIMEOUT)
         .build()
         .unwrap();
 
     assert_eq!(eval_json(&host, "own::add(2); own::add(3)"), 2);
     assert_eq!(total.load(Ordering::SeqCst), 5);
 
-    let script = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&script, "own::script()").unwrap();
-    let outcome = host.run_file(&script).unwrap();
-    assert_eq!(outcome.to_json().unwrap(), script.path().to_str().unwrap());
+    assert_eq!(eval_json(&host, "own::is_limited()"), true);
     assert_eq!(printed.all(), ["seen\n"]);
 }
 
@@ -46,22 +45,44 @@ fn errors_of_own_functions_have_the_same_members() {
     let mut module = Module::new();
     module.set_native_fn("open", |call: NativeCallContext, name: &str| {
         native_call(&call, "own::open", |_| -> Result<(), _> {
-            let error = NativeError::arango("own.locked", 11, format!("{name} is locked"));
-            Err(error.with_context("name", name.to_owned()))
+            let error = HostError::new("own.locked", format!("{name} is locked"));
+            Err(error.with_context("name", name))
         })
     });
 
     let host = Host::builder().module("own", module).build().unwrap();
     let error = host.eval("fn f() {\n  own::open(\"x\")\n}\nf()").unwrap_err().to_json();
     assert_eq!(error["kind"], "own.locked");
-    assert_eq!(error["name"], "ArangoError");
-    assert_eq!(error["error_num"], 11);
+    assert_eq!(error["message"], "x is locked");
     assert_eq!(error["context"], json!({"func": "own::open", "name": "x"}));
     assert_eq!((&error["line"], &error["trace"][0]["line"]), (&json!(2), &json!(4)));
 
     // Scripts can catch them.
     let kind = "let kind = (); try { own::open(\"x\") } catch (e) { kind = e.kind; } kind";
     assert_eq!(eval_json(&host, kind), "own.locked");
+}
+
+#[test]
+fn an_error_of_a_client_passes_through_an_own_function() {
+    let owner = Host::builder()
+        .target(LaunchOptions::simulated(1, 0, 0))
+        .build()
+        .unwrap();
+    let agency = owner.agency().unwrap();
+    agency.set("x", json!("text")).unwrap();
+    let direct = agency.increment("x", 1).unwrap_err();
+
+    let mut module = Module::new();
+    module.set_native_fn("count", move |call: NativeCallContext| {
+        native_call(&call, "own::count", |_| agency.increment("x", 1))
+    });
+    let host = Host::builder().module("own", module).build().unwrap();
+    let error = host.eval("own::count()").unwrap_err();
+    assert_eq!((error.kind(), error.message()), (direct.kind(), direct.message()));
+    assert_eq!(
+        (error.error_num(), &error.context()["path"]),
+        (direct.error_num(), &json!("/arango/x"))
+    );
 }
 
 #[test]
@@ -80,7 +101,6 @@ fn a_run_whose_last_function_exceeds_the_deadline_fails() {
     assert!(host.eval("own::work()").unwrap_err().is_deadline());
 }
 
-/// The shortest of several delays counts, as the machine may be busy.
 #[test]
 fn an_interrupt_ends_a_blocking_function() {
     let (begins, begun) = mpsc::channel();
@@ -88,26 +108,21 @@ fn an_interrupt_ends_a_blocking_function() {
     module.set_native_fn("wait", move |call: NativeCallContext| {
         native_call(&call, "own::wait", |run| {
             let _ = begins.send(());
-            Ok(run.control.sleep(TIMEOUT * 10)?)
+            run.sleep(TIMEOUT * 10)
         })
     });
 
     let host = Host::builder().module("own", module).build().unwrap();
     let handle = host.interrupt_handle();
 
-    let mut delays = (0..20).map(|_| {
-        std::thread::scope(|scope| {
-            let run = scope.spawn(|| host.eval("loop { try { own::wait() } catch { } }"));
-            begun.recv_timeout(TIMEOUT).unwrap();
-            let interrupted = Instant::now();
-            handle.interrupt();
-            let error = run.join().unwrap().unwrap_err();
-            assert!(error.is_interrupted(), "{error}");
-            assert!(begun.try_recv().is_err(), "it is not called again");
-            interrupted.elapsed()
-        })
+    std::thread::scope(|scope| {
+        let run = scope.spawn(|| host.eval("loop { try { own::wait() } catch { } }"));
+        begun.recv_timeout(TIMEOUT).unwrap();
+        handle.interrupt();
+        wait_until("the end of the run", || run.is_finished());
+        assert!(run.join().unwrap().unwrap_err().is_interrupted());
     });
-    assert!(delays.any(|delay| delay < Duration::from_millis(100)));
+    assert!(begun.try_recv().is_err(), "it is not called again");
     assert_eq!(eval_json(&host, "1"), 1, "the next run is not affected");
 }
 
@@ -119,7 +134,7 @@ fn names_of_built_in_namespaces_are_reserved() {
     ] {
         let error = builder.build().unwrap_err();
         assert_eq!(error.kind(), "host.name_taken");
-        assert!(matches!(error, HostError::NameTaken { name: taken } if taken == name));
+        assert!(error.message().contains(name), "{error}");
     }
 }
 

@@ -10,7 +10,9 @@
 
 use std::ops::ControlFlow;
 
-use agencysh::{AgencyClient, ClientError, Cluster, Host, LaunchOptions, Permissions, Target};
+use agencysh::{Host, Permissions};
+use agencysh_client::{AgencyClient, ClientError};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::TIMEOUT;
@@ -120,7 +122,7 @@ fn rhai_agrees_with_the_table() {
     let cluster = launch();
     let host = Host::builder()
         .permissions(Permissions::all())
-        .target(Target::Shared(cluster.clone()))
+        .target(cluster.clone())
         .build()
         .unwrap();
     assert_agrees(&cluster.agency().unwrap(), |name, arguments| {

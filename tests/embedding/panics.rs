@@ -27,7 +27,7 @@ fn run_tests(host: &Host, text: &str) -> Result<TestRun, HostError> {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("a_test.rhai"), text).unwrap();
     let paths = [folder.path().to_owned()];
-    host.tests(&paths, Default::default(), &Default::default(), &())
+    host.tests(&paths, Default::default())
 }
 
 fn with_native() -> HostBuilder {
@@ -40,23 +40,23 @@ fn with_native() -> HostBuilder {
 fn a_panicking_function_ends_the_run_and_the_host_stays_usable() {
     let host = with_native().build().unwrap();
     assert_eq!(
-        panic_message(|| host.eval("try { own::fail() } catch { }")),
+        panic_message(|| host.eval("fn f() { 7 } try { own::fail() } catch { }")),
         "the native"
     );
-    assert_eq!(eval_json(&host, "1 + 1"), 2);
+    assert_eq!(host.call_as::<i64>("f", ()).unwrap(), 7);
 }
 
 #[test]
 fn a_panicking_function_fails_only_its_test() {
     let host = with_native().build().unwrap();
     let run = run_tests(&host, "fn test_a() { own::fail() }\nfn test_b() { }").unwrap();
-    let [failed, passed] = &run.files[0].tests[..] else {
+    let [failed, passed] = &run.results()[..] else {
         panic!("{run:?}")
     };
     assert_eq!((failed.verdict, passed.verdict), (Verdict::Failed, Verdict::Passed));
-    let error = &failed.failures[0].error;
-    assert_eq!(error.kind, "test.panicked");
-    assert!(error.message.contains("the native"), "{}", error.message);
+    let error = &failed.failures[0];
+    assert_eq!(error.kind(), "test.panicked");
+    assert!(error.message().contains("the native"), "{}", error.message());
 }
 
 #[test]

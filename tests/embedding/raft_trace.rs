@@ -3,7 +3,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::{Host, LaunchOptions, LogLevel, LogRecord, Permissions, Target};
+use agencysh::unstable::Target;
+use agencysh::{Host, LogLevel, LogRecord, Permissions};
+use agencysh_cluster::LaunchOptions;
 
 use crate::eval_json;
 
@@ -119,8 +121,8 @@ fn trace_follows_an_entry_in_simulated_time_without_its_contents() {
 
 #[test]
 fn debug_shows_compactions_and_snapshots() {
-    use agencysh::RunControl;
     use agencysh_cluster::EmulatorSettings;
+    use agencysh_control::RunControl;
     use agencysh_emulator::agent::{AgentConfig, CompactionRule};
 
     let configure_agent = Arc::new(|config: &mut AgentConfig| config.compaction = CompactionRule { step: 10, keep: 5 });
@@ -133,7 +135,7 @@ fn debug_shows_compactions_and_snapshots() {
         ..LaunchOptions::simulated(3, 0, 0)
     };
     let control = RunControl::in_environment(options.environment().unwrap());
-    let cluster = agencysh::Cluster::prepare(options, settings, control).unwrap();
+    let cluster = agencysh_cluster::Cluster::prepare(options, settings, control).unwrap();
 
     let test = LoggingHost::new(Target::Shared(cluster), "agency=debug");
     let script = r#"

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::{Host, LaunchOptions, Stop};
+use agencysh::{Host, LaunchOptions, Script, Stop, unstable};
 use serde_json::json;
 
 use crate::{CapturedLines, eval_json};
@@ -13,7 +13,7 @@ const NUMBERS: &str = "[random::int32(), random::digits(9), random::choose([1, 2
 fn arguments_of_the_host_are_defaults_for_its_runs() {
     let host = Host::builder().arguments(["-v", "shop"]).build().unwrap();
     assert_eq!(eval_json(&host, "env::args()"), json!(["-v", "shop"]));
-    let outcome = host.run_str_with_args("a", "env::args()", &["other"]).unwrap();
+    let outcome = host.run(Script::text("a", "env::args()").arguments(["other"])).unwrap();
     assert_eq!(outcome.to_json().unwrap(), json!(["other"]));
     assert_eq!(eval_json(&host, "env::args()"), json!(["-v", "shop"]));
 }
@@ -25,7 +25,10 @@ fn a_file_gets_arguments_and_its_functions_can_be_called() {
     std::fs::write(&script, "fn twice(x) { x * 2 }\ntwice(parse_int(env::args()[0]))").unwrap();
     let host = Host::builder().build().unwrap();
     assert_eq!(
-        host.run_file_with_args(&script, &["21"]).unwrap().to_json().unwrap(),
+        host.run(Script::file(&script).arguments(["21"]))
+            .unwrap()
+            .to_json()
+            .unwrap(),
         42
     );
     assert_eq!(host.call("twice", json!([1.5])).unwrap(), 3.0);
@@ -64,7 +67,10 @@ fn hosts_with_the_same_seed_have_the_same_random_numbers() {
 fn a_sleep_of_a_simulated_host_takes_no_real_time() {
     let builder = Host::builder().target(LaunchOptions::simulated(1, 0, 0));
     let host = builder.deadline(Duration::from_secs(10 * 3600)).build().unwrap();
-    let environment = host.cluster().unwrap().control().environment().clone();
+    let environment = unstable::Cluster::from(host.cluster().unwrap())
+        .control()
+        .environment()
+        .clone();
     let before = environment.now();
 
     let waited = "let began = time::now(); sleep(3 * 3600); time::now() - began";
@@ -101,37 +107,20 @@ fn output_notes_and_log_lines_go_to_their_sinks() {
 }
 
 #[test]
-fn a_deadline_has_its_own_error_and_applies_to_each_run() {
-    let host = Host::builder().deadline(Duration::from_millis(50)).build().unwrap();
-    for code in ["loop { }", "sleep(600)", "loop { try { sleep(600) } catch { } }"] {
-        let error = host.eval(code).unwrap_err();
-        assert!(error.is_deadline() && !error.is_interrupted(), "{code}: {error}");
-        assert_eq!(error.to_json()["stop"], "deadline");
-    }
-
+fn a_deadline_that_the_script_sets_counts_as_one() {
     let own = Host::builder().build().unwrap();
     let error = own.eval("time::set_deadline(0.01); loop { sleep(0.01) }").unwrap_err();
-    assert!(
-        error.is_deadline(),
-        "the same for a deadline set by the script: {error}"
-    );
+    assert!(error.is_deadline(), "{error}");
     assert_eq!(error.stop(), None);
-}
-
-#[test]
-fn exit_returns_its_code_and_no_value() {
-    let host = Host::builder().build().unwrap();
-    let outcome = host.eval("exit(3); 7").unwrap();
-    assert_eq!((outcome.exit_code, outcome.to_json().unwrap()), (Some(3), json!(null)));
 }
 
 #[test]
 fn a_value_without_a_json_representation_is_an_error() {
     let host = Host::builder().build().unwrap();
     assert!(host.eval("|x| x + 1").unwrap().to_json().is_err());
-    host.run_str("a.rhai", "fn f() { |x| x }").unwrap();
+    host.run(Script::text("a.rhai", "fn f() { |x| x }")).unwrap();
     let error = host.call("f", json!([])).unwrap_err();
-    assert_eq!(error.script().map(|error| error.error_num), Some(Some(10)), "{error}");
+    assert_eq!(error.error_num(), Some(10), "{error}");
 }
 
 #[test]

@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::{Cluster, Host, HostBuilder, HostError, LaunchOptions};
+use agencysh::{Host, HostBuilder, HostError};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::{CapturedLines, eval_json};
@@ -46,7 +47,7 @@ fn all_kinds_of_targets_are_supported() {
     let topology = folder.path().join("root/topology.json");
     let read = "agency::current().get(\"Test/X\")";
     assert_eq!(eval_json(&host(json!({"topology": topology})), read), 1);
-    let agents = owner.agency().unwrap().endpoints();
+    let agents = crate::endpoints_of(&owner);
     assert_eq!(eval_json(&host(json!({"endpoints": agents})), read), 1);
 }
 
@@ -72,7 +73,7 @@ fn only_correct_secrets_are_accepted() {
         "program": env!("CARGO_BIN_EXE_agencysh"), "jwt_secret_file": file,
         "dump_agency_on_shutdown": false,
     }}));
-    let agents = owner.agency().unwrap().endpoints();
+    let agents = crate::endpoints_of(&owner);
     let read = "agency::current().get(\"Plan/Version\")";
     let token = eval_json(&owner, "jwt::server_token(\"sesame\")");
 

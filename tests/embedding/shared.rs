@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use agencysh::{Cluster, Host, LaunchOptions, Permission, Permissions, State, Target};
+use agencysh::{Action, Cluster, Fault, Host, LaunchOptions, Permission, Permissions, RunningServers, State};
 use serde_json::json;
 
 use crate::eval_json;
 use crate::wait::{wait_closed, wait_for};
 
 fn host(cluster: &Cluster) -> Host {
-    Host::builder().target(Target::Shared(cluster.clone())).build().unwrap()
+    Host::builder().target(cluster.clone()).build().unwrap()
 }
 
 #[test]
@@ -24,10 +24,50 @@ fn hosts_of_one_cluster_see_the_same_data() {
 }
 
 #[test]
+fn the_program_isolates_the_leader_and_takes_a_dump() {
+    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
+    let agency = cluster.agency().unwrap();
+    let leader = agency.leader().unwrap().id;
+
+    cluster.inject(Fault::Partition(vec![vec![leader.clone()]])).unwrap();
+    assert!(agency.write(&json!([{ "Test": 1 }])).unwrap().is_some());
+    assert_ne!(agency.leader().unwrap().id, leader);
+    agency.remove("Test").unwrap();
+
+    let limited = agency.with_deadline(Duration::from_secs(5));
+    let error = limited.wait_until("Test", Duration::MAX, |value| value.is_some());
+    assert!(error.unwrap_err().is_deadline());
+
+    let folder = tempfile::tempdir().unwrap();
+    assert!(cluster.dump(folder.path()).unwrap().is_file());
+}
+
+#[test]
+fn running_servers_get_their_secret_and_their_authority() {
+    let folder = tempfile::tempdir().unwrap();
+    let (root, secret) = (folder.path().join("root"), folder.path().join("secret"));
+    std::fs::write(&secret, "sesame").unwrap();
+    let options = json!({
+        "agents": 1, "tls": true, "jwt_secret_file": secret, "root": root, "output_directory": folder.path(),
+        "program": env!("CARGO_BIN_EXE_agencysh"), "dump_agency_on_shutdown": false,
+    });
+    let cluster = Cluster::launch(LaunchOptions::from_json(&options).unwrap()).unwrap();
+
+    let topology = std::fs::read(root.join("topology.json")).unwrap();
+    let topology: serde_json::Value = serde_json::from_slice(&topology).unwrap();
+    let servers = RunningServers::new([&cluster.servers().unwrap()[0].endpoint]).unwrap();
+    let servers = servers.ca_file(topology["ca_file"].as_str().unwrap());
+    let read = |servers: RunningServers| Host::builder().target(servers).build()?.agency()?.get("x");
+    assert_eq!(read(servers.clone().jwt_secret_file(&secret).unwrap()).unwrap(), None);
+    let error = read(servers.user("root", "wrong")).unwrap_err();
+    assert!(error.message().contains("agents have no users"), "{error}");
+}
+
+#[test]
 fn a_deadline_of_one_host_does_not_affect_the_others() {
     let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let limited = Host::builder()
-        .target(Target::Shared(cluster.clone()))
+        .target(cluster.clone())
         .deadline(Duration::from_millis(200))
         .build()
         .unwrap();
@@ -55,8 +95,8 @@ fn a_deadline_of_one_host_does_not_affect_the_others() {
 fn a_shared_cluster_ends_with_its_last_user() {
     let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
     let host = host(&cluster);
-    let url = cluster.servers().unwrap()[0].url.clone();
-    let connection = std::net::TcpStream::connect(url.trim_start_matches("http://")).unwrap();
+    let endpoint = cluster.servers().unwrap()[0].endpoint.clone();
+    let connection = std::net::TcpStream::connect(endpoint.trim_start_matches("tcp://")).unwrap();
 
     drop(cluster);
     assert_eq!(eval_json(&host, "agency::current().agents().len()"), 1);
@@ -68,13 +108,13 @@ fn a_shared_cluster_ends_with_its_last_user() {
 fn scripts_and_the_program_control_the_same_servers() {
     let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let host = Host::builder()
-        .target(Target::Shared(cluster.clone()))
+        .target(cluster.clone())
         .permissions(Permissions::none().allow(Permission::Processes))
         .build()
         .unwrap();
 
     let leader = cluster.agency().unwrap().leader().unwrap().id;
-    cluster.kill(&leader).unwrap();
+    cluster.act(&leader, &Action::KILL).unwrap();
     let states = "cluster::current().servers().map(|server| server.state())";
     let states = eval_json(&host, states);
     let stopped = states
@@ -92,20 +132,4 @@ fn scripts_and_the_program_control_the_same_servers() {
         servers.iter().all(|server| server.state == State::Running),
         "{servers:?}"
     );
-}
-
-#[test]
-fn tests_can_use_a_shared_cluster() {
-    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
-    cluster.agency().unwrap().set("Test/Number", json!(7)).unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let script = "fn test_number() { if agency::current().get(\"Test/Number\") != 7 { throw \"no\" } }";
-    std::fs::write(folder.path().join("a_test.rhai"), script).unwrap();
-    let paths = [folder.path().to_owned()];
-
-    let run = host(&cluster)
-        .tests(&paths, Default::default(), &Default::default(), &())
-        .unwrap();
-    assert!(run.succeeded(), "{}", run.to_json());
-    assert_eq!(run.tests(), 1);
 }

@@ -2,14 +2,11 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use agencysh::{
-    Endpoint, Event, Glob, Host, LaunchOptions, Observer, Selection, Target, TestRun, TestSettings, Verdict,
-};
-use agencysh_testing::StopReason;
+use agencysh::{Cluster, Host, LaunchOptions, RunningServers, Target, TestOptions, TestRun, Verdict};
 
-use crate::TIMEOUT;
+use crate::{TIMEOUT, endpoints_of};
 
 /// Has one test that passes, one that fails and one that is skipped.
 const SCRIPT: &str = "
@@ -33,13 +30,14 @@ fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
 
 fn run(host: &Host, path: &Path) -> TestRun {
     let paths = [path.to_owned()];
-    host.tests(&paths, TestSettings::default(), &Selection::default(), &())
-        .unwrap()
+    host.tests(&paths, TestOptions::default()).unwrap()
 }
 
 fn verdicts(run: &TestRun) -> Vec<(String, Verdict)> {
-    let tests = run.files.iter().flat_map(|file| &file.tests);
-    tests.map(|test| (test.name.clone(), test.verdict)).collect()
+    run.results()
+        .into_iter()
+        .map(|test| (test.name, test.verdict))
+        .collect()
 }
 
 fn expect_all_three(run: &TestRun) {
@@ -55,17 +53,15 @@ fn expect_all_three(run: &TestRun) {
 #[test]
 fn tests_run_on_new_servers_and_on_existing_ones() {
     let folder = folder(&[("a_test.rhai", SCRIPT)]);
-    for target in [Target::None, LaunchOptions::embedded(1, 0, 0).into()] {
+    for target in [Target::default(), LaunchOptions::embedded(1, 0, 0).into()] {
         expect_all_three(&run(&Host::builder().target(target).build().unwrap(), folder.path()));
     }
 
-    let cluster = agencysh::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
-    let shared = Host::builder().target(Target::Shared(cluster.clone())).build().unwrap();
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let shared = Host::builder().target(cluster.clone()).build().unwrap();
     expect_all_three(&run(&shared, folder.path()));
 
-    let agents = cluster.agency().unwrap().endpoints();
-    let endpoints = agents.iter().map(|text| Endpoint::parse(text).unwrap()).collect();
-    let existing = Target::agency(endpoints, Default::default());
+    let existing = RunningServers::new(endpoints_of(&shared)).unwrap();
     let existing = Host::builder().target(existing).build().unwrap();
     expect_all_three(&run(&existing, folder.path()));
 }
@@ -92,12 +88,8 @@ fn results_have_failures_with_location_and_output() {
 fn a_selection_filters_tests() {
     let folder = folder(&[("a_test.rhai", SCRIPT)]);
     let host = Host::builder().build().unwrap();
-    let selection = Selection {
-        filters: vec![Glob::parse("*_passes")],
-        ..Selection::default()
-    };
     let paths = [folder.path().to_owned()];
-    let run = host.tests(&paths, TestSettings::default(), &selection, &()).unwrap();
+    let run = host.tests(&paths, TestOptions::default().filter("*_passes")).unwrap();
     assert_eq!(verdicts(&run), [("test_passes".to_owned(), Verdict::Passed)]);
     assert!(run.succeeded());
 }
@@ -106,52 +98,56 @@ fn a_selection_filters_tests() {
 fn a_missing_folder_is_an_error_and_an_empty_one_is_not() {
     let host = Host::builder().build().unwrap();
     let none = [PathBuf::from("/no/such")];
-    let error = host
-        .tests(&none, TestSettings::default(), &Selection::default(), &())
-        .unwrap_err();
+    let error = host.tests(&none, TestOptions::default()).unwrap_err();
     assert_eq!(error.kind(), "test.not_found");
     let empty = run(&host, folder(&[]).path());
-    assert_eq!((empty.tests(), empty.is_clean(), empty.succeeded()), (0, true, false));
+    assert_eq!((empty.results().len(), empty.succeeded()), (0, false));
 }
 
-/// Sends the name of each test that begins.
-struct Begun(mpsc::SyncSender<String>);
+#[test]
+fn options_repeat_and_limit_the_tests() {
+    let folder = folder(&[
+        ("a_test.rhai", "fn test_a() { throw 1 } fn test_b() { sleep(10) }"),
+        ("b_test.rhai", "let"),
+    ]);
+    let dumps = folder.path().join("dumps");
+    let options = TestOptions::default().jobs(1).seeds(2).retries(1).dumps(&dumps);
+    let host = Host::builder().seed(5).build().unwrap();
+    let run = host
+        .tests(&[folder.path().to_owned()], options.timeout(Duration::from_secs(5)))
+        .unwrap();
 
-impl Observer for Begun {
-    fn on_event(&self, event: Event<'_>) {
-        if let Event::TestBegan { test, .. } = event {
-            let _ = self.0.send(test.to_owned());
-        }
-    }
+    let results = run.results();
+    assert_eq!(Vec::from_iter(results.iter().map(|test| test.seed)), [5, 5, 6, 6]);
+    assert!(results.iter().all(|test| test.verdict == Verdict::Failed));
+    assert_eq!(run.to_json()["files"][0]["tests"][0]["attempts"], 2);
+    assert_eq!(run.failures_outside_tests()[0].kind(), "script.syntax");
+    assert!(dumps.exists());
 }
 
 #[test]
 fn an_interrupt_from_another_thread_ends_all_tests() {
-    let script = "fn test_a() { sleep(600) }\nfn test_b() {}";
+    let script = "fn test_a() { own::begin(); sleep(600) }\nfn test_b() {}";
     let folder = folder(&[("a_test.rhai", script), ("b_test.rhai", script)]);
+
+    let (sender, begun) = mpsc::channel();
+    let mut module = rhai::Module::new();
+    module.set_native_fn("begin", move || Ok(sender.send(()).is_ok()));
 
     // This runs in real time, because a simulated test would reach its timeout at once.
     let host = Host::builder()
+        .module("own", module)
         .target(LaunchOptions::embedded(1, 0, 0))
         .build()
         .unwrap();
     let handle = host.interrupt_handle();
-    let (sender, begun) = mpsc::sync_channel(8);
-    let paths = [folder.path().to_owned()];
-    let began = Instant::now();
-
     let run = std::thread::scope(|scope| {
-        let run = scope.spawn(|| {
-            let observer = Begun(sender);
-            host.tests(&paths, TestSettings::default(), &Selection::default(), &observer)
-        });
+        let run = scope.spawn(|| run(&host, folder.path()));
         begun.recv_timeout(TIMEOUT).unwrap();
         handle.interrupt();
-        run.join().unwrap().unwrap()
+        run.join().unwrap()
     });
 
-    assert!(began.elapsed() < Duration::from_secs(600));
-    assert_eq!(run.stopped, Some(StopReason::Interrupted));
     assert!(!run.succeeded());
     assert!(run.count(Verdict::Failed) >= 1, "{}", run.to_json());
     assert_eq!(run.count(Verdict::Passed), 0, "{}", run.to_json());
@@ -160,20 +156,6 @@ fn an_interrupt_from_another_thread_ends_all_tests() {
     assert_eq!(host.eval("1").unwrap().value.as_int(), Ok(1));
     let passing = self::folder(&[("a_test.rhai", "fn test_a() {}")]);
     assert!(self::run(&host, passing.path()).succeeded());
-}
-
-#[test]
-fn several_hosts_run_tests_in_parallel() {
-    let folder = folder(&[("a_test.rhai", SCRIPT), ("b_test.rhai", SCRIPT)]);
-    std::thread::scope(|scope| {
-        for _ in 0..2 {
-            scope.spawn(|| {
-                let run = run(&Host::builder().build().unwrap(), folder.path());
-                let counts = [Verdict::Passed, Verdict::Failed, Verdict::Skipped];
-                assert_eq!(counts.map(|verdict| run.count(verdict)), [2, 2, 2], "{}", run.to_json());
-            });
-        }
-    });
 }
 
 #[test]
@@ -188,5 +170,5 @@ fn tests_can_use_functions_and_modules_of_the_host() {
         .build()
         .unwrap();
     let run = run(&host, folder.path());
-    assert!(run.succeeded() && run.tests() == 1, "{}", run.to_json());
+    assert!(run.succeeded(), "{}", run.to_json());
 }

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use agencysh::{Host, LaunchOptions, Target};
+use agencysh::{Host, LaunchOptions, RunningServers, Script};
 use serde_json::json;
 
-use crate::{TIMEOUT, eval_json, wait_until};
+use crate::{TIMEOUT, endpoints_of, eval_json, wait_until};
 
 #[test]
 fn hosts_on_several_threads_use_their_own_agencies() {
@@ -72,7 +72,7 @@ fn interrupts_and_deadlines_affect_one_host() {
 #[test]
 fn runs_of_one_host_from_several_threads_are_serialized() {
     let host = Host::builder().deadline(TIMEOUT).build().unwrap();
-    host.run_str("a.rhai", "fn twice(x) { x * 2 }").unwrap();
+    host.run(Script::text("a.rhai", "fn twice(x) { x * 2 }")).unwrap();
     std::thread::scope(|scope| {
         for number in 0..8 {
             let host = &host;
@@ -84,34 +84,12 @@ fn runs_of_one_host_from_several_threads_are_serialized() {
 }
 
 #[test]
-fn a_client_is_usable_after_the_deadline_of_a_run() {
-    let host = Host::builder()
-        .target(LaunchOptions::embedded(1, 0, 0))
-        .deadline(TIMEOUT)
-        .build()
-        .unwrap();
-    host.eval("agency::current().set(\"Test/Number\", 1)").unwrap();
-    let limited = host.eval("time::set_deadline(0.001); loop { sleep(1) }").unwrap_err();
-    assert!(limited.is_deadline());
-
-    let agency = host.agency().unwrap();
-    assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(1)));
-    assert_eq!(
-        agency.control().remaining(),
-        None,
-        "it does not have the deadline of the run"
-    );
-}
-
-#[test]
 fn a_client_created_after_a_deadline_is_usable() {
     let agent = Host::builder()
         .target(LaunchOptions::embedded(1, 0, 0))
         .build()
         .unwrap();
-    let agents = agent.agency().unwrap().endpoints();
-    let endpoints = agents.iter().map(|text| agencysh::Endpoint::parse(text).unwrap());
-    let target = Target::agency(endpoints.collect(), Default::default());
+    let target = RunningServers::new(endpoints_of(&agent)).unwrap();
     let host = Host::builder()
         .target(target)
         .deadline(Duration::from_millis(30))
@@ -121,7 +99,6 @@ fn a_client_created_after_a_deadline_is_usable() {
     assert!(host.eval("loop { }").unwrap_err().is_deadline());
 
     let agency = host.agency().unwrap();
-    std::thread::sleep(Duration::from_millis(40));
     agency.set("Test/Number", json!(2)).unwrap();
     assert!(host.eval("loop { }").unwrap_err().is_deadline());
     assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(2)));

@@ -3,10 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::{Host, LaunchOptions, Permissions, RunControl, Target};
+use agencysh::{Host, Permissions};
 use agencysh_client::http::HttpError;
 use agencysh_client::simulation::SimulatedNetwork;
-use agencysh_control::Simulation;
+use agencysh_cluster::LaunchOptions;
+use agencysh_control::{RunControl, Simulation};
 use agencysh_store::vpack;
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request, Response};
@@ -111,7 +112,7 @@ fn run(client: &str) -> (Value, Vec<(String, Message)>) {
         .seed(43)
         .build()
         .unwrap();
-    let cluster = owner.cluster().unwrap();
+    let cluster = agencysh_cluster::Cluster::from(owner.cluster().unwrap());
     // This starts the servers, which the host does only on first use.
     cluster.servers().unwrap();
 
@@ -121,10 +122,7 @@ fn run(client: &str) -> (Value, Vec<(String, Message)>) {
         messages: Mutex::default(),
     });
     let control = RunControl::in_environment(agencysh_client::simulation::environment(tap.clone()));
-    let host = builder()
-        .target(Target::Shared(cluster.with_control(control)))
-        .build()
-        .unwrap();
+    let host = builder().target(cluster.with_control(control)).build().unwrap();
     let results = eval_json(&host, &format!("let a = {client}; {OPERATIONS}"));
 
     let mut messages = std::mem::take(&mut *tap.messages.lock().unwrap());

@@ -3,9 +3,8 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::thread::ThreadId;
-use std::time::Duration;
 
-use agencysh::{Host, InterruptHandle, LaunchOptions, RunControl, Stop};
+use agencysh::{Host, InterruptHandle, LaunchOptions};
 
 use crate::TIMEOUT;
 
@@ -39,19 +38,20 @@ fn a_hook_can_end_a_waiting_run() {
 
 #[test]
 fn a_hook_can_end_a_waiting_client() {
-    let control: Arc<OnceLock<RunControl>> = Arc::default();
-    let shared = Arc::clone(&control);
+    let handle: Arc<OnceLock<InterruptHandle>> = Arc::default();
+    let shared = Arc::clone(&handle);
     let host = Host::builder()
         .target(LaunchOptions::embedded(1, 0, 0))
-        .while_waiting(move || shared.get().into_iter().for_each(RunControl::interrupt))
+        .while_waiting(move || shared.get().into_iter().for_each(InterruptHandle::interrupt))
         .build()
         .unwrap();
 
     let agency = host.agency().unwrap();
-    let index = agency.poll(0, Duration::ZERO).unwrap().commit_index;
-    control.set(agency.control().clone()).unwrap();
-    let error = agency.poll(index + 1000, TIMEOUT * 10).unwrap_err();
-    assert_eq!(agency.control().check(), Err(Stop::Interrupted), "{error}");
+    handle.set(agency.interrupt_handle()).unwrap();
+    let error = agency
+        .wait_until("Never", TIMEOUT * 10, |value| value.is_some())
+        .unwrap_err();
+    assert!(error.is_interrupted(), "{error}");
 }
 
 #[test]
@@ -73,9 +73,7 @@ fn a_hook_is_called_during_tests() {
         .unwrap();
 
     let paths = [folder.path().to_owned()];
-    let run = host
-        .tests(&paths, Default::default(), &Default::default(), &())
-        .unwrap();
+    let run = host.tests(&paths, Default::default()).unwrap();
     assert!(run.succeeded());
     assert!(calls.load(Ordering::SeqCst) >= 3, "{calls:?}");
 }

@@ -3,10 +3,10 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use agencysh::{
-    BackendKind, Failure, Glob, Host, LaunchOptions, Permissions, Selection, Target, TestSettings, Verdict,
-};
-use agencysh_testing::find_files;
+use agencysh::unstable::Target;
+use agencysh::{Host, Permissions, Verdict};
+use agencysh_cluster::{BackendKind, LaunchOptions};
+use agencysh_testing::{Failure, Glob, Selection, TestSettings, find_files};
 
 /// Runs the tests in these files and folders; fails with the failures of all tests, or if one is skipped.
 fn run(paths: &[&str], backend: Option<BackendKind>) {
@@ -36,7 +36,7 @@ fn run_selected(paths: &[&str], backend: Option<BackendKind>, selection: &Select
         .target(target)
         .build()
         .unwrap();
-    let outcome = host.tests(&files, settings, selection, &()).unwrap();
+    let outcome = agencysh::unstable::run_tests(&host, &files, settings, selection, &()).unwrap();
 
     let mut failures = String::new();
     for file in &outcome.files {

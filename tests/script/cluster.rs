@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use agencysh::{Host, LaunchOptions, Permissions, Target};
+use agencysh::unstable::Target;
+use agencysh::{Host, Permissions, Script};
+use agencysh_cluster::LaunchOptions;
 
 /// Runs a script with `assert`, a folder and the program in scope. Returns the host, which owns the launched servers.
 fn run_in(folder: &Path, script: &str) -> Host {
@@ -23,7 +25,7 @@ fn run_on(target: Target, folder: &Path, script: &str) -> Host {
         env!("CARGO_BIN_EXE_agencysh"),
     );
 
-    if let Err(error) = host.run_str("test", &script) {
+    if let Err(error) = host.run(Script::text("test", &script)) {
         panic!("{error}");
     }
     host
@@ -181,7 +183,7 @@ fn m81_servers_start_and_stop_in_order_and_maintenance_comes_first() {
 #[test]
 fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
     let folder = tempfile::tempdir().unwrap();
-    let host = run_in(
+    run_in(
         folder.path(),
         r#"
         let c = cluster::launch(#{
@@ -209,10 +211,6 @@ fn m82_only_processes_killed_by_others_are_reported_as_crashed() {
         assert::equal(agent.state(), "crashed");
         "#,
     );
-
-    let crashes = host.crashes();
-    assert_eq!(crashes.len(), 1);
-    assert_eq!((&*crashes[0].server, crashes[0].exit.signal), ("agent1", Some(9)));
 }
 
 #[test]

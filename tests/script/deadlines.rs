@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use agencysh::{Host, HostBuilder, HostError, Permissions, Stop};
+use agencysh::{Host, HostBuilder, Permissions, Stop};
 
 use crate::server::{FullBacklog, MockResponse, MockServer, json};
 
@@ -23,7 +23,7 @@ fn host() -> HostBuilder {
 /// Runs a script that must be stopped, and returns the cause.
 fn run(host: &Host, script: &str) -> Stop {
     match host.eval(script) {
-        Err(HostError::Script(error)) => error.stop.clone().unwrap_or_else(|| panic!("{script}: {error}")),
+        Err(error) => error.stop().cloned().unwrap_or_else(|| panic!("{script}: {error}")),
         other => panic!("{script}: {other:?}"),
     }
 }

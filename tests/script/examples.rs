@@ -1,6 +1,7 @@
 //! Every built-in function is documented, and every example runs.
 
-use agencysh::{Host, LaunchOptions, Permissions};
+use agencysh::{Host, Permissions, Script};
+use agencysh_cluster::LaunchOptions;
 use agencysh_natives::reference::{NativeDoc, find, reference};
 use agencysh_natives::required_permissions;
 use agencysh_runtime::script::stdlib;
@@ -145,7 +146,7 @@ fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
 
     let script = format!("{tools}let base_url = {url:?};\n{}\n", doc.example_test);
 
-    match host.run_str("example", &script) {
+    match host.run(Script::text("example", &script)) {
         Ok(_) => Ok(()),
         Err(error) => Err(format!("{}: {error}", doc.full_name())),
     }

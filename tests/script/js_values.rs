@@ -51,12 +51,10 @@ fn no_catch_gets_the_error_of_a_missing_translation() {
     ] {
         let (result, output) = run(&format!("import `./lib` as lib; {action}"), lib);
 
-        let Err(HostError::Script(error)) = result else {
-            panic!("{action}: {result:?}")
-        };
-        let location = error.location.clone().unwrap();
+        let error = result.unwrap_err();
+        let location = error.location().unwrap();
         assert_eq!(
-            (&*error.kind, &*error.message, &*output),
+            (error.kind(), error.message(), &*output),
             ("port.unsupported", "eval", ""),
             "{action}"
         );
@@ -97,11 +95,6 @@ fn console_fills_in_placeholders() {
 fn a_method_that_a_module_of_arangosh_lacks_is_reported_at_its_call() {
     let (result, _) = run("let fs = js::require(`arangosh/fs`);\nfs.readDecrypt();", "");
 
-    let Err(HostError::Script(error)) = result else {
-        panic!("{result:?}")
-    };
-    assert_eq!(
-        (&*error.kind, error.location.as_ref().unwrap().line),
-        ("port.unsupported", 2)
-    );
+    let error = result.unwrap_err();
+    assert_eq!((error.kind(), error.location().unwrap().line), ("port.unsupported", 2));
 }

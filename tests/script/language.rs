@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::{Host, HostBuilder, HostError, LaunchOptions, Permissions};
+use agencysh::{Host, HostBuilder, HostError, LaunchOptions, Permissions, Script};
 use rhai::module_resolvers::StaticModuleResolver;
 use rhai::{Engine, Module, NativeCallContext, Scope};
 
@@ -18,7 +18,7 @@ fn printed_by(builder: HostBuilder, script: &str) -> Result<String, HostError> {
         .output(move |text| sink.lock().unwrap().push_str(text))
         .build()?;
 
-    host.run_str("script.rhai", script)?;
+    host.run(Script::text("script.rhai", script))?;
     Ok(output.lock().unwrap().clone())
 }
 
@@ -354,10 +354,8 @@ fn an_endless_recursion_is_an_error() {
         "fn down(n) { down(n + 1) } down(1)",
         "fn one() { [1].for_each(|| other()) } fn other() { one() } one()",
     ] {
-        let Err(HostError::Script(error)) = printed(script) else {
-            panic!("{script}")
-        };
-        assert_eq!(error.kind, "script.stack_overflow", "{script}");
+        let error = printed(script).unwrap_err();
+        assert_eq!(error.kind(), "script.stack_overflow", "{script}");
     }
 
     let caught = "fn down(n) { down(n + 1) } try { down(1); } catch (e) { print(e.kind); }";

@@ -4,9 +4,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::{ClientAuth, JwtSecret};
-use agencysh_client::AgencyRequest;
 use agencysh_client::auth::verify;
+use agencysh_client::{AgencyRequest, ClientAuth, JwtSecret};
 use serde_json::{Value, json as value};
 
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};

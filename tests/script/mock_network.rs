@@ -4,14 +4,12 @@ use std::io::ErrorKind;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::{
-    AgencyClient, ClientOptions, Cluster, ClusterError, Endpoint, Host, HostBuilder, Permissions, RunControl, Server,
-    Target,
-};
-use agencysh_client::http::{HttpError, HttpPhase};
+use agencysh::{Host, HostBuilder, Permissions};
+use agencysh_client::http::{Endpoint, HttpError, HttpPhase};
 use agencysh_client::simulation::SimulatedNetwork;
-use agencysh_cluster::{Action, Backend, Capabilities, ServerAccess};
-use agencysh_control::Simulation;
+use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_cluster::{Action, Backend, Capabilities, Cluster, ClusterError, Server, ServerAccess};
+use agencysh_control::{RunControl, Simulation};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use ureq::http::{Request, Response};
@@ -102,9 +100,7 @@ impl MockNetwork {
     /// A host with all permissions whose scripts run in this network.
     pub(crate) fn host(&self) -> HostBuilder {
         let cluster = Cluster::new(Arc::new(NoServers), self.control());
-        Host::builder()
-            .permissions(Permissions::all())
-            .target(Target::Shared(cluster))
+        Host::builder().permissions(Permissions::all()).target(cluster)
     }
 }
 

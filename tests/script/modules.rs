@@ -183,13 +183,14 @@ fn many_layers_of_modules_load() {
 
 #[test]
 fn errors_have_their_place_and_one_frame_for_each_call() {
-    let Err(HostError::Script(error)) = result("pool::run(|| pool::fail())") else {
-        panic!("expected a script error")
-    };
+    let error = result("pool::run(|| pool::fail())").unwrap_err();
 
-    let location = error.location.unwrap();
+    let location = error.location().unwrap().clone();
     assert_eq!(location.text.unwrap().trim(), "fn fail() { [1][7] }");
-    let sources = error.trace.iter().map(|frame| &frame.location.as_ref().unwrap().source);
+    let sources = error
+        .trace()
+        .iter()
+        .map(|frame| &frame.location.as_ref().unwrap().source);
     assert_eq!(sources.collect::<Vec<_>>(), ["<eval>", "<pool>", "<eval>"]);
 }
 
@@ -199,10 +200,8 @@ fn a_call_across_files_counts_once_for_the_depth() {
 
     // Each level takes three of the 256 calls that are allowed.
     assert_eq!(result(&format!("{down} down(80)")).unwrap(), "done");
-    let Err(HostError::Script(error)) = result(&format!("{down} down(90)")) else {
-        panic!("expected a script error")
-    };
-    assert_eq!(error.kind, "script.stack_overflow");
+    let error = result(&format!("{down} down(90)")).unwrap_err();
+    assert_eq!(error.kind(), "script.stack_overflow");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh::{Host, LaunchOptions, Permissions};
+use agencysh::{Host, LaunchOptions, Permissions, Script};
 use agencysh_natives::reference::reference;
 
 const PAGE: &str = include_str!("../../docs/guides/porting.md");
@@ -54,7 +54,7 @@ fn every_example_runs() {
     assert!(examples.len() > 5, "only {} examples", examples.len());
     for (line, text) in examples {
         let name = format!("docs/guides/porting.md:{line}");
-        if let Err(error) = host.run_str(&name, &with_its_tests(&text)) {
+        if let Err(error) = host.run(Script::text(&name, &with_its_tests(&text))) {
             panic!("the example at line {line} fails: {error}");
         }
     }

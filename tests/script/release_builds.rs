@@ -2,7 +2,10 @@
 
 use std::sync::{Arc, OnceLock};
 
-use agencysh::{ClientAuth, Endpoint, Host, Permissions, Target};
+use agencysh::unstable::Target;
+use agencysh::{Host, Permissions};
+use agencysh_client::ClientAuth;
+use agencysh_client::http::Endpoint;
 use serde_json::json as value;
 
 use crate::server::{MockServer, json};

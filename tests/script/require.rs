@@ -195,13 +195,11 @@ fn errors_keep_their_file_and_line() {
     ];
 
     for (script, file, line) in cases {
-        let Err(HostError::Script(error)) = run(&folder, script) else {
-            panic!("{script}")
-        };
-        let location = error.location.unwrap();
+        let error = run(&folder, script).unwrap_err();
+        let location = error.location().unwrap().clone();
         assert!(location.source.ends_with(file), "{location}");
         assert_eq!(location.text.unwrap().trim(), line);
-        assert_eq!(error.trace.len(), 1);
+        assert_eq!(error.trace().len(), 1);
     }
 }
 
@@ -295,10 +293,8 @@ fn require_reads_only_what_import_may_read() {
         .unwrap();
 
     let result = host.run_file(folder.path().join("inner/main.rhai"));
-    let Err(HostError::Script(error)) = result else {
-        panic!("{result:?}")
-    };
-    assert!(error.kind.starts_with("permission."), "{error:?}");
+    let error = result.unwrap_err();
+    assert!(error.kind().starts_with("permission."), "{error:?}");
 }
 
 #[test]
@@ -354,10 +350,7 @@ fn an_import_hides_a_namespace_only_in_its_file() {
 #[test]
 fn endless_recursion_through_js_is_an_error() {
     let error = run(&folder(&[]), r#"fn f() { js::invoke(Fn("f")) } f()"#).unwrap_err();
-    assert!(
-        matches!(&error, HostError::Script(error) if error.kind == "script.stack_overflow"),
-        "{error:?}"
-    );
+    assert_eq!(error.kind(), "script.stack_overflow");
 }
 
 #[test]

@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use agencysh::unstable::Target;
+use agencysh::{Host, HostBuilder, HostError, Limits, Permission, Permissions};
+use agencysh_client::ClientAuth;
+use agencysh_client::http::Endpoint;
 #[cfg(feature = "emulator")]
-use agencysh::{BackendKind, Host, HostBuilder, HostError, Limits, Permission, Permissions, ScriptError, Target};
-use agencysh::{ClientAuth, Endpoint};
+use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
 #[cfg(feature = "emulator")]
-use agencysh::{Cluster, LaunchOptions};
 #[cfg(feature = "emulator")]
 use agencysh_natives::{
     reference::{NativeDoc, reference},
@@ -20,24 +22,17 @@ fn host(permissions: Permissions) -> HostBuilder {
     Host::builder().permissions(permissions)
 }
 
-fn failure(builder: HostBuilder, script: &str) -> Box<ScriptError> {
-    match builder.build().unwrap().eval(script) {
-        Err(HostError::Script(error)) => error,
-        other => panic!("{script}: {other:?}"),
-    }
+fn failure(builder: HostBuilder, script: &str) -> HostError {
+    builder.build().unwrap().eval(script).expect_err(script)
 }
 
 fn assert_denied(builder: HostBuilder, script: &str, kind: &str) {
     let error = failure(builder, script);
-    assert_eq!(
-        (error.kind.as_str(), error.error_num),
-        (kind, Some(11)),
-        "{script}: {error}"
-    );
+    assert_eq!((error.kind(), error.error_num()), (kind, Some(11)), "{script}: {error}");
     assert!(
-        error.message.contains("in the run's permissions"),
+        error.message().contains("in the run's permissions"),
         "no remedy: {}",
-        error.message
+        error.message()
     );
 }
 
@@ -231,7 +226,7 @@ fn a_unix_socket_needs_its_own_permission() {
     // The request is sent and times out.
     let attempt = |timeout: Duration| {
         let allowed = host(Permissions::all().host(&format!("unix:{path}")).unwrap());
-        failure(allowed, &script(timeout)).kind.clone()
+        failure(allowed, &script(timeout)).kind().to_owned()
     };
     assert_eq_with_doubled_timeout(200, attempt, "agency.timeout".to_owned());
 }
@@ -359,7 +354,7 @@ impl RestrictedFolder {
     }
 
     fn host(&self) -> HostBuilder {
-        host(Permissions::all().files_below(&self.path("root")).unwrap())
+        host(Permissions::all().files_below(self.path("root")).unwrap())
     }
 
     /// Returns a script with `r` for the permitted folder and `o` for the one outside.
@@ -620,7 +615,7 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
     let denied = [permission, Permission::Processes];
     let permissions = Permissions::all().deny(permission).deny(Permission::Processes);
     let host = host(permissions)
-        .target(Target::Shared(cluster.clone()))
+        .target(cluster.clone())
         .deadline(Duration::from_secs(5))
         .build()
         .unwrap();
@@ -639,11 +634,11 @@ fn mismatches(cluster: &Cluster, permission: Permission) -> Vec<String> {
             call_of(doc)
         );
         let denial = match host.eval(&script) {
-            Err(HostError::Script(error)) if error.kind.starts_with("permission.") => {
-                assert_eq!(error.error_num, Some(11), "{script}: {error}");
+            Err(error) if error.kind().starts_with("permission.") => {
+                assert_eq!(error.error_num(), Some(11), "{script}: {error}");
                 // The receiver of a method may need a permission itself.
-                let function = error.context.get("func").and_then(|func| func.as_str());
-                (function == Some(&*name)).then_some(error.kind)
+                let function = error.context().get("func").and_then(|func| func.as_str());
+                (function == Some(&*name)).then(|| error.kind().to_owned())
             }
             _ => None,
         };
@@ -717,14 +712,14 @@ fn limited(change: impl FnOnce(&mut Limits)) -> HostBuilder {
 fn an_infinite_loop_ends_at_the_limit_of_operations() {
     let builder = limited(|limits| limits.operations = Some(10_000));
     let error = failure(builder, "loop { try { loop {} } catch {} }");
-    assert_eq!(error.kind, "limit.operations", "{error}");
+    assert_eq!(error.kind(), "limit.operations", "{error}");
 
     let builder = limited(|limits| limits.operations = Some(10_000));
     let error = failure(
         builder,
         "let a = [1, 2, 3]; for i in 0..1000 { a.filter(|x| { let y = x; y += 1; y > 0 }); }",
     );
-    assert_eq!(error.kind, "limit.operations", "callbacks count as well: {error}");
+    assert_eq!(error.kind(), "limit.operations", "callbacks count as well: {error}");
 }
 
 #[test]
@@ -745,7 +740,7 @@ fn values_have_a_maximal_size() {
             limits.array_size = Some(1000);
             limits.map_size = Some(1000);
         });
-        assert_eq!(failure(builder, script).kind, "limit.size", "{script}");
+        assert_eq!(failure(builder, script).kind(), "limit.size", "{script}");
     }
 }
 
@@ -764,7 +759,7 @@ fn a_single_call_ends_with_the_run() {
         let ends_soon = (0..5).any(|_| {
             let begin = std::time::Instant::now();
             let builder = host(Permissions::none()).deadline(Duration::from_millis(100));
-            assert_eq!(failure(builder, script).kind, "deadline.reached", "{script}");
+            assert_eq!(failure(builder, script).kind(), "deadline.reached", "{script}");
             begin.elapsed() < Duration::from_secs(2)
         });
         assert!(ends_soon, "{script}");
@@ -775,8 +770,8 @@ fn a_single_call_ends_with_the_run() {
 fn the_call_depth_is_limited() {
     let builder = limited(|limits| limits.call_depth = 10);
     let error = failure(builder, "fn f(n) { if n > 0 { f(n - 1) } } f(20);");
-    assert_eq!(error.kind, "script.stack_overflow");
-    assert!(error.message.contains("10 levels"), "{}", error.message);
+    assert_eq!(error.kind(), "script.stack_overflow");
+    assert!(error.message().contains("10 levels"), "{}", error.message());
 }
 
 #[test]
@@ -791,7 +786,7 @@ fn the_output_limit_ends_a_run_even_inside_try() {
         let builder = limited(|limits| limits.output = Some(1000))
             .output(move |text| sink.lock().unwrap().push_str(text))
             .log_sink(|_| {});
-        assert_eq!(failure(builder, script).kind, "limit.output", "{script}");
+        assert_eq!(failure(builder, script).kind(), "limit.output", "{script}");
         assert!(written.lock().unwrap().len() <= 1000);
     }
 }

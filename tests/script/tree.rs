@@ -77,12 +77,10 @@ fn a_change_is_an_error_that_names_the_remedy() {
         "t += #{ b: 1 }",
         "for row in t.rows { row.n = 0; }",
     ] {
-        let Err(HostError::Script(error)) = result("tree", code) else {
-            panic!("{code}")
-        };
-        assert_eq!(error.kind, "tree.read_only", "{code}: {error}");
+        let error = result("tree", code).unwrap_err();
+        assert_eq!(error.kind(), "tree.read_only", "{code}: {error}");
         assert!(
-            error.message.contains("to_map()") && error.location.is_some(),
+            error.message().contains("to_map()") && error.location().is_some(),
             "{code}: {error}"
         );
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::{Backoff, HostError};
+use agencysh::Backoff;
 
 use crate::mock_network::{MockNetwork, VirtualServer};
 use crate::server::{MockResponse, json};
@@ -106,7 +106,6 @@ fn m8_the_deadline_of_the_run_ends_a_wait() {
     let host = network.host().deadline(Duration::from_secs(50)).build().unwrap();
     let code = format!("{IMPORTS} try {{ wait::poll(|| false); }} catch (e) {{ }} 42");
     let error = host.eval(&code).unwrap_err();
-    assert!(matches!(error, HostError::Script(_)), "{error}");
     assert!(error.to_string().contains("deadline"), "{error}");
     assert_eq!(network.elapsed(), Duration::from_secs(50));
 }

@@ -5,9 +5,11 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::{AgencyClient, ClientError, ClientOptions, Endpoint, NativeContext, RunControl};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientError, ClientOptions};
+use agencysh_control::RunControl;
 use agencysh_natives::agency::AgencyTarget;
-use agencysh_natives::register;
+use agencysh_natives::{NativeContext, register};
 use rhai::{Dynamic, Engine};
 use serde_json::{Value, json};
 

@@ -4,7 +4,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use agencysh::{ClientError, Outcome, Stop, Transaction};
+use agencysh::Stop;
+use agencysh_client::{ClientError, Outcome, Transaction};
 use serde_json::json as value;
 
 use crate::agents::{NO_LEADER, client, follower_of, leader_response};

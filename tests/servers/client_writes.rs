@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use agencysh::{AgencyClient, ClientError, ClientOptions, Transaction};
+use agencysh_client::{AgencyClient, ClientError, ClientOptions, Transaction};
 use serde_json::{Value, json as value};
 
 use crate::mocks::{MockAgent, Mocks};

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::RunControl;
 use agencysh_client::http::{Auth, HttpClient, HttpError, HttpOptions, HttpPhase, Request, Response};
+use agencysh_control::RunControl;
 
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
 use crate::wait::{TIMEOUT, wait_until, with_doubled_timeout};
@@ -170,7 +170,7 @@ fn unix_sockets_are_supported() {
             .unwrap();
     });
 
-    let endpoint = agencysh::Endpoint::parse(&format!("unix://{}", path.display())).unwrap();
+    let endpoint = agencysh_client::http::Endpoint::parse(&format!("unix://{}", path.display())).unwrap();
     let response = send(Request::new("GET", format!("{}/x", endpoint.url()))).unwrap();
     assert_eq!(response.body, b"hi");
 }

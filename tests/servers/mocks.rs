@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
-use agencysh::{AgencyClient, ClientError, ClientOptions, Endpoint, RunControl};
-use agencysh_client::http::{HttpError, HttpPhase};
+use agencysh_client::http::{Endpoint, HttpError, HttpPhase};
 use agencysh_client::simulation::SimulatedNetwork;
-use agencysh_control::Simulation;
+use agencysh_client::{AgencyClient, ClientError, ClientOptions};
+use agencysh_control::{RunControl, Simulation};
 use ureq::http::{Request, Response};
 
 use crate::server::{MockResponse, ReceivedRequest};

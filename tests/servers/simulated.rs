@@ -6,9 +6,9 @@ use std::sync::mpsc::{self, TryRecvError};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use agencysh::{Cluster, LaunchOptions, RunControl};
 use agencysh_client::AsyncTransport;
-use agencysh_cluster::EmulatorSettings;
+use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
+use agencysh_control::RunControl;
 use agencysh_emulator::environment::Simulation;
 
 /// Virtual time after which a wait fails.

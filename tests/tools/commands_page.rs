@@ -1,6 +1,6 @@
 //! Runs the examples in `docs/guides/keys.md`.
 
-use agencysh::{Cluster, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
 
 use crate::machine::JQ;
 use crate::program::Folder;

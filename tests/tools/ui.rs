@@ -1,6 +1,6 @@
 //! `ui`: the page in a headless browser.
 
-use agencysh::{Cluster, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::json;
 
 use crate::browser::Browser;

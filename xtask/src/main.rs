@@ -5,6 +5,7 @@
 
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a command-line tool")]
 
+mod api;
 mod bench;
 mod book;
 mod cluster;
@@ -38,6 +39,10 @@ const PACKAGE_VARIABLE_PREFIXES: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
 enum Task {
     /// Lint library and program with each combination of features
     Features,
+    /// Build the documentation, and compare the public signatures with tests/embedding/api.txt
+    ///
+    /// With SNAPSHOTS=overwrite, it renews that file.
+    Api,
     /// Lint, build and test the Python package in a virtual environment
     ///
     /// Needs Python 3.9 or newer and PyPI.
@@ -102,6 +107,7 @@ fn run() -> Result<()> {
     env::set_current_dir(workspace::root())?;
 
     match task {
+        Task::Api => api::run(),
         Task::Features => features::run(),
         Task::Python(options) => python::run(&options),
         Task::Package(options) => package::run(&options),

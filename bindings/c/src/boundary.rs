@@ -3,19 +3,11 @@
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use agencysh_rs::{HostError, ScriptError};
-
-/// An error of the C interface itself.
-pub(crate) fn failure(kind: &str, message: String) -> HostError {
-    let mut error = ScriptError::default();
-    error.kind = kind.to_owned();
-    error.message = message;
-    error.into()
-}
+use agencysh_rs::HostError;
 
 /// An error for an invalid argument.
 pub(crate) fn invalid(message: String) -> HostError {
-    failure("argument.invalid", message)
+    HostError::new("argument.invalid", message)
 }
 
 /// Runs the body of an exported function without an error parameter; returns `default` after a panic.
@@ -48,5 +40,5 @@ pub(crate) unsafe fn deref<'a, T>(handle: *const T, name: &str) -> Result<&'a T,
 pub(crate) fn panic_error(payload: &(dyn Any + Send)) -> HostError {
     let text = payload.downcast_ref::<&str>().copied();
     let text = text.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
-    failure("host.panic", format!("bug in agencysh: {}", text.unwrap_or("a panic")))
+    HostError::new("host.panic", format!("bug in agencysh: {}", text.unwrap_or("a panic")))
 }

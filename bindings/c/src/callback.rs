@@ -4,9 +4,7 @@ use std::cell::RefCell;
 use std::ffi::c_void;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use agencysh_rs::{Host, HostError};
-
-use crate::boundary::failure;
+use agencysh_rs::HostError;
 
 thread_local! {
     /// Hosts whose callbacks run on this thread, innermost last.
@@ -42,7 +40,7 @@ impl HostId {
     /// Runs a callback of this host.
     pub(crate) fn run_callback(self, callback: impl FnOnce() + Send) {
         ACTIVE.with_borrow_mut(|active| active.push(self));
-        Host::on_caller_stack(callback);
+        agencysh_rs::unstable::on_caller_stack(callback);
         ACTIVE.with_borrow_mut(Vec::pop);
     }
 
@@ -56,7 +54,7 @@ impl HostId {
     pub(crate) fn check(self) -> Result<(), HostError> {
         if self.is_in_callback() {
             let message = "a callback cannot call its own host, which waits for the callback";
-            return Err(failure("host.busy", message.to_owned()));
+            return Err(HostError::new("host.busy", message));
         }
         Ok(())
     }

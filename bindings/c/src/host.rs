@@ -3,7 +3,8 @@
 use std::ffi::c_char;
 use std::ptr::null_mut;
 
-use agencysh_rs::{HostError, InterruptHandle, ScriptOutcome};
+use agencysh_rs::unstable::run_tests;
+use agencysh_rs::{HostError, InterruptHandle, Script, ScriptOutcome};
 use serde_json::Value;
 
 use crate::boundary::{catch_panic, deref, invalid};
@@ -66,7 +67,7 @@ unsafe fn store_outcome(outcome: &ScriptOutcome, exit_code: *mut i64) -> Result<
         // SAFETY: it is not NULL, and the caller guarantees that it can be written to
         unsafe { exit_code.write(outcome.exit_code.unwrap_or_default()) };
     }
-    Ok(outcome.to_json()?)
+    outcome.to_json()
 }
 
 /// Runs code and returns its value as JSON.
@@ -75,7 +76,7 @@ pub unsafe extern "C" fn agencysh_eval(host: *const Host, code: *const c_char, e
     let body = |host: &agencysh_rs::Host| {
         // SAFETY: the caller passes NULL or a string that is valid during the call
         let code = unsafe { required(code, "code") }?;
-        Ok(host.eval(code)?.to_json()?)
+        host.eval(code)?.to_json()
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error
     unsafe { with_host(host, error, body) }
@@ -98,7 +99,7 @@ pub unsafe extern "C" fn agencysh_run_file(
         // SAFETY: as above
         let arguments = unsafe { strings(arguments_json, "arguments") }?;
         // SAFETY: the caller passes NULL or a valid pointer for the number
-        unsafe { store_outcome(&host.run_file_with_args(path, &arguments)?, exit_code) }
+        unsafe { store_outcome(&host.run(Script::file(path).arguments(arguments))?, exit_code) }
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error
     unsafe { with_host(host, error, body) }
@@ -122,7 +123,7 @@ pub unsafe extern "C" fn agencysh_run_str(
         // SAFETY: as above
         let arguments = unsafe { strings(arguments_json, "arguments") }?;
         // SAFETY: the caller passes NULL or a valid pointer for the number
-        unsafe { store_outcome(&host.run_str_with_args(name, text, &arguments)?, exit_code) }
+        unsafe { store_outcome(&host.run(Script::text(name, text).arguments(arguments))?, exit_code) }
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error
     unsafe { with_host(host, error, body) }
@@ -175,7 +176,7 @@ pub unsafe extern "C" fn agencysh_tests(
         let options = options.ok_or_else(|| invalid("options is NULL".to_owned()))?;
         let options = TestsOptions::from_json(options)?;
 
-        let run = host.tests(options.paths(), options.settings()?, &options.selection()?, &())?;
+        let run = run_tests(host, options.paths(), options.settings()?, &options.selection()?, &())?;
         Ok(run.to_json())
     };
     // SAFETY: the caller passes NULL, or a host that is not freed during the call and a valid pointer for the error

@@ -5,8 +5,8 @@ use std::ffi::{CString, c_char, c_void};
 use std::ptr::null;
 use std::sync::{Mutex, PoisonError};
 
-use agencysh_natives::{ErrorName, NativeResult};
-use agencysh_rs::{HostError, NativeContext, NativeError, RunControl, from_json, to_json};
+use agencysh_rs::unstable::{ErrorName, NativeContext, NativeError, NativeResult, RunControl, to_json};
+use agencysh_rs::{HostError, from_json};
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext, Position, RhaiFunc};
 use serde_json::Value;
 

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use agencysh_control::positive_seconds;
-use agencysh_rs::{Glob, HostError, Selection, TestSettings};
-use agencysh_testing::{FileTags, TestShard, validate_isolation_check};
+use agencysh_rs::HostError;
+use agencysh_rs::unstable::{
+    FileTags, Glob, Selection, TestSettings, TestShard, positive_seconds, validate_isolation_check,
+};
 use serde::Deserialize;
 use serde_json::Value;
 

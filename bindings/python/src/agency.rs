@@ -2,9 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use agencysh::{AgencyClient, ClientError, RunControl};
-use agencysh_client::json_excerpt;
-use agencysh_store::path::{absolute_path, segments};
+use agencysh::unstable::{AgencyClient, ClientError, RunControl, absolute_path, json_excerpt, segments};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};

@@ -4,7 +4,8 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use agencysh::{Host, HostError, InterruptHandle, NativeError, RunControl, Stop};
+use agencysh::unstable::{NativeError, RunControl};
+use agencysh::{HostError, InterruptHandle, Stop};
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
 
@@ -87,7 +88,7 @@ impl Callbacks {
     fn call<T>(&self, function: impl FnOnce(Python<'_>) -> PyResult<T> + Send) -> Option<PyResult<T>> {
         ACTIVE.with_borrow_mut(|active| active.push(self.shell));
         let guard = ActiveGuard;
-        let result = Host::on_caller_stack(|| attach_unless_exiting(function).ok());
+        let result = agencysh::unstable::on_caller_stack(|| attach_unless_exiting(function).ok());
         drop(guard);
         result
     }
@@ -122,7 +123,7 @@ impl Callbacks {
             Err(error) => error,
         };
 
-        let inspected = Host::on_caller_stack(|| {
+        let inspected = agencysh::unstable::on_caller_stack(|| {
             attach_unless_exiting(|py| (errors::describe(py, &error), errors::ends_run(py, &error))).ok()
         });
         let (described, ends_run) = inspected.ok_or_else(python_has_ended)?;
@@ -158,7 +159,7 @@ impl Callbacks {
         }
 
         let exception = errors::of_host(py, error);
-        match error.script().and_then(|script| self.take_exception(&script.context)) {
+        match agencysh::unstable::script_error(error).and_then(|script| self.take_exception(&script.context)) {
             Some(original) => errors::with_script_error(py, original, &exception),
             None => exception,
         }

@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use agencysh::{AgencyClient, ClientError, RunControl, Stop};
-use agencysh_os::OwnerProcess;
+use agencysh::Stop;
+use agencysh::unstable::{AgencyClient, ClientError, OwnerProcess, RunControl};
 use pyo3::prelude::*;
 use serde_json::Value;
 

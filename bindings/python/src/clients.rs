@@ -3,9 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use agencysh::{AgencyClient, Cluster, RunControl};
-use agencysh_control::Environment;
-use agencysh_os::OwnerProcess;
+use agencysh::unstable::{AgencyClient, Cluster, Environment, OwnerProcess, RunControl};
 
 use crate::signals::drop_detached;
 

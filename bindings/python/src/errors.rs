@@ -1,8 +1,7 @@
 //! Conversion of errors to Python exceptions; the classes are in `_errors.py`.
 
-use agencysh::{ClientError, HostError, NativeError};
-use agencysh_natives::ErrorName;
-use agencysh_os::OwnerProcess;
+use agencysh::HostError;
+use agencysh::unstable::{ClientError, ErrorName, NativeError, OwnerProcess};
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
@@ -71,7 +70,7 @@ fn new_exception(py: Python<'_>, error: &HostError) -> PyResult<PyErr> {
 
     let from_members = FROM_MEMBERS.import(py, MODULE, "from_members")?;
     let members = from_json(py, &error.to_json())?;
-    let exception = from_members.call1((members, error.script().is_some()))?;
+    let exception = from_members.call1((members, agencysh::unstable::script_error(error).is_some()))?;
     Ok(PyErr::from_value(exception))
 }
 

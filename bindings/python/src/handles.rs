@@ -3,9 +3,8 @@
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Instant;
 
-use agencysh::{AgencyClient, Cluster};
-use agencysh_natives::handle::HandleType;
-use agencysh_os::lock;
+use agencysh::unstable::handle::HandleType;
+use agencysh::unstable::{AgencyClient, Cluster, lock};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};

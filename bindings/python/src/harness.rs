@@ -3,7 +3,8 @@
 use std::collections::HashMap;
 use std::error::Error;
 
-use agencysh::{Action, Cluster, Host, ServerControl};
+use agencysh::unstable::Cluster;
+use agencysh::{Action, ServerControl};
 use pyo3::exceptions::PyKeyboardInterrupt;
 use pyo3::prelude::*;
 
@@ -20,7 +21,7 @@ impl ServerControl for Actions {
 
     fn act(&self, server: &str, action: &Action) -> Result<(), Box<dyn Error + Send + Sync>> {
         let function = self.0.get(action.name()).ok_or("this action is not lent")?;
-        Host::on_caller_stack(|| attach_unless_exiting(|py| call(py, function, server)).ok())
+        agencysh::unstable::on_caller_stack(|| attach_unless_exiting(|py| call(py, function, server)).ok())
             .ok_or("Python has shut down")?
             .map_err(Into::into)
     }

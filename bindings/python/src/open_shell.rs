@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock, TryLockError};
 use std::time::{Duration, Instant};
 
+use agencysh::unstable::{RunGuard, RunLock};
 use agencysh::{Host, HostError, InterruptHandle, ScriptOutcome, Stop};
-use agencysh_control::{RunGuard, RunLock};
 use pyo3::prelude::*;
 use rhai::Scope;
 
@@ -169,7 +169,10 @@ impl OpenShell {
     /// The time on the clock of the servers.
     fn now(&self) -> Instant {
         let host = self.host.read().unwrap_or_else(PoisonError::into_inner);
-        let cluster = host.as_ref().and_then(|host| host.cluster().ok());
+        let cluster = host
+            .as_ref()
+            .and_then(|host| host.cluster().ok())
+            .map(agencysh::unstable::Cluster::from);
         cluster.map_or_else(Instant::now, |cluster| cluster.control().environment().now())
     }
 
@@ -207,7 +210,7 @@ impl OpenShell {
         variables: Scope<'static>,
         deadline: Option<Instant>,
     ) -> PyResult<Bound<'py, PyAny>> {
-        let work = |host: &Host| host.eval_with(expression, variables, deadline);
+        let work = |host: &Host| agencysh::unstable::eval_with(host, expression, variables, deadline);
         if self.run_lock.is_held_by_this_thread() {
             return self.value(py, self.with_host(py, work)?, deadline);
         }

@@ -1,8 +1,7 @@
 //! The reference of scripts as data, from which `_manager.py` creates its classes.
 
-use agencysh_natives::handle;
-use agencysh_natives::reference::{NativeDoc, element_type, functions_of, methods_of};
-use agencysh_runtime::script::stdlib::PRELUDE;
+use agencysh::unstable::reference::{NativeDoc, element_type, functions_of, methods_of};
+use agencysh::unstable::{PRELUDE, handle};
 use pyo3::prelude::*;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use agencysh::{HostBuilder, HostError, LaunchOptions, Target};
+use agencysh::{HostBuilder, LaunchOptions};
 use pyo3::prelude::*;
 use pyo3::types::PyDict;
 use serde_json::{Map, Value};
@@ -40,7 +40,7 @@ impl ShellSettings<'_> {
             builder = builder.server_program(program);
         }
         if let Some(cluster) = self.cluster {
-            builder = builder.target(Target::Shared(cluster_of(&cluster)?));
+            builder = builder.target(cluster_of(&cluster)?);
         }
         if let Some(functions) = self.functions {
             for (name, module) in functions::modules(&functions, callbacks)? {
@@ -67,12 +67,6 @@ fn setting(name: &str, value: &Bound<'_, PyAny>) -> PyResult<Value> {
 #[pyfunction]
 pub(crate) fn check_launch(options: &Bound<'_, PyDict>) -> PyResult<()> {
     let _guard = ExitGuard::new()?;
-    let members = setting("launch", options.as_any())?
-        .as_object()
-        .cloned()
-        .unwrap_or_default();
-    let checked = LaunchOptions::from_map(&members);
-    checked
-        .map(drop)
-        .map_err(|error| errors::of_host(options.py(), &HostError::from(error)))
+    let checked = LaunchOptions::from_json(&setting("launch", options.as_any())?);
+    checked.map(drop).map_err(|error| errors::of_host(options.py(), &error))
 }

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::ThreadId;
 use std::time::Duration;
 
-use agencysh::{AgencyClient, Host, HostError};
-use agencysh_os::OwnerProcess;
+use agencysh::unstable::{OwnerProcess, call_function, collect_tests, run_tests};
+use agencysh::{AgencyClient, Host, HostError, Script};
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 use pyo3::pyclass::{PyTraverseError, PyVisit};
@@ -198,7 +198,8 @@ impl Shell {
     ///     report = shell.run("maintenance/report.rhai", "--all")
     #[pyo3(signature = (path, *arguments))]
     fn run<'py>(&self, py: Python<'py>, path: PathBuf, arguments: Vec<String>) -> PyResult<Bound<'py, PyAny>> {
-        self.open(py)?.run(py, |host| host.run_file_with_args(path, &arguments))
+        self.open(py)?
+            .run(py, |host| host.run(Script::file(path).arguments(arguments)))
     }
 
     /// Runs the source of a script like `run`; ``name`` is its name in errors::
@@ -213,7 +214,7 @@ impl Shell {
         name: &str,
     ) -> PyResult<Bound<'py, PyAny>> {
         self.open(py)?
-            .run(py, |host| host.run_str_with_args(name, text, &arguments))
+            .run(py, |host| host.run(Script::text(name, text).arguments(arguments)))
     }
 
     /// Calls a function of the script that ran last and returns its value.
@@ -236,7 +237,7 @@ impl Shell {
         });
         let converted = converted.collect::<PyResult<Vec<_>>>()?;
 
-        open.run(py, |host| host.call_function(function, converted))
+        open.run(py, |host| call_function(host, function, converted))
     }
 
     /// Like `eval`, for asyncio: runs on another thread, as do Python functions; cancelling it ends this call alone::
@@ -333,7 +334,7 @@ impl Shell {
             function: on_event,
             callbacks: Arc::clone(&open.callbacks),
         };
-        let run = open.with_host(py, |host| host.tests(&paths, settings, &selection, &observer))?;
+        let run = open.with_host(py, |host| run_tests(host, &paths, settings, &selection, &observer))?;
         if let Some(exception) = open.callbacks.take_uncaught() {
             return Err(exception);
         }
@@ -372,13 +373,14 @@ impl Shell {
     fn lend_servers(&self, py: Python<'_>) -> PyResult<LentServers> {
         let cluster = self.open(py)?.with_host(py, Host::cluster)?;
         let cluster = cluster.ok_or_else(|| errors::closed(py, "shell"))?;
-        cluster.map(LentServers).map_err(|error| errors::of_host(py, &error))
+        let cluster = cluster.map_err(|error| errors::of_host(py, &error))?;
+        Ok(LentServers(cluster.into()))
     }
 
     /// For the pytest plugin: loads the suites of a file, and returns a run in which all their tests are skipped.
     #[pyo3(name = "_collect_tests")]
     fn collect_tests(&self, py: Python<'_>, path: PathBuf) -> PyResult<TestRun> {
-        let run = self.open(py)?.with_host(py, |host| host.collect_tests(path))?;
+        let run = self.open(py)?.with_host(py, |host| collect_tests(host, path))?;
         run.map(TestRun::from).ok_or_else(|| errors::closed(py, "shell"))
     }
 
@@ -445,15 +447,15 @@ impl Shell {
             open.with_host(py, Host::agency)?
         };
         let client = client.ok_or_else(|| errors::closed(py, "shell"))?;
-        let client = client.map_err(|error| match error {
-            HostError::Busy => errors::busy(),
-            error => open.callbacks.exception_of_run(py, &error),
+        let client = client.map_err(|error| match error.kind() {
+            BUSY_KIND => errors::busy(),
+            _ => open.callbacks.exception_of_run(py, &error),
         })?;
 
         let servers = open.with_host(py, |host| host.cluster().ok())?.flatten();
         let clients = open
             .clients
-            .get_or_init(|| open.callbacks.handles.new_pool(client, servers));
+            .get_or_init(|| open.callbacks.handles.new_pool(client.into(), servers.map(Into::into)));
         Ok(Agency::new(Arc::clone(clients), value))
     }
 
@@ -498,16 +500,14 @@ impl Shell {
     }
 }
 
+const BUSY_KIND: &str = "host.busy";
+
 /// Client for a Python function that a script calls.
 ///
 /// While a script runs, [`Host::agency`] cannot start the servers, but their cluster can.
 fn agency_during_run(host: &Host) -> Result<AgencyClient, HostError> {
     match host.agency() {
-        Err(HostError::Busy) => host
-            .cluster()
-            .map_err(|_| HostError::Busy)?
-            .agency()
-            .map_err(HostError::from),
+        Err(busy) if busy.kind() == BUSY_KIND => host.cluster().map_err(|_| busy)?.agency(),
         result => result,
     }
 }

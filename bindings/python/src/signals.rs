@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use agencysh::{Host, RunControl};
+use agencysh::unstable::RunControl;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 
@@ -50,7 +50,7 @@ pub(crate) fn check_signals() {
     }
 
     LAST_CHECK.set(Some(Instant::now()));
-    let handled = Host::on_caller_stack(|| Python::try_attach(|py| py.check_signals()));
+    let handled = agencysh::unstable::on_caller_stack(|| Python::try_attach(|py| py.check_signals()));
     if let Some(Err(error)) = handled {
         interrupt_with(error);
     }

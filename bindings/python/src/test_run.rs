@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use agencysh::{Event, Glob, HostError, Observer, Selection, TestRun as Run, TestSettings, Verdict};
+use agencysh::unstable::{Event, Glob, Observer, Selection, TestRun as Run, TestSettings};
+use agencysh::{HostError, Verdict};
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyString};
@@ -127,8 +128,8 @@ impl From<Run> for TestRun {
 /// Returns names and lines of the tests in a script file, without running it.
 #[pyfunction]
 pub(crate) fn tests_of(py: Python<'_>, path: PathBuf) -> PyResult<Vec<(String, usize)>> {
-    let tests = py.detach(|| agencysh::Host::list_tests(&path));
-    tests.map_err(|error| errors::of_host(py, &HostError::Script(error)))
+    let tests = py.detach(|| agencysh::unstable::list_tests(&path));
+    tests.map_err(|error| errors::of_host(py, &HostError::from(*error)))
 }
 
 /// Keyword arguments of `Shell.test`.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh_control::Environment;
+use agencysh::unstable::Environment;
 use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 
@@ -14,7 +14,7 @@ pub(crate) const MAX_TIMEOUT: Duration = Duration::from_secs(100 * 365 * 86_400)
 /// # Errors
 /// It is not above 0.
 pub(crate) fn seconds(name: &str, number: f64) -> PyResult<Duration> {
-    agencysh_control::positive_seconds(name, number).map_err(PyValueError::new_err)
+    agencysh::unstable::positive_seconds(name, number).map_err(PyValueError::new_err)
 }
 
 /// Converts a timeout in seconds; None means no timeout.

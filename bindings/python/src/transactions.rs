@@ -1,6 +1,6 @@
 //! Transactions of `Agency.transact`.
 
-use agencysh::{AgencyClient, ClientError, Transaction};
+use agencysh::unstable::{AgencyClient, ClientError, Transaction};
 use pyo3::prelude::*;
 use serde_json::{Map, Value};
 

@@ -104,7 +104,6 @@ impl PartialEq for Cluster {
 
 impl Cluster {
     /// A cluster with the next number, whose servers `backend` runs.
-    #[doc(hidden)]
     pub fn new(backend: Arc<dyn Backend>, control: RunControl) -> Self {
         Self::numbered(backend, control, LAST_NUMBER.fetch_add(1, Ordering::Relaxed) + 1)
     }
@@ -134,7 +133,6 @@ impl Cluster {
 
     /// Lets its agency client connect only to the agents and to `hosts`; `None` means all.
     #[must_use]
-    #[doc(hidden)]
     pub fn restrict_hosts(mut self, hosts: Option<Arc<AllowedHosts>>) -> Self {
         self.hosts = hosts;
         // The client is created again, with the new setting.
@@ -161,7 +159,6 @@ impl Cluster {
     }
 
     /// Returns the backend that runs the servers, so that callers can query its kind and capabilities.
-    #[doc(hidden)]
     pub fn backend(&self) -> &dyn Backend {
         &*self.backend
     }
@@ -529,7 +526,6 @@ impl Cluster {
     ///
     /// # Errors
     /// There is no such server, or no response.
-    #[doc(hidden)]
     pub fn request(
         &self,
         server: &str,
@@ -551,7 +547,6 @@ impl Cluster {
     ///
     /// # Errors
     /// There is no such server, or no response.
-    #[doc(hidden)]
     pub fn send(&self, server: &str, mut request: Request) -> Result<Response> {
         let server = self.find(server)?;
         let access = self.backend.access()?;
@@ -594,7 +589,6 @@ impl Cluster {
     ///
     /// # Errors
     /// [`ClusterError::Forked`] in a forked child. Also fails if the owning `cluster up` process does not respond.
-    #[doc(hidden)]
     pub fn crashes(&self) -> Result<Vec<Crash>> {
         self.check_owner()?;
         self.backend.crashes(&self.control)

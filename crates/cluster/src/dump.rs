@@ -36,7 +36,6 @@ impl Cluster {
     ///
     /// # Errors
     /// The servers do not start.
-    #[doc(hidden)]
     pub fn dump_targets(&self) -> Result<Vec<DumpTarget>> {
         Ok(self
             .servers_with(Role::Agent)?

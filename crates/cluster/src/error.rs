@@ -61,25 +61,18 @@ pub enum ClusterError {
     Resources(#[source] std::io::Error),
     /// A server did not respond to a request.
     #[error("{server}")]
-    Request {
-        server: String,
-        #[doc(hidden)]
-        source: HttpError,
-    },
+    Request { server: String, source: HttpError },
     /// The options are invalid.
     #[cfg(feature = "emulator")]
     #[error(transparent)]
-    #[doc(hidden)]
     Options(#[from] crate::LaunchError),
     /// A server inside this process does not start.
     #[cfg(feature = "emulator")]
     #[error(transparent)]
-    #[doc(hidden)]
     Start(#[from] agencysh_emulator::in_process::StartError),
     /// Server processes cannot be started or controlled.
     #[cfg(feature = "emulator")]
     #[error(transparent)]
-    #[doc(hidden)]
     Processes(#[from] crate::processes::ProcessClusterError),
     /// An endpoint is invalid.
     #[error(transparent)]
@@ -89,22 +82,16 @@ pub enum ClusterError {
     Secret(#[from] JwtSecretError),
     /// A token cannot be signed.
     #[error(transparent)]
-    #[doc(hidden)]
     Token(#[from] TokenError),
     /// A request to the agency has failed.
     #[error(transparent)]
     Agency(#[from] ClientError),
     /// A dump cannot be written.
     #[error(transparent)]
-    #[doc(hidden)]
     Dump(#[from] DumpError),
     /// The cluster belongs to the parent of this process.
     #[error(transparent)]
-    Forked(
-        #[doc(hidden)]
-        #[from]
-        ForkedError,
-    ),
+    Forked(#[from] ForkedError),
     /// The run was stopped.
     #[error(transparent)]
     Stopped(#[from] Stop),

@@ -16,7 +16,6 @@ impl LaunchOptions {
     ///
     /// # Errors
     /// The thread of a simulation cannot be started.
-    #[doc(hidden)]
     pub fn environment(&self) -> Result<Environment> {
         if self.backend != BackendKind::Simulated {
             return Ok(Environment::default());
@@ -43,7 +42,6 @@ impl Cluster {
     ///
     /// # Errors
     /// As [`Self::launch`].
-    #[doc(hidden)]
     pub fn launch_with(options: LaunchOptions, settings: EmulatorSettings) -> Result<Self> {
         let control = RunControl::in_environment(options.environment()?);
         let cluster = Self::prepare(options, settings, control)?;
@@ -56,7 +54,6 @@ impl Cluster {
     ///
     /// # Errors
     /// The options are invalid, or the backend is simulated and the environment is not, or vice versa.
-    #[doc(hidden)]
     pub fn prepare(options: LaunchOptions, settings: EmulatorSettings, control: RunControl) -> Result<Self> {
         options.check()?;
         let backend: Arc<dyn Backend> = match (options.backend, Simulation::of(&control)) {

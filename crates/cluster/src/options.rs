@@ -116,7 +116,6 @@ pub struct LaunchOptions {
     /// True to remove the temporary directory, provided that no server has crashed.
     pub cleanup: bool,
     /// Reaction to a crashed server.
-    #[doc(hidden)]
     pub on_crash: OnCrash,
     /// Memory limit of all servers together in bytes.
     pub memory: Option<u64>,
@@ -229,7 +228,6 @@ impl LaunchOptions {
     }
 
     /// Adds options to the [`arguments`](Self::arguments) of all roles, replacing options with the same names.
-    #[doc(hidden)]
     pub fn add_server_options(&mut self, options: &[ServerOption]) {
         // Even empty lists of arguments would rule out servers inside this process.
         if options.is_empty() {
@@ -258,7 +256,6 @@ impl LaunchOptions {
     ///
     /// # Errors
     /// An option is unknown or has an invalid value.
-    #[doc(hidden)]
     pub fn from_map(map: &Map<String, Value>) -> Result<Self, LaunchError> {
         let defaults = serde_json::to_value(Self::default())?;
         let known = defaults.as_object().into_iter().flat_map(Map::keys);
@@ -286,7 +283,6 @@ impl LaunchOptions {
     ///
     /// # Errors
     /// An option has an invalid value.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), LaunchError> {
         if self.agents.is_multiple_of(2) || self.agents > MAX_AGENTS {
             return Err(LaunchError::AgencySize { agents: self.agents });
@@ -384,7 +380,6 @@ impl LaunchOptions {
     ///
     /// # Errors
     /// The directory cannot be created.
-    #[doc(hidden)]
     pub fn create_root(&self) -> Result<(PathBuf, Option<tempfile::TempDir>), ProcessClusterError> {
         if let Some(root) = &self.root {
             std::fs::create_dir_all(root).map_err(file_error(root))?;
@@ -400,7 +395,6 @@ impl LaunchOptions {
     ///
     /// # Errors
     /// Fails if the path of this binary cannot be determined, or the secret cannot be written.
-    #[doc(hidden)]
     pub fn cluster_options(&self, root: &Path) -> Result<ClusterOptions, ProcessClusterError> {
         let program = self.server_program().map_err(file_error("agencysh".as_ref()))?;
 

@@ -130,7 +130,6 @@ pub struct Server {
     pub state: State,
     /// Exit code or signal, once it has ended.
     #[serde(rename = "exitStatus")]
-    #[doc(hidden)]
     pub exit: Option<Exit>,
     /// Data directory.
     pub data_dir: Option<PathBuf>,

@@ -73,7 +73,6 @@ impl Cluster {
     ///
     /// # Errors
     /// The tool is unknown or not installed, the cluster is simulated, or it has no running coordinator.
-    #[doc(hidden)]
     pub fn start_tool(&self, call: &ToolCall) -> Result<ToolProcess, ToolError> {
         let name = Path::new(&call.tool).file_name().unwrap_or_default();
         let Some((_, accepts_secret)) = TOOLS.into_iter().find(|(known, _)| name == *known) else {

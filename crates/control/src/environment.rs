@@ -113,7 +113,6 @@ impl Environment {
 
 impl Environment {
     /// Virtual time without servers, for tests that send no requests.
-    #[doc(hidden)]
     pub fn virtual_time() -> Self {
         struct VirtualTime(std::sync::Mutex<Instant>);
 

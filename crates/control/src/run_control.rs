@@ -261,7 +261,6 @@ impl RunControl {
     }
 
     /// No deadline yet; waits and requests take place in `environment`.
-    #[doc(hidden)]
     pub fn in_environment(environment: Environment) -> Self {
         Self {
             inner: Arc::new(ControlInner {
@@ -301,13 +300,11 @@ impl RunControl {
     }
 
     /// Sets the log of the clients that use this control or an independent one; a second log is ignored.
-    #[doc(hidden)]
     pub fn set_log(&self, log: Arc<LogQueue>) {
         self.inner.log.get_or_init(|| log);
     }
 
     /// The log of the host that this control belongs to.
-    #[doc(hidden)]
     pub fn log(&self) -> Option<&LogQueue> {
         self.inner.log.get().map(Arc::as_ref)
     }
@@ -394,7 +391,6 @@ impl RunControl {
     }
 
     /// The environment in which the waits and requests of this run take place.
-    #[doc(hidden)]
     pub fn environment(&self) -> &Environment {
         &self.inner.environment
     }
@@ -424,7 +420,6 @@ impl RunControl {
 
     /// Sets the run aside during `work`, which may start other runs. Afterwards the run has as much time and as many
     /// operations left as before. Only the [limit in real time](Self::limit_real_time) does not move.
-    #[doc(hidden)]
     pub fn suspend_during<T>(&self, work: impl FnOnce() -> T) -> T {
         let (start, real_start) = (self.now(), Instant::now());
         let operations = self.inner.operations.load(Ordering::Relaxed);

@@ -169,7 +169,6 @@ impl Transaction {
     }
 
     /// The transaction as an element of a request's body, without a client id.
-    #[doc(hidden)]
     pub fn to_value(&self) -> Value {
         // This never fails: every JSON value is a `Value`.
         let convert = |part: &Map<String, Json>| Value::deserialize(part).unwrap_or_default();

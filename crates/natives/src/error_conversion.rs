@@ -20,7 +20,7 @@ pub fn cluster_error(error: ClusterError) -> NativeError {
         ClusterError::Request {
             source: HttpError::HostNotAllowed { endpoint },
             ..
-        } => Permission::Network.denied(Some(&endpoint)),
+        } => NativeError::denied(Permission::Network, Some(&endpoint)),
         ClusterError::Request { server, .. } => converted.with_context("server", server),
         ClusterError::Harness { server, source, .. } => converted.with_context("server", server).with_source(source),
         _ => converted,

@@ -11,9 +11,9 @@ impl From<ClientError> for NativeError {
     fn from(error: ClientError) -> Self {
         match error {
             ClientError::Stopped(stop) => return stop.into(),
-            ClientError::ReadOnly => return Permission::AgencyWrites.denied(None),
+            ClientError::ReadOnly => return NativeError::denied(Permission::AgencyWrites, None),
             ClientError::Http(HttpError::HostNotAllowed { ref endpoint }) => {
-                return Permission::Network.denied(Some(endpoint));
+                return NativeError::denied(Permission::Network, Some(endpoint));
             }
             _ => {}
         }

@@ -51,7 +51,6 @@ pub struct NativeContext {
 
 impl NativeContext {
     /// Creates a builder. By default, the context discards output and permits everything.
-    #[doc(hidden)]
     pub fn builder() -> NativeContextBuilder {
         NativeContextBuilder::default()
     }
@@ -86,13 +85,11 @@ impl NativeContext {
     }
 
     /// The running script.
-    #[doc(hidden)]
     pub fn invocation(&self) -> Invocation {
         lock(&self.invocation).clone()
     }
 
     /// Sets the running script.
-    #[doc(hidden)]
     pub fn set_invocation(&self, invocation: Invocation) {
         *lock(&self.invocation) = invocation;
     }
@@ -131,7 +128,6 @@ impl NativeContext {
     }
 
     /// Replaces the output sink and returns the previous one.
-    #[doc(hidden)]
     pub fn replace_output(&self, sink: OutputSink) -> OutputSink {
         std::mem::replace(&mut *lock(&self.output), sink)
     }

@@ -85,7 +85,6 @@ impl NativeError {
     }
 
     /// Creates an error without a number: `TypeError`, `SyntaxError` or `Error`.
-    #[doc(hidden)]
     pub fn without_number(kind: impl Into<String>, name: ErrorName, message: impl Into<String>) -> Self {
         Self(Box::new(ErrorFields {
             kind: kind.into(),
@@ -135,7 +134,6 @@ impl NativeError {
     }
 
     /// Makes this another form of the error with this number, if there is one.
-    #[doc(hidden)]
     pub fn with_id(mut self, id: Option<ErrorId>) -> Self {
         self.0.id = id;
         self
@@ -153,7 +151,6 @@ impl NativeError {
     }
 
     /// The `name` member of the error map.
-    #[doc(hidden)]
     pub fn name(&self) -> ErrorName {
         self.0.name
     }

@@ -88,12 +88,10 @@ impl fmt::Display for Phase {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Failure {
     /// Part of the file or test.
-    #[doc(hidden)]
     pub phase: Phase,
     /// Error with its location in the script.
     pub error: ScriptError,
     /// Further text, such as the stacks of a server.
-    #[doc(hidden)]
     pub sections: Vec<Section>,
     /// True if it came before any unsupported feature that its test or hook has asked for.
     pub(crate) precedes_unsupported: bool,
@@ -101,7 +99,6 @@ pub struct Failure {
 
 impl Failure {
     /// A failure without sections.
-    #[doc(hidden)]
     pub fn new(phase: Phase, error: ScriptError) -> Self {
         Self {
             phase,
@@ -168,7 +165,6 @@ pub struct TestResult {
     /// Additional information, such as the path of a dump.
     pub notes: Vec<String>,
     /// The events from `set_up` until the failure; empty if the test has never failed.
-    #[doc(hidden)]
     pub timeline: Timeline,
 }
 
@@ -257,7 +253,6 @@ pub struct FileResult {
     /// Additional information.
     pub notes: Vec<String>,
     /// The file's cluster, if the file failed and [`TestSettings::keep`](crate::TestSettings::keep) is set.
-    #[doc(hidden)]
     pub kept: Option<KeptCluster>,
     /// Time taken to start the file's servers and run its top-level statements.
     pub start: Duration,
@@ -305,7 +300,6 @@ impl FileResult {
     }
 
     /// Returns whether it has a failure that may depend on the seed, unlike a syntax error that keeps it from loading.
-    #[doc(hidden)]
     pub fn needs_seed_to_repeat(&self) -> bool {
         let of_tests = self.tests.iter().flat_map(|test| &test.failures);
         let mut failures = self.failures.iter().chain(of_tests);
@@ -385,7 +379,6 @@ pub struct TestRun {
     /// Total duration.
     pub duration: Duration,
     /// Reason if it ended early.
-    #[doc(hidden)]
     pub stopped: Option<StopReason>,
 }
 

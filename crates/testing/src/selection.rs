@@ -119,10 +119,8 @@ pub struct Selection {
     /// Only these tests, as `file::test`, or `file` for all tests of a file.
     pub only: Option<BTreeSet<String>>,
     /// Only the files of this shard.
-    #[doc(hidden)]
     pub shard: Option<TestShard>,
     /// Selection by tags in file names.
-    #[doc(hidden)]
     pub file_tags: FileTags,
     /// Files that were named explicitly, rather than found by searching a directory.
     pub named: BTreeSet<PathBuf>,

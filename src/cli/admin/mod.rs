@@ -15,29 +15,30 @@ use clap::Subcommand;
 
 use super::ExitCode;
 use super::command_context::{CommandContext, usage_error};
+use super::shared_options::CHANGES_AGENCY;
 
 #[derive(Clone, Debug, Subcommand)]
 pub(super) enum AdminCommand {
     /// Move shards, balance them, or repair their leader or a follower
-    #[command(subcommand)]
+    #[command(subcommand, add = CHANGES_AGENCY)]
     #[command(after_help = super::help::examples(&[
         "shard move s1234 DBServer0001 DBServer0003",
         "shard rebalance --dry-run",
     ]))]
     Shard(shard::ShardCommand),
     /// Take a server out of service, for a restart or permanently
-    #[command(subcommand)]
+    #[command(subcommand, add = CHANGES_AGENCY)]
     #[command(after_help = super::help::examples(&[
         "server resign DBServer0002",
         "server clean-out DBServer0003",
     ]))]
     Server(server::ServerCommand),
     /// Change the settings of collections
-    #[command(subcommand)]
+    #[command(subcommand, add = CHANGES_AGENCY)]
     #[command(after_help = super::help::examples(&["collection set shop --write-concern 2"]))]
     Collection(settings::CollectionCommand),
     /// Pause or resume the supervision
-    #[command(subcommand)]
+    #[command(subcommand, add = CHANGES_AGENCY)]
     #[command(after_help = super::help::examples(&["maintenance on --for 600", "maintenance off"]))]
     Maintenance(settings::MaintenanceCommand),
 }

@@ -14,6 +14,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use serde_json::{Value, json};
 
 use super::help::examples;
+use super::shared_options::READS_DUMP;
 use super::{CommandResult, ExitCode, GlobalOptions, OutputFormat, output};
 
 #[derive(Debug, Args)]
@@ -50,6 +51,7 @@ enum ArchiveFormat {
 enum ReadCommand {
     /// Compare the trees of two dumps; exit code 5 if they differ
     #[command(after_help = examples(&["dump diff before.zip after.zip"]))]
+    #[command(add = READS_DUMP)]
     Diff {
         /// The older dump
         before: PathBuf,
@@ -63,6 +65,7 @@ enum ReadCommand {
         "dump log dump.zip",
         "dump log dump.zip Supervision/Health",
     ]))]
+    #[command(add = READS_DUMP)]
     Log {
         /// The dump
         file: PathBuf,
@@ -73,6 +76,7 @@ enum ReadCommand {
     },
     /// Show the agents in a dump, with their states and errors
     #[command(after_help = examples(&["dump agents dump.zip"]))]
+    #[command(add = READS_DUMP)]
     Agents {
         /// The dump
         file: PathBuf,

@@ -1,6 +1,4 @@
-//! The groups of commands, the shared options that each command uses, and the help topics.
-//!
-//! This decides only what the help shows. `option_scope` has all the options that a command honours.
+//! The groups of commands, and the help topics.
 
 /// Commands under one heading of `agencysh --help`.
 pub(super) struct CommandGroup {
@@ -56,12 +54,17 @@ pub(super) const COMMAND_GROUPS: &[CommandGroup] = &[
 ];
 
 /// A page of shared options: `agencysh help NAME`.
-#[derive(PartialEq, Eq)]
 pub(super) struct Topic {
     pub(super) name: &'static str,
     pub(super) about: &'static str,
     /// The help heading of its options; `None` for all options.
-    pub(super) heading: Option<&'static str>,
+    heading: Option<&'static str>,
+}
+
+impl Topic {
+    pub(super) fn has(&self, option: &clap::Arg) -> bool {
+        self.heading.is_none() || option.get_help_heading() == self.heading
+    }
 }
 
 const CONNECTION_TOPIC: Topic = Topic {
@@ -76,117 +79,13 @@ const RESTRICTIONS_TOPIC: Topic = Topic {
     heading: Some(crate::cli::restrictions::HELP_HEADING),
 };
 
-pub(super) const OPTIONS_TOPIC: Topic = Topic {
+const OPTIONS_TOPIC: Topic = Topic {
     name: "options",
     about: "All options that commands share",
     heading: None,
 };
 
 pub(super) const TOPICS: [&Topic; 3] = [&CONNECTION_TOPIC, &RESTRICTIONS_TOPIC, &OPTIONS_TOPIC];
-
-/// Shared options that a command uses together.
-pub(super) struct OptionGroup {
-    /// Long names of the options that the command's help shows.
-    pub(super) shown: &'static [&'static str],
-    /// The help topic that lists the rarely needed options.
-    pub(super) topic: Option<&'static Topic>,
-}
-
-const AGENCY: OptionGroup = OptionGroup {
-    shown: &["endpoint", "topology", "jwt-secret-file"],
-    topic: Some(&CONNECTION_TOPIC),
-};
-/// For commands that work through a coordinator; agents have no users.
-const USER: OptionGroup = OptionGroup {
-    shown: &["username", "password-file"],
-    topic: None,
-};
-const OWN_SERVERS: OptionGroup = OptionGroup {
-    shown: &["embedded", "simulated", "processes", "seed"],
-    topic: Some(&CONNECTION_TOPIC),
-};
-/// `test` starts its own servers with `--backend`, and has too many options to show all the shared ones too.
-const TEST_SERVERS: OptionGroup = OptionGroup {
-    shown: &["seed", "endpoint", "topology", "deadline"],
-    topic: Some(&CONNECTION_TOPIC),
-};
-const RESTRICTIONS: OptionGroup = OptionGroup {
-    shown: &[],
-    topic: Some(&RESTRICTIONS_TOPIC),
-};
-const TOPOLOGY: OptionGroup = OptionGroup {
-    shown: &["topology"],
-    topic: None,
-};
-const JWT_SECRET: OptionGroup = OptionGroup {
-    shown: &["jwt-secret-file"],
-    topic: None,
-};
-const MODULES: OptionGroup = OptionGroup {
-    shown: &["module-path"],
-    topic: None,
-};
-const DEADLINE: OptionGroup = OptionGroup {
-    shown: &["deadline"],
-    topic: None,
-};
-const LOG: OptionGroup = OptionGroup {
-    shown: &["log-level"],
-    topic: None,
-};
-const FORMAT: OptionGroup = OptionGroup {
-    shown: &["format"],
-    topic: None,
-};
-
-/// Commands, and the shared options that they use. A subcommand without an entry uses those of its parent.
-pub(super) const USED_OPTIONS: &[(&[&str], &[OptionGroup])] = &[
-    (
-        &["run"],
-        &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, RESTRICTIONS],
-    ),
-    (&["test"], &[TEST_SERVERS, RESTRICTIONS]),
-    (
-        &["eval"],
-        &[AGENCY, USER, OWN_SERVERS, MODULES, DEADLINE, LOG, FORMAT, RESTRICTIONS],
-    ),
-    (&["check", "port"], &[MODULES, FORMAT]),
-    (&["lsp"], &[MODULES]),
-    (
-        &[
-            "status",
-            "doctor",
-            "servers",
-            "shards",
-            "jobs",
-            "events",
-            "size",
-            "can-restart",
-        ],
-        &[AGENCY, USER, FORMAT],
-    ),
-    (&["ui", "dump"], &[AGENCY, USER, DEADLINE]),
-    (&["dump diff", "dump log", "dump agents"], &[FORMAT]),
-    (&["shard", "server", "collection", "maintenance"], &[AGENCY, FORMAT]),
-    (&["get", "ls", "search", "watch"], &[AGENCY, USER, FORMAT]),
-    (&["set", "rm", "cas", "txn"], &[AGENCY, FORMAT]),
-    (&["cluster"], &[TOPOLOGY]),
-    (&["cluster status"], &[TOPOLOGY, FORMAT]),
-    (&["cluster up"], &[TOPOLOGY, JWT_SECRET, DEADLINE]),
-    (
-        &[
-            "fmt",
-            "init",
-            "doc",
-            "replay",
-            "arangod",
-            "completions",
-            "man",
-            "definitions",
-        ],
-        &[],
-    ),
-];
 
 /// Commands, and words that people try in their place. Such a word only produces a hint and runs nothing.
 pub(super) const RELATED_WORDS: &[(&str, &[&str])] = &[
@@ -202,11 +101,3 @@ pub(super) const RELATED_WORDS: &[(&str, &[&str])] = &[
     ("search", &["find", "grep"]),
     ("rm", &["delete"]),
 ];
-
-/// The shared options of a command such as `cluster up`; `None` if neither it nor its parent has an entry.
-pub(super) fn used_options(path: &str) -> Option<&'static [OptionGroup]> {
-    match USED_OPTIONS.iter().find(|(commands, _)| commands.contains(&path)) {
-        Some((_, groups)) => Some(groups),
-        None => used_options(path.rsplit_once(' ')?.0),
-    }
-}

@@ -1,7 +1,6 @@
 //! The help: the overview, a page for each command, and the topics. `catalog` has their contents.
 //!
-//! clap would list every shared option in the help of every command, as each accepts all of them. So each page is
-//! rendered from a copy of the command that has only the relevant options. That page replaces clap's own.
+//! A page is rendered from a copy of the command that has only its usual shared options, and replaces clap's own.
 
 mod catalog;
 #[cfg(test)]
@@ -11,12 +10,13 @@ use std::ffi::OsString;
 use std::fmt::Write;
 
 use agencysh_runtime::nearest;
-use catalog::{COMMAND_GROUPS, OPTIONS_TOPIC, OptionGroup, RELATED_WORDS, TOPICS, Topic};
+use catalog::{COMMAND_GROUPS, RELATED_WORDS, TOPICS, Topic};
 use clap::builder::{Resettable, StyledStr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
 
-use super::{full_command, root_command};
+use super::full_command;
+use super::shared_options::{NONE, SharedOptions};
 
 /// Width of the help on wide terminals, and in pipes.
 pub(super) const MAX_COLUMNS: usize = 100;
@@ -40,36 +40,42 @@ pub(super) fn examples(lines: &[&str]) -> String {
 
 /// Adds the help pages of all commands, and the topics. This is slow, so call it only when help will be shown.
 pub(super) fn add_pages(program: Command) -> Command {
-    // Do not use the options of `program`: their empty environment variables have been removed.
-    let shared: Vec<Arg> = root_command().get_arguments().cloned().collect();
+    let options: Vec<Arg> = program.get_arguments().cloned().collect();
+    let page = |command: &Command, path: &str, shared| command_page(command, path, shared, &options);
 
     let overview = overview(&program);
     let topics = TOPICS.map(|topic| {
         Command::new(topic.name)
             .hide(true)
-            .override_help(topic_page(topic, &shared))
+            .override_help(topic_page(topic, &options))
     });
     program
-        .mut_subcommands(|command| with_page(command, "", &|command, path| command_page(command, path, &shared)))
+        .mut_subcommands(|command| with_page(command, "", NONE, &page))
         .subcommands(topics)
         .override_help(overview)
 }
 
 /// Adds the help page to a REPL command. Such a command takes no shared options, because the REPL's options apply.
 pub(super) fn add_repl_page(command: Command) -> Command {
-    with_page(command, "", &|command, path| {
+    with_page(command, "", NONE, &|command, path, _| {
         let footer = "Shared options such as --endpoint and --format are given when the REPL is started.";
         render(command.clone().bin_name(format!(":{path}")), footer)
     })
 }
 
 /// Replaces the help of a command and its subcommands. `page` gets each command with its path, such as `shard move`.
-fn with_page(command: Command, parent: &str, page: &dyn Fn(&Command, &str) -> StyledStr) -> Command {
+fn with_page(
+    command: Command,
+    parent: &str,
+    inherited: SharedOptions,
+    page: &dyn Fn(&Command, &str, SharedOptions) -> StyledStr,
+) -> Command {
     let path = format!("{parent} {}", command.get_name()).trim_start().to_owned();
-    let text = page(&command, &path);
+    let shared = inherited.of_subcommand(&command);
+    let text = page(&command, &path, shared);
     command
         .override_help(text)
-        .mut_subcommands(|child| with_page(child, &path, page))
+        .mut_subcommands(|child| with_page(child, &path, shared, page))
 }
 
 /// The text of `agencysh --help`.
@@ -110,44 +116,30 @@ pub(super) fn command_groups() -> impl Iterator<Item = (&'static str, &'static [
     COMMAND_GROUPS.iter().map(|group| (group.heading, group.commands))
 }
 
-/// The long names of the shared options that the help of a command shows.
-pub(super) fn shared_option_names(command: &Command, path: &str) -> Vec<&'static str> {
-    let groups = option_groups(command, path).iter();
-    groups.flat_map(|group| group.shown).copied().collect()
-}
-
-fn option_groups(command: &Command, path: &str) -> &'static [OptionGroup] {
+/// The text of `agencysh PATH --help`. `options` are all shared options.
+fn command_page(command: &Command, path: &str, shared: SharedOptions, options: &[Arg]) -> StyledStr {
     // A command such as `shard` only leads to its subcommands, which show their options.
-    if command.is_subcommand_required_set() {
-        return &[];
-    }
-    catalog::used_options(path).unwrap_or_default()
-}
-
-/// The text of `agencysh PATH --help`.
-fn command_page(command: &Command, path: &str, shared: &[Arg]) -> StyledStr {
-    let groups = option_groups(command, path);
-    let names = groups.iter().flat_map(|group| group.shown);
-    let options = names.filter_map(|name| shared.iter().find(|arg| arg.get_long() == Some(name)));
-    let options = options.enumerate().map(|(position, option)| {
+    let shared = if command.is_subcommand_required_set() {
+        NONE
+    } else {
+        shared
+    };
+    let usual = shared.usual(command, options).enumerate().map(|(position, option)| {
         option
-            .clone()
             .help_heading("Shared options")
             .display_order(position)
             .hide_env(true)
     });
-    let page = command.clone().bin_name(format!("agencysh {path}")).args(options);
+    let page = command.clone().bin_name(format!("agencysh {path}")).args(usual);
 
     let mut topics = TOPICS.to_vec();
-    topics.retain(|topic| **topic == OPTIONS_TOPIC || groups.iter().any(|group| group.topic == Some(topic)));
+    topics.retain(|topic| options.iter().any(|option| topic.has(option) && shared.takes(option)));
     render(page, &topics_line(&topics))
 }
 
 /// The text of `agencysh help TOPIC`.
 fn topic_page(topic: &Topic, shared: &[Arg]) -> StyledStr {
-    let options = shared
-        .iter()
-        .filter(|option| topic.heading.is_none() || option.get_help_heading() == topic.heading);
+    let options = shared.iter().filter(|option| topic.has(option));
     let options = options.map(|option| {
         let aliases = option
             .get_all_aliases()

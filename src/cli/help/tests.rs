@@ -2,9 +2,9 @@
 
 use std::ffi::OsString;
 
-use super::catalog::USED_OPTIONS;
 use super::*;
-use crate::cli::{argv, option_scope};
+use crate::cli::argv;
+use crate::cli::shared_options::SelectedCommand;
 
 const SHELL_OPERATORS: [&str; 6] = ["|", "&", "&&", ">", "<", "<<<"];
 
@@ -51,11 +51,10 @@ fn parse(words: &[String], program: &Command) -> String {
         return "arangod".to_owned();
     }
 
-    let args = argv::rewrite(args, program).unwrap().args;
-    let matches = program.clone().try_get_matches_from(args);
-    let matches = matches.unwrap_or_else(|error| panic!("{words:?}: {error}"));
-    let levels = std::iter::successors(matches.subcommand(), |(_, inner)| inner.subcommand());
-    levels.map(|(name, _)| name).collect::<Vec<_>>().join(" ")
+    let command = SelectedCommand::find(program, &argv::rewrite(args, program).unwrap());
+    let matches = command.add_options(program.clone()).try_get_matches_from(&command.args);
+    matches.unwrap_or_else(|error| panic!("{words:?}: {error}"));
+    command.path.join(" ")
 }
 
 #[test]
@@ -71,46 +70,6 @@ fn every_command_is_in_exactly_one_group() {
     declared.sort_unstable();
     grouped.sort_unstable();
     assert_eq!(grouped, declared);
-}
-
-#[test]
-fn every_command_declares_its_shared_options_once() {
-    let paths: Vec<String> = commands().into_iter().map(|(path, _)| path).collect();
-    for path in &paths {
-        assert!(catalog::used_options(path).is_some(), "{path}");
-    }
-
-    let listed: Vec<&str> = USED_OPTIONS.iter().flat_map(|(names, _)| *names).copied().collect();
-    for name in &listed {
-        assert!(paths.iter().any(|path| path == name), "no such command: {name}");
-        assert_eq!(listed.iter().filter(|other| *other == name).count(), 1, "{name}");
-    }
-
-    let program = root_command();
-    for name in USED_OPTIONS
-        .iter()
-        .flat_map(|(_, groups)| *groups)
-        .flat_map(|group| group.shown)
-    {
-        assert!(
-            program.get_arguments().any(|option| option.get_long() == Some(name)),
-            "{name}"
-        );
-    }
-}
-
-#[test]
-fn every_command_is_classified_and_honours_the_options_that_its_help_shows() {
-    for (path, command) in commands() {
-        if command.is_subcommand_required_set() {
-            continue;
-        }
-
-        let honoured = option_scope::honoured_options(&path).unwrap_or_else(|| panic!("`{path}` is not classified"));
-        for name in shared_option_names(&command, &path) {
-            assert!(honoured.contains(&name), "{path} --{name}");
-        }
-    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use clap::{Arg, Command};
 
 use super::page::{Page, escape_plain, heading_id};
+use crate::cli::shared_options::{NONE, SharedOptions};
 use crate::cli::{arangod, full_command, help};
 
 const INTRODUCTION: &str = "\
@@ -32,7 +33,7 @@ pub(super) fn page() -> Page {
     for (heading, names) in help::command_groups() {
         page.block(&format!("## {heading}"));
         for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
-            add_command(&mut page, &program, command, command.get_name());
+            add_command(&mut page, &program, command, command.get_name(), NONE);
         }
     }
 
@@ -46,7 +47,7 @@ pub(super) fn page() -> Page {
 }
 
 /// Adds the sections of a command and of its subcommands; `path` is for example `shard move`.
-fn add_command(page: &mut Page, program: &Command, command: &Command, path: &str) {
+fn add_command(page: &mut Page, program: &Command, command: &Command, path: &str, inherited: SharedOptions) {
     page.block(&format!("### {path}"));
     let about = command.get_long_about().or(command.get_about()).unwrap_or_default();
     for paragraph in about.to_string().split("\n\n") {
@@ -62,20 +63,16 @@ fn add_command(page: &mut Page, program: &Command, command: &Command, path: &str
     let usage = parser.render_usage().to_string();
     page.code("text", &unindented(usage.trim_start_matches("Usage:")));
 
-    let is_shared = |argument: &Arg| {
-        argument.is_global_set()
-            && program
-                .get_arguments()
-                .any(|shared| shared.get_id() == argument.get_id())
-    };
-    for (heading, arguments) in by_heading(parser.get_arguments().filter(|argument| !is_shared(argument))) {
+    for (heading, arguments) in by_heading(parser.get_arguments()) {
         page.block(&format!("{heading}:"));
         page.list(arguments.into_iter().map(describe));
     }
 
-    let shared = help::shared_option_names(command, path);
-    if !shared.is_empty() {
-        let names = shared.join("`, `--");
+    let shared = inherited.of_subcommand(command);
+    let options: Vec<Arg> = program.get_arguments().cloned().collect();
+    let usual: Vec<Arg> = shared.usual(command, &options).collect();
+    if !usual.is_empty() && !command.is_subcommand_required_set() {
+        let names = Vec::from_iter(usual.iter().filter_map(Arg::get_long)).join("`, `--");
         page.paragraph(&format!("Usual [shared options](#shared-options): `--{names}`."));
     }
 
@@ -91,7 +88,7 @@ fn add_command(page: &mut Page, program: &Command, command: &Command, path: &str
 
     add_after_help(page, command);
     for (path, child) in children {
-        add_command(page, program, child, &path);
+        add_command(page, program, child, &path, shared);
     }
 }
 

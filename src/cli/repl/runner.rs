@@ -191,7 +191,7 @@ impl<'o> EntryRunner<'o> {
             (Action::Save, file) => {
                 let path = self.session.borrow().permitted_path(&expand_path(file));
                 let path =
-                    path.map_err(|error| std::io::Error::other(option_hints::append(error.kind(), &error.message())));
+                    path.map_err(|error| std::io::Error::other(option_hints::append(error.kind(), error.message())));
                 if let Err(error) = path.and_then(|path| self.save(&path)) {
                     self.fail(&format!("cannot write '{file}': {error}"), None);
                 }
@@ -406,7 +406,7 @@ impl<'o> EntryRunner<'o> {
             self.transcript.add_code(code, result.is_ok());
         }
 
-        if let Err(HostError::Script(error)) = &mut result
+        if let Err(HostError { error, .. }) = &mut result
             && ["script.unknown_variable", "script.unknown_function"].contains(&error.kind.as_str())
             && error
                 .location

@@ -7,8 +7,8 @@ use agencysh_natives::with_causes;
 use agencysh_runtime::nearest;
 
 use crate::cli::{CommandResult, UsageError};
-use crate::host::Host;
 use crate::host::Permissions;
+use crate::host::list_tests;
 use crate::host::testing::{FileResult, find_files};
 
 /// What the command line names.
@@ -100,7 +100,7 @@ impl TestPaths {
                 .tests_in(file)
                 .filter(|name| tests.iter().all(|test| test.name != *name))
             {
-                let functions = Host::list_tests(file).unwrap_or_default();
+                let functions = list_tests(file).unwrap_or_default();
                 let remedy = match nearest(name, functions.iter().map(|(name, _)| name)) {
                     Some(near) => format!("did you mean '{near}'?"),
                     None => "--list shows the names".to_owned(),

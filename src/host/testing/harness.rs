@@ -13,8 +13,9 @@ use agencysh_os::lock;
 use agencysh_testing::{Event, Failure, FileResult, Observer, TestResult, Verdict};
 
 use super::harness_options::HarnessOptions;
-use super::{Selection, TestRunner, TestSettings, TestTarget, find_files};
-use crate::host::{Host, HostBuilder, HostError, Permissions};
+use super::{Selection, TestRunner, TestTarget, find_files};
+use crate::host::{Host, HostBuilder, HostError, run_tests};
+use crate::{Permissions, TestOptions};
 
 /// Exit code of Rust's test programs after failures.
 const EXIT_FAILED: u8 = 101;
@@ -50,14 +51,14 @@ const SEED_VARIABLE: &str = "AGENCYSH_SEED";
 /// A failure prints its seed. The environment variable `AGENCYSH_SEED` sets the seed, and overrides that of the host.
 ///
 /// Cargo has no outcome for an [unsupported](Verdict::Unsupported) test. The totals count it as failed, or as ignored
-/// with [`TestSettings::allow_unsupported`]. A run in which nothing has passed fails, unless a filter left out tests.
+/// with [`TestOptions::allow_unsupported`]. A run in which nothing has passed fails, unless a filter left out tests.
 #[derive(Clone, derive_more::Debug)]
 #[debug("Harness({})", folder.display())]
 #[must_use]
 pub struct Harness {
     folder: PathBuf,
     builder: HostBuilder,
-    settings: TestSettings,
+    options: TestOptions,
 }
 
 impl Harness {
@@ -68,7 +69,7 @@ impl Harness {
         Self {
             folder: folder.as_ref().to_owned(),
             builder,
-            settings: TestSettings::default(),
+            options: TestOptions::default(),
         }
     }
 
@@ -79,8 +80,8 @@ impl Harness {
     }
 
     /// Sets how the tests run. The option `--test-threads` takes precedence over the number of concurrent files.
-    pub fn settings(mut self, settings: TestSettings) -> Self {
-        self.settings = settings;
+    pub fn options(mut self, options: TestOptions) -> Self {
+        self.options = options;
         self
     }
 
@@ -108,7 +109,8 @@ impl Harness {
         output: &mut (dyn Write + Send),
     ) -> Result<bool, Box<dyn Error>> {
         let options = HarnessOptions::parse(arguments)?;
-        let all = self.find()?;
+        let mut all = self.find()?;
+        all.retain(|(file, test)| self.options.selection.selects(&file.to_string_lossy(), test));
         let total = all.len();
         let selected: Vec<_> = all
             .into_iter()
@@ -128,7 +130,7 @@ impl Harness {
         writeln!(output, "\nrunning {} tests", selected.len())?;
         let filtered_out = total - selected.len();
 
-        let mut settings = self.settings.clone();
+        let mut settings = self.options.settings.clone();
         settings.jobs = options.threads.unwrap_or(settings.jobs);
         let names = selected
             .iter()
@@ -146,7 +148,7 @@ impl Harness {
             show_output: options.show_output,
         };
         let host = self.seeded_builder()?.build()?;
-        let run = host.tests(&files, settings, &selection, &reporter)?;
+        let run = run_tests(&host, &files, settings, &selection, &reporter)?;
 
         // Cargo passes a filter to all test programs, and nextest runs each test on its own.
         let succeeded = run.succeeded() || (filtered_out > 0 && run.is_clean());
@@ -155,13 +157,13 @@ impl Harness {
         if !succeeded && run.is_clean() {
             writeln!(output, "\nerror: no test has passed")?;
         }
-        if self.settings.seeds > 1 {
+        if self.options.settings.seeds > 1 {
             let failed = run.seeds(Verdict::Failed).len();
-            writeln!(output, "\n{failed} of {} seeds failed", self.settings.seeds)?;
+            writeln!(output, "\n{failed} of {} seeds failed", self.options.settings.seeds)?;
         }
         let verdict = if succeeded { "ok" } else { "FAILED" };
         let passed = run.count(Verdict::Passed) + run.count(Verdict::Flaky);
-        let (failed, ignored) = if self.settings.allow_unsupported {
+        let (failed, ignored) = if self.options.settings.allow_unsupported {
             (run.failures(), run.count(Verdict::Skipped) + run.unsupported())
         } else {
             (run.failures() + run.unsupported(), run.count(Verdict::Skipped))
@@ -188,7 +190,11 @@ impl Harness {
 
     /// All tests with their files. A file that cannot be read is listed with an empty test name.
     fn find(&self) -> Result<Vec<(PathBuf, String)>, HostError> {
-        let hosts = TestRunner::new(self.builder.clone(), TestTarget::default(), self.settings.clone());
+        let hosts = TestRunner::new(
+            self.builder.clone(),
+            TestTarget::default(),
+            self.options.settings.clone(),
+        );
         let folders = std::slice::from_ref(&self.folder);
         let files = find_files(folders)?;
         self.builder.pinned_permissions().pin_found_scripts(folders, &files);
@@ -229,7 +235,9 @@ impl HarnessReporter<'_> {
             (Verdict::Passed, _) => "ok".to_owned(),
             (Verdict::Flaky, _) => format!("ok (after {} attempts)", result.attempts),
             (Verdict::Failed, _) => "FAILED".to_owned(),
-            (Verdict::Unsupported, _) if self.harness.settings.allow_unsupported => "ignored, unsupported".to_owned(),
+            (Verdict::Unsupported, _) if self.harness.options.settings.allow_unsupported => {
+                "ignored, unsupported".to_owned()
+            }
             (Verdict::Unsupported, _) => "UNSUPPORTED".to_owned(),
             (Verdict::Skipped, Some(reason)) => format!("ignored, {reason}"),
             (Verdict::Skipped, None) => "ignored".to_owned(),

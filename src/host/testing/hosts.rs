@@ -19,16 +19,15 @@ use super::cluster_source::TestTarget;
 use super::runner::TestRunner;
 #[cfg(feature = "cli")]
 use crate::host::debugging::PausedFailures;
-use crate::host::{Host, HostBuilder, HostError, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
+use crate::host::run::Callee;
+use crate::host::{Host, HostBuilder, HostError, Script, ScriptError, ScriptKind, Target, TargetProbe, script_stack};
 
-impl Host {
-    /// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
-    ///
-    /// # Errors
-    /// The file cannot be read or compiled, or a test has parameters.
-    pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
-        agencysh_testing::tests_of(&RecordingHost::build(Host::builder())?, path)
-    }
+/// The tests of a file in their order, each with its first line, counted from 1. No code in the file runs.
+///
+/// # Errors
+/// The file cannot be read or compiled, or a test has parameters.
+pub fn list_tests(path: &Path) -> Result<Vec<(String, usize)>, Box<ScriptError>> {
+    agencysh_testing::tests_of(&RecordingHost::build(Host::builder())?, path)
 }
 
 impl HostFactory for TestRunner {
@@ -148,27 +147,29 @@ impl ScriptHost for RecordingHost {
 
     fn run(&self, code: Code<'_>, timeout: Duration) -> HostResult<Completion> {
         let host = &self.host;
-        let timeout = Some(timeout);
+        // Tests do not get the arguments of the host.
+        let limited = |script: Script| Script {
+            arguments: Some(Vec::new()),
+            ..script.deadline(timeout)
+        };
         let result = match code {
             Code::File(path, text, on_pause) => {
-                // The host needs the modules and the lines that belong to a translation.
-                let text = if is_javascript(path) {
-                    host.script_text(path)
+                // The host needs the modules and the lines that belong to a translation, so it reads that file itself.
+                let script = if is_javascript(path) {
+                    Script::file(path)
                 } else {
-                    Ok(text.to_owned())
+                    Script::of_kind(ScriptKind::File, path, text)
                 };
-                let name = path.to_string_lossy();
-                let on_pause = || host.reset_limits(Some(on_pause()));
-                text.and_then(|text| {
-                    host.run_with_timeout(&name, &text, ScriptKind::File(path), Vec::new(), timeout, on_pause)
-                })
+                host.run_pausing(limited(script), || host.reset_limits(Some(on_pause())))
             }
-            Code::Text(text) => host.run_with_timeout("<eval>", text, ScriptKind::Snippet, Vec::new(), timeout, || ()),
+            Code::Text(text) => host.run(limited(Script::of_kind(ScriptKind::Snippet, "<eval>", text))),
             Code::Awaited(function, arguments, state) => {
-                host.call_during_pause(function, arguments, state.clone(), timeout)
+                host.call_during_pause(function, arguments, state.clone(), Some(timeout))
             }
-            Code::Function(name, arguments) => host.call_with_timeout(name, arguments, timeout),
-            Code::Closure(closure, arguments) => host.call_closure_with_timeout(closure, arguments, timeout),
+            Code::Function(name, arguments) => host.call_in_last_script(Callee::Name(name), arguments, Some(timeout)),
+            Code::Closure(closure, arguments) => {
+                host.call_in_last_script(Callee::Closure(closure), arguments, Some(timeout))
+            }
         };
 
         let outcome = result.map_err(to_script_error)?;
@@ -224,10 +225,7 @@ fn rejected_cluster(error: NativeError) -> ScriptError {
 }
 
 fn to_script_error(error: HostError) -> Box<ScriptError> {
-    match error {
-        HostError::Script(error) => error,
-        other => Box::new(other.as_script_error().into_owned()),
-    }
+    error.error
 }
 
 #[cfg(test)]
@@ -238,7 +236,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("a_test.rhai");
         std::fs::write(&file, text).unwrap();
-        Host::list_tests(&file)
+        list_tests(&file)
     }
 
     #[test]

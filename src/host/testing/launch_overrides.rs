@@ -90,7 +90,7 @@ impl LaunchOverrides {
             && let Ok(options) = self.options(requirements, &host.context)
             // A crash would end the script of the first host.
             && options.on_crash == OnCrash::Report
-            && let Ok(cluster) = host.cluster()
+            && let Ok(crate::Cluster(cluster)) = host.cluster()
             && cluster.prepare_reuse()
         {
             idle.add(options, cluster);

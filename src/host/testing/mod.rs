@@ -10,7 +10,7 @@
 mod cluster_source;
 mod harness;
 mod harness_options;
-mod hosts;
+pub(super) mod hosts;
 #[cfg(feature = "emulator")]
 mod launch_overrides;
 mod runner;

@@ -96,7 +96,7 @@ impl TestRunner {
         if let Some(panic) = hook_panic {
             resume_unwind(panic);
         }
-        run.map_err(HostError::Thread)?
+        run.map_err(HostError::no_thread)?
             .map_or_else(|panic| resume_unwind(panic), Ok)
     }
 

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::ops::ControlFlow;
 use std::path::Path;
 
-use agencysh::ClientAuth;
+use agencysh_client::ClientAuth;
 use agencysh_dump::{Dump, DumpFormat, DumpOptions, dump_log_entries};
 use agencysh_store::{Value, diff_trees, json};
 use serde_json::Value as Json;

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh::{Cluster, Host, HostBuilder, LaunchOptions, Permissions};
+use agencysh::{Host, HostBuilder, Permissions, Script};
+use agencysh_cluster::{Cluster, LaunchOptions};
 
 use crate::dump::support::mock_agent;
 use crate::files::file_names;
@@ -19,7 +20,7 @@ fn run(host: &Host, folder: &tempfile::TempDir, url: &str, script: &str) -> Resu
         "let dir = {:?}; let a = agency::connect(#{{ endpoints: [{url:?}] }});\n{script}",
         folder.path().to_string_lossy()
     );
-    match host.run_str("test", &text) {
+    match host.run(Script::text("test", &text)) {
         Ok(outcome) => Ok(outcome.value.to_string()),
         Err(error) => Err(format!("{}: {error}", error.kind())),
     }

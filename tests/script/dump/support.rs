@@ -5,7 +5,9 @@ use std::io::Read;
 use std::path::Path;
 use std::time::Duration;
 
-use agencysh::{AgencyClient, ClientAuth, ClientOptions, Endpoint, RunControl};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientAuth, ClientOptions};
+use agencysh_control::RunControl;
 use agencysh_dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpError, DumpFormat, DumpOptions, DumpTarget, dump_agency,
 };

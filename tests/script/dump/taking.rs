@@ -2,7 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::{ClientAuth, Cluster, JwtSecret, LaunchOptions, Stop};
+use agencysh::Stop;
+use agencysh_client::{ClientAuth, JwtSecret};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_dump::{
     AgentProcessState, CompletedDump, DumpDestination, DumpFormat, DumpOptions, DumpTarget, discover_agents,
     dump_agency,

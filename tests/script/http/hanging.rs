@@ -4,8 +4,8 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
-use agencysh::{NativeContext, RunControl};
-use agencysh_natives::register;
+use agencysh_control::RunControl;
+use agencysh_natives::{NativeContext, register};
 use rhai::{Blob, Engine, EvalAltResult, Map, Scope};
 
 use crate::server::{FullBacklog, MockServer, redirect};

@@ -6,8 +6,8 @@ mod hanging;
 use std::io::{Read as _, Write as _};
 use std::time::{Duration, Instant};
 
-use agencysh::{NativeContext, RunControl};
-use agencysh_natives::register;
+use agencysh_control::RunControl;
+use agencysh_natives::{NativeContext, register};
 use rhai::{Dynamic, Engine, Map, Scope};
 
 use crate::mock_network::MockNetwork;
@@ -339,7 +339,10 @@ fn h23_a_self_signed_server_needs_the_option_insecure_except_in_arangosh() {
 
 #[test]
 fn arango_verifies_certificates_according_to_the_options_of_the_run() {
-    use agencysh::{ClientAuth, Endpoint, Host, Permissions, Target};
+    use agencysh::unstable::Target;
+    use agencysh::{Host, Permissions};
+    use agencysh_client::ClientAuth;
+    use agencysh_client::http::Endpoint;
 
     let url = start_tls(|_| respond(200, &[], "hi"));
     let script = "arango::reconnect(url, #{ jwt_token: `T`, arangosh_defaults: true }); arango::get_raw(`/x`)";

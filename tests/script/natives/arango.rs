@@ -6,7 +6,10 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use agencysh::{ClientAuth, Endpoint, Host, LogRecord, Permissions, Target};
+use agencysh::unstable::Target;
+use agencysh::{Host, LogRecord, Permissions};
+use agencysh_client::ClientAuth;
+use agencysh_client::http::Endpoint;
 use agencysh_natives::log::LogSink;
 use rhai::Map;
 use serde_json::json;

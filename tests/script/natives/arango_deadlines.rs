@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::RunControl;
+use agencysh_control::RunControl;
 use rhai::EvalAltResult;
 
 use crate::engine::TestEngine;

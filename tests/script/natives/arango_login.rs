@@ -2,8 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use agencysh::{ClientAuth, Endpoint, Host, JwtSecret, Target};
+use agencysh::Host;
+use agencysh::unstable::Target;
 use agencysh_client::auth::verify;
+use agencysh_client::http::Endpoint;
+use agencysh_client::{ClientAuth, JwtSecret};
 use serde_json::json;
 
 use crate::engine::TestEngine;

@@ -1,7 +1,7 @@
 //! Credentials are never sent from TLS to plain HTTP.
 
-use agencysh::{ClientAuth, TlsOptions};
-use agencysh_client::http::{Auth, HttpClient, HttpError, HttpOptions, Request};
+use agencysh_client::ClientAuth;
+use agencysh_client::http::{Auth, HttpClient, HttpError, HttpOptions, Request, TlsOptions};
 
 use super::*;
 use crate::tls::start_tls;

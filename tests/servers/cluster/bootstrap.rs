@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh::{Cluster, LaunchOptions};
+use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::cluster::support::{TestCluster, wait_until};

@@ -146,7 +146,7 @@ fn s54_the_replication_factor_of_a_group_is_changed() {
             version = group["version"].as_u64().unwrap() + 1;
             group["version"] = json!(version);
             group["attributes"]["mutable"]["replicationFactor"] = json!(factor);
-            Ok::<_, agencysh::ClientError>(Some(group))
+            Ok::<_, agencysh_client::ClientError>(Some(group))
         });
         changed.unwrap();
 

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use agencysh::{AgencyClient, Endpoint, Role};
+use agencysh::Role;
+use agencysh_client::AgencyClient;
+use agencysh_client::http::Endpoint;
 use agencysh_doctor::{Verdict, can_restart, overview};
 use agencysh_dump::source::Source;
 use agencysh_dump::{Dump, DumpDestination, DumpOptions, discover_agents, dump_agency};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use agencysh::Transaction;
+use agencysh_client::Transaction;
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;

@@ -1,6 +1,6 @@
 //! S4 to S13: creation and removal of replicated logs (cluster-model.md).
 
-use agencysh::Transaction;
+use agencysh_client::Transaction;
 use serde_json::{Value, json};
 
 use crate::cluster::support::{DATABASE, LogState, ReplicatedLog, TestCluster, names, wait_for};

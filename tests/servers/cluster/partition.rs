@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use agencysh::{ClientOptions, ClusterError, Endpoint, Role, Transaction};
-use agencysh_client::AsyncAgencyClient;
-use agencysh_client::http::HttpError;
+use agencysh::Role;
+use agencysh_client::http::{Endpoint, HttpError};
+use agencysh_client::{AsyncAgencyClient, ClientOptions, Transaction};
+use agencysh_cluster::ClusterError;
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::AgencyClient;
+use agencysh_client::AgencyClient;
 use agencysh_emulator::agent::store::Store;
 use agencysh_store::value::Value as Node;
 use serde_json::Value;

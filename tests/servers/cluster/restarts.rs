@@ -1,7 +1,7 @@
 //! Whenever `can-restart` says yes in a random cluster, the servers can be suspended, and all shards and logs that had
 //! a leader get one again. `AGENCYSH_RESTART_SEED` is the first seed, `AGENCYSH_RESTART_RUNS` the number of clusters.
 
-use agencysh::LaunchOptions;
+use agencysh_cluster::LaunchOptions;
 use agencysh_doctor::{Impact, Verdict, can_restart, overview};
 use agencysh_dump::source::Source;
 use rand::rngs::StdRng;

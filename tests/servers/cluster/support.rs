@@ -4,9 +4,10 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh::{AgencyClient, Cluster, LaunchOptions, Role, Transaction};
+use agencysh::Role;
 use agencysh_client::http::{HttpError, Request, Response};
-use agencysh_cluster::EmulatorSettings;
+use agencysh_client::{AgencyClient, Transaction};
+use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::simulated::{self, Task, try_wait_for};
@@ -360,7 +361,7 @@ impl ReplicatedLog<'_> {
             change(&mut target);
             version = target["version"].as_u64().unwrap_or(0) + 1;
             target["version"] = json!(version);
-            Ok::<_, agencysh::ClientError>(Some(target))
+            Ok::<_, agencysh_client::ClientError>(Some(target))
         });
         edited.unwrap();
         version

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use agencysh::{AgencyClient, ClientError, ClientOptions, Endpoint, Outcome as WriteOutcome, RunControl, Transaction};
+use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientError, ClientOptions, Outcome as WriteOutcome, Transaction};
+use agencysh_control::RunControl;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use agencysh::{Endpoint, Role};
+use agencysh::Role;
+use agencysh_client::http::Endpoint;
 use agencysh_cluster::processes::{Installation, ServerSettings};
 use agencysh_emulator::agent::agent_id;
 use serde_json::Value;

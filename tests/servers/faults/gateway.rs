@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use agencysh::{Endpoint, RunControl};
-use agencysh_client::http::{HttpClient, HttpOptions, Request};
+use agencysh_client::http::{Endpoint, HttpClient, HttpOptions, Request};
+use agencysh_control::RunControl;
 use rand::RngExt;
 use rand::rngs::StdRng;
 

@@ -1,6 +1,6 @@
 //! The general administration endpoints of an agent: log levels and shutdown.
 
-use agencysh::JwtSecret;
+use agencysh_client::JwtSecret;
 use agencysh_client::auth::sign;
 use agencysh_emulator::agent::JwtSecrets;
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use agencysh::JwtSecret;
+use agencysh_client::JwtSecret;
 use agencysh_client::auth::sign;
 use agencysh_emulator::agent::JwtSecrets;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};

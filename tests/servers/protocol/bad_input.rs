@@ -3,7 +3,7 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use agencysh::JwtSecret;
+use agencysh_client::JwtSecret;
 use agencysh_client::auth::sign;
 use agencysh_emulator::agent::JwtSecrets;
 use serde_json::{Value, json};

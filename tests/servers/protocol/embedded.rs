@@ -4,8 +4,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
-use agencysh::{Cluster, ClusterError, LaunchOptions};
-use agencysh_cluster::LaunchError;
+use agencysh_cluster::{Cluster, ClusterError, LaunchError, LaunchOptions};
 use serde_json::{Value, json};
 
 use crate::protocol::support::Agency;

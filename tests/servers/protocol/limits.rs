@@ -4,7 +4,7 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use agencysh::JwtSecret;
+use agencysh_client::JwtSecret;
 use agencysh_client::auth::sign;
 use agencysh_emulator::agent::raft::network::{RAFT_ADDRESS, raft_address};
 use agencysh_emulator::agent::raft::types::node_id;

@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 
-use agencysh::ClusterError;
+use agencysh_cluster::ClusterError;
 use agencysh_emulator::agent::{self, AgentConfig, AgentError, AgentGuard, CompactionRule, RaftRole, Storage};
 use agencysh_emulator::in_process::StartError;
 use serde_json::{Value, json};

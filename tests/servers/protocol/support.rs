@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
-use agencysh::{Cluster, ClusterError, LaunchOptions, State};
-use agencysh_cluster::EmulatorSettings;
+use agencysh::State;
+use agencysh_cluster::{Cluster, ClusterError, EmulatorSettings, LaunchOptions};
 use agencysh_emulator::agent::{self, AgentConfig, Storage};
 use serde_json::{Value, json};
 use ureq::http::{HeaderMap, Request};

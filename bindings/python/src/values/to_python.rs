@@ -2,8 +2,8 @@
 
 use std::time::Instant;
 
-use agencysh_natives::handle::HandleType;
-use agencysh_natives::{DataHandle, LargeInteger, of_tree, to_plain};
+use agencysh::unstable::handle::HandleType;
+use agencysh::unstable::{DataHandle, LargeInteger, of_tree, to_plain};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::{PyBool, PyBytes, PyDict, PyFloat, PyInt, PyList, PyString};

@@ -43,7 +43,6 @@ pub enum JwtSecretError {
     InFile { path: PathBuf, source: Box<JwtSecretError> },
     /// Unusable PEM key.
     #[error("the key cannot be used")]
-    #[doc(hidden)]
     Key(#[from] KeyError),
     /// The first secret of a server must be able to sign.
     #[error("the first secret is a public key, which cannot sign; a private key or a shared secret has to come first")]

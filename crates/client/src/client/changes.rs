@@ -22,7 +22,6 @@ pub struct ChangeSubscription {
 
 impl AgencyClient {
     /// Subscribes to changes at, above and below the paths; returns without a request to the agency.
-    #[doc(hidden)]
     pub fn subscribe(&self, paths: &[&str]) -> ChangeSubscription {
         let paths = paths.iter().map(|path| absolute_path(path)).collect();
 

@@ -29,7 +29,6 @@ pub enum ClientError {
     NoLeader {
         after: Duration,
         endpoints: String,
-        #[doc(hidden)]
         source: Option<HttpError>,
     },
     /// The endpoint is the forwarded port of a follower, and the leader's address is internal.
@@ -41,17 +40,12 @@ pub enum ClientError {
     },
     /// No endpoint accepts a connection.
     #[error("no agent can be reached; tried {endpoints}")]
-    Unreachable {
-        endpoints: String,
-        #[doc(hidden)]
-        source: HttpError,
-    },
+    Unreachable { endpoints: String, source: HttpError },
     /// No response in time.
     #[error("timeout after {} s; tried {endpoints}", .after.as_secs_f64())]
     Timeout {
         after: Duration,
         endpoints: String,
-        #[doc(hidden)]
         source: Option<HttpError>,
     },
     /// A write may have been applied, or may still be. `client_ids` can be given to `inquire`.
@@ -89,11 +83,7 @@ pub enum ClientError {
     },
     /// The connection was lost before the response.
     #[error("connection reset; tried {endpoints}")]
-    ConnectionReset {
-        endpoints: String,
-        #[doc(hidden)]
-        source: HttpError,
-    },
+    ConnectionReset { endpoints: String, source: HttpError },
     /// The condition of `wait_until` stayed false. `last` is the last value, shortened.
     #[error("timeout after {} s: '{path}' is {last}, expected {expected}", .after.as_secs_f64())]
     WaitTimeout {
@@ -136,22 +126,16 @@ pub enum ClientError {
     InvalidResponse { endpoint: String, reason: String },
     /// The request cannot be sent.
     #[error(transparent)]
-    #[doc(hidden)]
     Http(HttpError),
     /// A token cannot be signed.
     #[error(transparent)]
-    #[doc(hidden)]
     Token(#[from] TokenError),
     /// The run was stopped.
     #[error(transparent)]
     Stopped(#[from] Stop),
     /// The client belongs to the parent process.
     #[error(transparent)]
-    Forked(
-        #[doc(hidden)]
-        #[from]
-        ForkedError,
-    ),
+    Forked(#[from] ForkedError),
 }
 
 fn server_says(message: Option<&str>) -> String {

@@ -54,7 +54,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// The deadline has passed.
-    #[doc(hidden)]
     pub fn check_servers(&self, snapshot: &mut Snapshot) -> Result<Vec<String>> {
         let Snapshot { tree, agents, gaps, .. } = &*snapshot;
         let monitored = tree

@@ -155,7 +155,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// As [`AgencyClient::new`].
-    #[doc(hidden)]
     pub fn of_snapshot(snapshot: Snapshot, control: RunControl) -> Result<Self> {
         // Nothing is sent there; the domain is reserved for names that do not exist.
         let endpoint = Endpoint::parse("http://dump.invalid:8531").map_err(|error| ClientError::BadArgument {
@@ -184,7 +183,6 @@ impl AgencyClient {
 
     /// Allows connections only to the client's own endpoints and to `hosts`, even after redirects. Hosts in the
     /// client's options take precedence.
-    #[doc(hidden)]
     pub fn restrict_hosts(mut self, hosts: &AllowedHosts) -> Self {
         if self.inner.options.hosts.is_none() {
             let hosts = hosts.with_endpoints(&self.inner.options.endpoints);
@@ -289,7 +287,6 @@ impl AgencyClient {
     }
 
     /// The HTTP client, with its connections and TLS settings.
-    #[doc(hidden)]
     pub fn http(&self) -> &HttpClient {
         &self.http
     }

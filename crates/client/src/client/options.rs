@@ -19,7 +19,6 @@ pub enum ClientAuth {
     None,
     /// JWTs signed with the agents' secret, renewed before they expire.
     #[debug("Signed(…)")]
-    #[doc(hidden)]
     Signed(Arc<TokenSource>),
     /// A signed JWT.
     #[debug("Token(…)")]
@@ -71,7 +70,6 @@ impl ClientAuth {
     }
 
     /// The `Authorization` header for one request.
-    #[doc(hidden)]
     pub fn header(&self) -> Result<Option<Auth>> {
         Ok(match self {
             Self::None => None,
@@ -104,7 +102,6 @@ pub struct ClientOptions {
     /// Otherwise they are sent unchanged, and one that is lost has an unknown outcome.
     pub fence_writes: bool,
     /// Servers that may be contacted, even after redirects; `None` means all.
-    #[doc(hidden)]
     pub hosts: Option<Arc<AllowedHosts>>,
 }
 

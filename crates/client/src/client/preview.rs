@@ -43,7 +43,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// As for [`AgencyClient::read`].
-    #[doc(hidden)]
     pub fn preview(&self, transactions: &[Transaction]) -> Result<Preview> {
         let before = self.read_affected(transactions)?;
         let mut preview = Preview::default();

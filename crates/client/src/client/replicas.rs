@@ -43,7 +43,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// The agency cannot be read, or the run was stopped. Trouble with a DB-server is a [`Comparison::obstacle`].
-    #[doc(hidden)]
     pub fn compare_replicas(&self, shards: &[&str]) -> Result<BTreeMap<String, Comparison>> {
         let (control, clock) = (self.control(), self.control().environment());
         let dropped = blocked("it is no longer in the Plan");

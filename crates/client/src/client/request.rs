@@ -26,7 +26,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// [`ClientError`].
-    #[doc(hidden)]
     pub fn send(&self, request: &AgencyRequest<'_>) -> Result<Response> {
         let call = self.api_call(request)?;
         finish(self.request(&call, &self.budget())).map_err(|error| match error {
@@ -40,7 +39,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// [`ClientError`].
-    #[doc(hidden)]
     pub fn send_to_agent(&self, agent: &str, request: &AgencyRequest<'_>) -> Result<Response> {
         let call = ApiCall {
             attempt_timeout: Some(self.timeout()),

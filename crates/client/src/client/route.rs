@@ -206,7 +206,6 @@ impl AgencyClient {
     }
 
     /// Asks all agents that can be reached; does not wait for an election.
-    #[doc(hidden)]
     pub fn survey(&self) -> Result<(Agents, Route)> {
         match self.first_contact() {
             Err(error @ ClientError::NotAnAgent { .. }) => Ok((self.agents_of_coordinator(error)?, Route::Coordinator)),
@@ -216,7 +215,6 @@ impl AgencyClient {
 
     /// Finds the route to the agency without waiting for an election. Asks other agents only if the first one does not
     /// lead.
-    #[doc(hidden)]
     pub fn find_route(&self) -> Result<Route> {
         match self.first_contact() {
             Err(ClientError::NotAnAgent { .. }) => Ok(Route::Coordinator),
@@ -308,7 +306,6 @@ impl AgencyClient {
     }
 
     /// Tree and log, as `GET /_api/agency/state` returns them. A follower's tree is older than its log.
-    #[doc(hidden)]
     pub fn state_by(&self, route: &Route) -> Result<Value> {
         let response = match route {
             Route::Leader => finish(self.request(&self.state_call(LEADER_STATE_PATH), &self.budget())),

@@ -14,7 +14,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// As for [`AgencyClient::read`].
-    #[doc(hidden)]
     pub fn snapshot_of_tree(&self) -> Result<Snapshot> {
         let tree = Tree::new(self.read_value(&CLUSTER_PATHS)?);
         Ok(Snapshot {
@@ -25,7 +24,6 @@ impl AgencyClient {
     }
 
     /// The dump from which this client answers reads, if it has no agency.
-    #[doc(hidden)]
     pub fn recorded_snapshot(&self) -> Option<&Snapshot> {
         self.recorded.as_deref()
     }
@@ -34,7 +32,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// [`ClientError`](super::ClientError).
-    #[doc(hidden)]
     pub fn read_value(&self, paths: &[&str]) -> Result<Value> {
         let paths: Vec<String> = paths.iter().map(|path| absolute_path(path)).collect();
         let response = finish(self.send_read(&paths, &self.budget()))?;

@@ -185,7 +185,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// [`ClientError`] if no agent returns the members.
-    #[doc(hidden)]
     pub fn health(&self) -> Result<Health> {
         let first = self.first_contact()?;
         self.health_of(self.agents_in(&first.config)?, &self.forwarded_contacts(&first)?)

@@ -65,7 +65,6 @@ impl AgencyClient {
     ///
     /// # Errors
     /// [`ClientError`].
-    #[doc(hidden)]
     pub fn poll(&self, index: u64, timeout: Duration) -> Result<PollResult> {
         finish(self.send_poll(index, timeout))
     }

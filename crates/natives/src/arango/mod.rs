@@ -3,10 +3,8 @@
 //! At first this is the server that the run was started with; `arango::reconnect` selects another one.
 //! Functions named after HTTP methods return the body; their `_raw` variants return the complete response.
 
-#[doc(hidden)]
 pub mod connections;
 mod error;
-#[doc(hidden)]
 pub mod requests;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -81,7 +79,6 @@ impl ArangoTarget {
     ///
     /// # Errors
     /// `arango.no_connection` if there is no server to connect to. Also fails if the connector does.
-    #[doc(hidden)]
     pub fn current(&self, control: &RunControl) -> Result<Arc<Connection>> {
         if let Some(current) = self.connections.current() {
             return Ok(current);

@@ -157,14 +157,14 @@ impl Clusters {
         })
     }
 
-    #[doc(hidden)]
+    /// Starts a cluster with the options of `cluster::launch`. It stops with the run.
     pub fn launch(&self, run: &Run, options: &JsonMap<String, Value>) -> Result<Cluster> {
         let cluster = self.launcher()?.launch(run, options)?;
         lock(&self.launched).push(cluster.clone());
         Ok(cluster)
     }
 
-    #[doc(hidden)]
+    /// Attaches to a running cluster for the rest of the run.
     pub fn adopt(&self, run: &Run, source: &ClusterSource) -> Result<Cluster> {
         let cluster = self.launcher()?.adopt(run, source)?;
         lock(&self.adopted).push(cluster.clone());

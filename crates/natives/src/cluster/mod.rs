@@ -9,15 +9,11 @@
 
 pub mod activity;
 mod handles;
-#[doc(hidden)]
 pub mod methods;
 mod properties;
-#[doc(hidden)]
 pub mod server;
-#[doc(hidden)]
 pub mod shard;
 mod snapshot;
-#[doc(hidden)]
 pub mod tools;
 mod wait;
 

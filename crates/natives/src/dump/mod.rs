@@ -2,7 +2,6 @@
 //!
 //! This file has the functions; `create` implements the ones that create a dump.
 
-#[doc(hidden)]
 pub mod create;
 
 use std::path::{Path, PathBuf};

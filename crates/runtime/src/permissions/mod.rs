@@ -93,13 +93,15 @@ impl Permission {
             },
         }
     }
+}
 
-    /// Returns the error for a missing permission; `object` is the file, host or variable.
-    pub fn denied(self, object: Option<&str>) -> NativeError {
-        let Denial { subject, kind, hint } = self.denial();
+impl NativeError {
+    /// Creates the error for a missing permission; `object` is the file, host or variable.
+    pub fn denied(permission: Permission, object: Option<&str>) -> Self {
+        let Denial { subject, kind, hint } = permission.denial();
         let subject = object.map_or_else(|| subject.to_owned(), |object| format!("{subject} ('{object}')"));
         let message = format!("{subject} is not allowed in this run; {hint} in the run's permissions");
-        NativeError::arango(kind, ErrorCode::Forbidden, message)
+        Self::arango(kind, ErrorCode::Forbidden, message)
     }
 }
 
@@ -110,14 +112,7 @@ struct Denial {
     hint: &'static str,
 }
 
-/// What scripts may do besides computing and sending requests to their target.
-///
-/// ```
-/// use agencysh_runtime::Permissions;
-/// let folder = std::env::temp_dir();
-/// let permissions = Permissions::none().files_below(&folder)?.host("127.0.0.1:8529")?.read_only();
-/// # Ok::<(), agencysh_runtime::PermissionError>(())
-/// ```
+/// The things that scripts may do besides computing and sending requests to their target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Permissions {
     granted: BTreeSet<Permission>,
@@ -137,7 +132,6 @@ pub enum PermissionError {
     #[error("cannot use the directory '{}'", .folder.display())]
     Folder { folder: PathBuf, source: std::io::Error },
     #[error(transparent)]
-    #[doc(hidden)]
     Host(#[from] agencysh_client::http::HostPatternError),
     #[error("invalid variable name '{name}': expected NAME or PREFIX*")]
     Variable { name: String },
@@ -241,7 +235,6 @@ impl Permissions {
     }
 
     /// Returns the allowed servers besides the target; `None` means all.
-    #[doc(hidden)]
     pub fn hosts(&self) -> Option<Arc<AllowedHosts>> {
         if self.includes(Permission::Network) {
             self.network.clone()
@@ -261,7 +254,7 @@ impl NativeContext {
         if self.permissions.includes(permission) {
             Ok(())
         } else {
-            Err(permission.denied(None))
+            Err(NativeError::denied(permission, None))
         }
     }
 
@@ -282,7 +275,6 @@ impl NativeContext {
     ///
     /// # Errors
     /// Number 11 without the permission.
-    #[doc(hidden)]
     pub fn permitted_path(&self, path: &Path, last: FinalSymlink) -> Result<PermittedPath> {
         let usable = self.path_in_roots(path, last)?;
         self.check_environ_access(&usable, last)?;
@@ -294,7 +286,6 @@ impl NativeContext {
     ///
     /// # Errors
     /// Number 11 for a link to a file that the run may not read.
-    #[doc(hidden)]
     pub fn permitted_host_path(&self, path: &Path) -> Result<PermittedPath> {
         if path.ancestors().any(|ancestor| self.is_replaceable(ancestor)) {
             return self.permitted_path(path, FinalSymlink::Follow);
@@ -336,9 +327,7 @@ impl NativeContext {
         }
 
         let path = path.to_string_lossy();
-        Err(Permission::Files
-            .denied(Some(&path))
-            .with_context("path", path.into_owned()))
+        Err(NativeError::denied(Permission::Files, Some(&path)).with_context("path", path.into_owned()))
     }
 
     /// Fails with `permission.environment` for `/proc/PID/environ` if access to the environment is restricted.
@@ -349,16 +338,13 @@ impl NativeContext {
         }
 
         let path = path.to_string_lossy();
-        Err(Permission::Environment
-            .denied(Some(&path))
-            .with_context("path", path.into_owned()))
+        Err(NativeError::denied(Permission::Environment, Some(&path)).with_context("path", path.into_owned()))
     }
 
     /// Returns the allowed servers; `None` means all.
     ///
     /// # Errors
     /// `permission.network` without network access.
-    #[doc(hidden)]
     pub fn hosts(&self) -> Result<Option<Arc<AllowedHosts>>> {
         self.require(Permission::Network).map(|()| self.permissions.hosts())
     }
@@ -366,9 +352,10 @@ impl NativeContext {
     /// Fails with `permission.network` if the run may not connect to `host` at `port`.
     pub fn check_connect(&self, host: &str, port: u16) -> Result<()> {
         match self.hosts()? {
-            Some(hosts) if !hosts.contains(host, port) => {
-                Err(Permission::Network.denied(Some(&format!("{host}:{port}"))))
-            }
+            Some(hosts) if !hosts.contains(host, port) => Err(NativeError::denied(
+                Permission::Network,
+                Some(&format!("{host}:{port}")),
+            )),
             _ => Ok(()),
         }
     }
@@ -385,11 +372,11 @@ impl NativeContext {
     /// Like [`Self::check_send`] for a known ArangoDB server, where other paths can write as well: Foxx services, say.
     pub fn check_send_to_arangodb(&self, method: &str, target: &str) -> Result<()> {
         if !self.permissions.includes(Permission::Processes) && !is_safe_method(method) && may_control_server(target) {
-            return Err(Permission::Processes.denied(Some(target)));
+            return Err(NativeError::denied(Permission::Processes, Some(target)));
         }
 
         if !self.permissions.includes(Permission::AgencyWrites) && !is_read_only_request(method, target) {
-            return Err(Permission::AgencyWrites.denied(Some(target)));
+            return Err(NativeError::denied(Permission::AgencyWrites, Some(target)));
         }
         Ok(())
     }
@@ -405,7 +392,7 @@ impl NativeContext {
         if self.can_read_variable(name) {
             Ok(())
         } else {
-            Err(Permission::Environment.denied(Some(name)))
+            Err(NativeError::denied(Permission::Environment, Some(name)))
         }
     }
 

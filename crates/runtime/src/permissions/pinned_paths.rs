@@ -27,8 +27,6 @@ impl PartialEq for PinnedPaths {
 }
 
 impl Eq for PinnedPaths {}
-
-#[doc(hidden)]
 impl Permissions {
     /// Returns the real path that `path` had when it was first pinned.
     pub fn pin(&self, path: &Path) -> PathBuf {
@@ -89,7 +87,6 @@ impl NativeContext {
     ///
     /// # Errors
     /// Number 11.
-    #[doc(hidden)]
     pub fn check_script_path(&self, script: &Path) -> Result<(), NativeError> {
         self.check_source_path(script, self.permissions.pin_script(script))
     }

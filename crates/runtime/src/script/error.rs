@@ -84,10 +84,8 @@ pub struct ScriptError {
     /// Message without its causes.
     pub message: String,
     /// The `name` member of the error map in scripts.
-    #[doc(hidden)]
     pub name: ErrorName,
     /// Underlying error, if known.
-    #[doc(hidden)]
     pub cause: Option<Box<Cause>>,
     /// ArangoDB error number.
     pub error_num: Option<i64>,
@@ -104,10 +102,8 @@ pub struct ScriptError {
     /// Set when a deadline or an interrupt ended the run.
     pub stop: Option<Stop>,
     /// True if a check has found the error, so that the script was not started.
-    #[doc(hidden)]
     pub prevented_start: bool,
     /// Its number in the run.
-    #[doc(hidden)]
     pub id: Option<ErrorId>,
     /// The original of `cause`, if that is an error of the embedding program.
     pub(crate) foreign: Option<ForeignError>,
@@ -149,7 +145,6 @@ impl ScriptError {
 
     /// Takes over the number of `error`, and the [source](NativeError::with_source) that it had before it passed
     /// through a script of `run`.
-    #[doc(hidden)]
     #[must_use]
     pub fn standing_for(mut self, error: &rhai::EvalAltResult, run: &NativeContext) -> Self {
         let failures = run.extension::<Failures>();
@@ -178,7 +173,6 @@ impl ScriptError {
     }
 
     /// Returns whether the code could not be found, read or compiled, which no seed changes.
-    #[doc(hidden)]
     pub fn is_source_error(&self) -> bool {
         self.prevented_start || SOURCE_ERROR_KINDS.contains(&self.kind.as_str())
     }
@@ -277,6 +271,30 @@ impl From<NativeError> for ScriptError {
     }
 }
 
+impl From<ScriptError> for NativeError {
+    fn from(error: ScriptError) -> Self {
+        if let Some(stop) = error.stop {
+            return stop.into();
+        }
+
+        let causes: Vec<&str> = error.causes().collect();
+        let message = [&[error.message.as_str()], &causes[..]].concat().join(": ");
+        let mut native = match error.error_num {
+            Some(number) => Self::arango(&error.kind, number, message),
+            None => Self::without_number(&error.kind, error.name, message),
+        };
+        if let Some(code) = error.code {
+            native = native.with_code(code);
+        }
+
+        let causes = (!causes.is_empty()).then(|| ("causes".to_owned(), json!(causes)));
+        let context = error.context.into_iter().chain(causes);
+        context.fold(native, |native, (key, value)| {
+            native.with_context(&key, crate::from_json(value))
+        })
+    }
+}
+
 /// Message of an underlying error; [`source`](std::error::Error::source) returns the next one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
@@ -345,7 +363,6 @@ impl fmt::Display for FoldedFrame<'_> {
 impl ScriptError {
     /// Returns the stack trace, innermost call first. Calls that the standard library has made are folded into the
     /// user's call that led to them.
-    #[doc(hidden)]
     pub fn folded_trace(&self) -> Vec<FoldedFrame<'_>> {
         let mut calls: Vec<FoldedFrame<'_>> = Vec::new();
         for frame in &self.trace {

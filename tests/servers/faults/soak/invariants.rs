@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use agencysh::{Cluster, Role};
+use agencysh::Role;
 use agencysh_client::PollResult;
+use agencysh_cluster::Cluster;
 use agencysh_store::{Store, Value as Node};
 use serde_json::{Value, json};
 

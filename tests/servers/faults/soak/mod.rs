@@ -18,8 +18,8 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::{Cluster, Host, HostError, LaunchOptions, Permissions, Target};
-use agencysh_cluster::EmulatorSettings;
+use agencysh::{Host, HostError, Permissions};
+use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
 use agencysh_emulator::agent::CompactionRule;
 use agencysh_test_support::parallel::check_all;
 use rand::RngExt;
@@ -61,7 +61,7 @@ fn run(seed: u64) -> Result<Value, String> {
     let logged = Arc::clone(&journal);
     let host = Host::builder()
         .permissions(Permissions::all())
-        .target(Target::Shared(cluster.clone()))
+        .target(cluster.clone())
         .log_sink(move |record| logged.lock().unwrap().push(record.line()))
         .build()
         .unwrap();

@@ -4,9 +4,10 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh::{ClientOptions, Cluster, Endpoint, Role, Transaction};
-use agencysh_client::http::Request;
-use agencysh_client::{AsyncAgencyClient, AsyncTransport};
+use agencysh::Role;
+use agencysh_client::http::{Endpoint, Request};
+use agencysh_client::{AsyncAgencyClient, AsyncTransport, ClientOptions, Transaction};
+use agencysh_cluster::Cluster;
 use agencysh_emulator::environment::Simulation;
 use rand::RngExt;
 use rand::rngs::StdRng;

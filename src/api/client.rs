@@ -1,0 +1,106 @@
+//! The agency, for programs that use it without a script.
+
+use std::time::Duration;
+
+use agencysh_client::{Agent, ClientError, Outcome};
+use serde_json::Value;
+
+use crate::{HostError, InterruptHandle};
+
+/// A client of an agency. [`Host::agency`](crate::Host::agency) and [`Cluster::agency`](crate::Cluster::agency) return
+/// one. Clones share their connections, and may be used by several threads.
+///
+/// A path that does not begin with `/` is below `/arango`, as in scripts. The client follows redirects, and retries
+/// during an election until its [timeout](Self::with_timeout). It never applies a write twice: if it cannot find out
+/// whether a write was applied, the error has the kind `agency.unknown_outcome`. Other common kinds are
+/// `agency.unreachable`, `agency.no_leader`, `agency.timeout` and `agency.unauthorized`.
+#[derive(Debug, Clone)]
+pub struct AgencyClient(pub(crate) agencysh_client::AgencyClient);
+
+impl AgencyClient {
+    /// Returns the value at a path, or `None` if the key does not exist.
+    pub fn get(&self, path: &str) -> Result<Option<Value>, HostError> {
+        Ok(self.0.get(path)?)
+    }
+
+    /// Replaces the value at a path, and returns the log index of the write.
+    pub fn set(&self, path: &str, value: Value) -> Result<u64, HostError> {
+        Ok(self.0.set(path, value)?)
+    }
+
+    /// Deletes the value at a path if there is one, and returns the log index of the write.
+    pub fn remove(&self, path: &str) -> Result<u64, HostError> {
+        Ok(self.0.remove(path)?)
+    }
+
+    /// Adds `step` to the integer at a path, and returns the new value. A missing key counts as 0.
+    pub fn increment(&self, path: &str, step: i64) -> Result<i64, HostError> {
+        Ok(self.0.increment(path, step)?)
+    }
+
+    /// Replaces `old` with `new`, and returns false if the key has another value. `None` stands for a missing key.
+    pub fn cas(&self, path: &str, old: Option<Value>, new: Option<Value>) -> Result<bool, HostError> {
+        Ok(self.0.cas(path, old, new)?)
+    }
+
+    /// Sets a key to the result of `change`, which is called again if another client writes in between. Nothing is
+    /// written if it returns `None`. Returns the value afterwards.
+    pub fn update(
+        &self,
+        path: &str,
+        mut change: impl FnMut(Option<&Value>) -> Option<Value>,
+    ) -> Result<Option<Value>, HostError> {
+        self.0.update(path, |old| Ok(change(old)))
+    }
+
+    /// Applies a transaction in the agency's own form, `[operations, preconditions]`, of which the preconditions are
+    /// optional. Returns its log index, or `None` if a precondition has failed.
+    pub fn write(&self, transaction: &Value) -> Result<Option<u64>, HostError> {
+        let parsed = agencysh_client::AgencyClient::parse_transaction(transaction)?;
+        let paths = || Vec::from_iter(parsed.operations().keys().map(String::as_str)).join(", ");
+        match self.0.write(std::slice::from_ref(&parsed))?.outcome(0) {
+            Outcome::Applied { index } => Ok(Some(index)),
+            Outcome::PreconditionFailed => Ok(None),
+            Outcome::Forbidden => Err(ClientError::Forbidden { path: paths() }.into()),
+            Outcome::OperationFailed => Err(ClientError::OperationFailed { path: paths() }.into()),
+        }
+    }
+
+    /// Waits until `predicate` accepts the value at a path, and returns that value. It is an error if the timeout
+    /// passes first.
+    pub fn wait_until(
+        &self,
+        path: &str,
+        timeout: Duration,
+        mut predicate: impl FnMut(Option<&Value>) -> bool,
+    ) -> Result<Option<Value>, HostError> {
+        self.0.wait_until(path, timeout, |value| Ok(predicate(value)))
+    }
+
+    /// Returns the leader, and waits for one during an election.
+    pub fn leader(&self) -> Result<Agent, HostError> {
+        Ok(self.0.leader()?)
+    }
+
+    /// Returns all agents, as the leader knows them.
+    pub fn agents(&self) -> Result<Vec<Agent>, HostError> {
+        Ok(self.0.agents()?)
+    }
+
+    /// Returns a client with another timeout for each operation, including its retries. The default is 30 seconds.
+    #[must_use]
+    pub fn with_timeout(&self, timeout: Duration) -> Self {
+        Self(self.0.clone().with_timeout(timeout))
+    }
+
+    /// Returns a client whose operations all fail once `timeout` has passed from now. It has its own interrupt handle.
+    #[must_use]
+    pub fn with_deadline(&self, timeout: Duration) -> Self {
+        Self(self.0.with_control(self.0.control().independent_after(timeout)))
+    }
+
+    /// Returns a handle that ends the current and all later operations of this client and its clones.
+    pub fn interrupt_handle(&self) -> InterruptHandle {
+        InterruptHandle::new(self.0.control().clone())
+    }
+}

@@ -1,0 +1,153 @@
+//! Clusters, for programs that start or control servers without a script.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use agencysh_cluster::{Action, Fault, Role, ServerControl, State};
+use serde_json::Value;
+
+use crate::{AgencyClient, HostError};
+
+/// The backend and the servers of a cluster to start.
+#[cfg(feature = "emulator")]
+#[derive(Debug, Clone)]
+#[must_use]
+pub struct LaunchOptions(pub(crate) agencysh_cluster::LaunchOptions);
+
+#[cfg(feature = "emulator")]
+impl LaunchOptions {
+    /// Emulated servers in this process, on loopback ports.
+    pub fn embedded(agents: usize, dbservers: usize, coordinators: usize) -> Self {
+        Self(agencysh_cluster::LaunchOptions::embedded(
+            agents,
+            dbservers,
+            coordinators,
+        ))
+    }
+
+    /// Emulated servers in virtual time, on a network in memory. Scripts on such a cluster share its clock.
+    pub fn simulated(agents: usize, dbservers: usize, coordinators: usize) -> Self {
+        Self(agencysh_cluster::LaunchOptions::simulated(
+            agents,
+            dbservers,
+            coordinators,
+        ))
+    }
+
+    /// Reads an object with any of the options that `cluster::launch` takes in scripts. By default, the servers are
+    /// processes of the `agencysh` binary, which the option `program` or the variable `AGENCYSH_PROGRAM` names.
+    ///
+    /// ```
+    /// let options = serde_json::json!({ "backend": "simulated", "dbservers": 2, "supervision_grace_period": 5 });
+    /// agencysh::LaunchOptions::from_json(&options)?;
+    /// # Ok::<(), agencysh::HostError>(())
+    /// ```
+    ///
+    /// # Errors
+    /// An option is unknown or has an invalid value.
+    pub fn from_json(options: &Value) -> Result<Self, HostError> {
+        let not_an_object = || HostError::new("argument.type", "the options of a cluster must be an object");
+        let options = options.as_object().ok_or_else(not_an_object)?;
+        Ok(Self(agencysh_cluster::LaunchOptions::from_map(options)?))
+    }
+
+    /// Sets the seed, which makes a simulation repeatable. It takes precedence over the seed of a host.
+    pub fn with_seed(self, seed: u64) -> Self {
+        Self(self.0.with_seed(seed))
+    }
+}
+
+/// Servers that a program controls. Clones are the same cluster, and several hosts can have it as their target.
+///
+/// Methods take a server by its name, such as `dbserver1`, or by its id. They fail if there is no such server, if it
+/// is in the wrong state, or if the backend cannot do what is asked.
+#[derive(Debug, Clone)]
+pub struct Cluster(pub(crate) agencysh_cluster::Cluster);
+
+impl Cluster {
+    /// Starts a cluster, which stops when its last clone is dropped. Returns when the agency has a leader, and all
+    /// servers are registered and GOOD.
+    ///
+    /// # Errors
+    /// The options are invalid, or the cluster does not start.
+    #[cfg(feature = "emulator")]
+    pub fn launch(options: LaunchOptions) -> Result<Self, HostError> {
+        Ok(Self(agencysh_cluster::Cluster::launch(options.0)?))
+    }
+
+    /// Controls servers that the program has started, by calling `harness`.
+    ///
+    /// `servers` is an object with the lists `agents`, `dbservers` and `coordinators`. They consist of endpoints, or of
+    /// objects with `endpoint` and `name`; the default names are `agent1`, `dbserver1` and so on. It may also have
+    /// `jwt_secret_file`, `ca_file`, `client_cert`, `client_key` and `insecure`.
+    ///
+    /// Returns when the agency has a leader, and all servers are registered and GOOD. `start_timeout` limits that wait,
+    /// and the wait after each restart. `examples/own_servers.rs` is a complete harness.
+    ///
+    /// # Errors
+    /// `servers` has another shape, a file cannot be read, or a server is not ready in time.
+    pub fn attach(
+        servers: &Value,
+        harness: impl ServerControl + 'static,
+        start_timeout: Duration,
+    ) -> Result<Self, HostError> {
+        Ok(Self(agencysh_cluster::Cluster::attach(
+            servers,
+            harness,
+            start_timeout,
+        )?))
+    }
+
+    /// Returns the client of its agency.
+    pub fn agency(&self) -> Result<AgencyClient, HostError> {
+        Ok(AgencyClient(self.0.agency()?))
+    }
+
+    /// Returns its agents, DB-servers and coordinators, each in the order in which they were started.
+    pub fn servers(&self) -> Result<Vec<Server>, HostError> {
+        let servers = self.0.servers()?.into_iter().map(|server| Server {
+            name: server.name,
+            role: server.role,
+            id: server.id,
+            endpoint: server.endpoint,
+            state: server.state,
+        });
+        Ok(servers.collect())
+    }
+
+    /// Kills, stops, restarts, suspends or resumes a server, and waits until that is done.
+    pub fn act(&self, server: &str, action: &Action) -> Result<(), HostError> {
+        Ok(self.0.act(server, action)?)
+    }
+
+    /// Begins a fault of the network, or ends all of them. The servers have to be embedded or simulated.
+    pub fn inject(&self, fault: Fault) -> Result<(), HostError> {
+        Ok(self.0.inject(fault)?)
+    }
+
+    /// Writes a dump of all agents that respond to a zip archive in `folder`, and returns its path.
+    pub fn dump(&self, folder: impl Into<PathBuf>) -> Result<PathBuf, HostError> {
+        Ok(self.0.dump(folder)?)
+    }
+
+    /// Stops all servers of a launched cluster, and kills those that still run after ten seconds.
+    pub fn shutdown(&self) -> Result<(), HostError> {
+        Ok(self.0.shutdown()?)
+    }
+}
+
+/// A server of a [`Cluster`] at one moment.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Server {
+    /// Its name in the cluster, such as `dbserver1`.
+    pub name: String,
+    /// Its role.
+    pub role: Role,
+    /// Its id, such as `PRMR-…`, once that is known.
+    pub id: Option<String>,
+    /// Its endpoint, such as `tcp://127.0.0.1:8529`.
+    pub endpoint: String,
+    /// Whether it runs.
+    pub state: State,
+}

@@ -1,0 +1,103 @@
+//! The servers that the scripts of a host use.
+
+use std::path::{Path, PathBuf};
+
+use agencysh_client::http::Endpoint;
+use agencysh_client::{ClientAuth, ClientOptions, JwtSecret};
+
+use crate::host::{self, SettingsError};
+use crate::{Cluster, HostError};
+
+/// The servers behind `agency::current()`, `cluster::current()` and `arango` in scripts. The default has none.
+///
+/// Three types convert to it. The servers of `LaunchOptions` start on first use and stop with the host. A [`Cluster`]
+/// may be shared by several hosts. [`RunningServers`] belong to someone else.
+///
+/// ```
+/// use agencysh::{Host, LaunchOptions, Permissions};
+///
+/// let builder = Host::builder().permissions(Permissions::all());
+/// let host = builder.target(LaunchOptions::simulated(3, 2, 1)).seed(7).build()?;
+/// let status = host.eval(r#"
+///     let server = cluster::current().find("dbserver1");
+///     server.kill();
+///     time::sleep(60);
+///     agency::current().get(`Supervision/Health/${server.id}/Status`)
+/// "#)?;
+/// assert_eq!(status.to_json()?, "FAILED");
+/// # Ok::<(), agencysh::HostError>(())
+/// ```
+#[derive(Debug, Clone, Default)]
+pub struct Target(pub(crate) host::Target);
+
+#[cfg(feature = "emulator")]
+impl From<crate::LaunchOptions> for Target {
+    fn from(options: crate::LaunchOptions) -> Self {
+        Self(options.0.into())
+    }
+}
+
+impl From<Cluster> for Target {
+    fn from(cluster: Cluster) -> Self {
+        Self(host::Target::Shared(cluster.0))
+    }
+}
+
+impl From<RunningServers> for Target {
+    fn from(servers: RunningServers) -> Self {
+        Self(host::Target::Running {
+            agency: Box::new(servers.0),
+            coordinator: None,
+            topology: None,
+        })
+    }
+}
+
+/// The endpoints of running agents or coordinators, with their credentials. The last credentials that are set apply.
+///
+/// [`HostBuilder::from_json`](crate::HostBuilder::from_json) has the rarer settings, such as client certificates and
+/// topology files.
+#[derive(Debug, Clone)]
+#[must_use]
+pub struct RunningServers(ClientOptions);
+
+impl RunningServers {
+    /// Takes endpoints such as `tcp://127.0.0.1:8531`. The servers are not contacted yet.
+    ///
+    /// # Errors
+    /// An endpoint is invalid.
+    pub fn new(endpoints: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, HostError> {
+        let endpoints = endpoints.into_iter().map(|text| Endpoint::parse(text.as_ref()));
+        let endpoints = endpoints
+            .collect::<Result<_, _>>()
+            .map_err(|source| SettingsError::Endpoint {
+                setting: "endpoints",
+                source,
+            })?;
+        Ok(Self(ClientOptions {
+            endpoints,
+            ..ClientOptions::default()
+        }))
+    }
+
+    /// Signs requests with the JWT secret in this file.
+    ///
+    /// # Errors
+    /// The file cannot be read, or the secret is empty or longer than 64 bytes.
+    #[expect(clippy::disallowed_methods, reason = "the program names the file")]
+    pub fn jwt_secret_file(self, file: impl AsRef<Path>) -> Result<Self, HostError> {
+        let secret = JwtSecret::from_file(file.as_ref()).map_err(SettingsError::from)?;
+        Ok(Self(self.0.auth(ClientAuth::secret(secret))))
+    }
+
+    /// Logs in as a user. Only coordinators and single servers have users.
+    pub fn user(self, name: impl Into<String>, password: impl Into<String>) -> Self {
+        Self(self.0.auth(ClientAuth::basic(name.into(), password.into())))
+    }
+
+    /// Trusts the certificates in this PEM file.
+    pub fn ca_file(mut self, file: impl Into<PathBuf>) -> Self {
+        self.0.tls.ca_file = Some(file.into());
+        self
+    }
+}

@@ -1,0 +1,385 @@
+//! The options that commands share, and which of them each command takes.
+//!
+//! A command declares them with `#[command(add = …)]`, so that clap refuses the others. They may also stand before the
+//! command, and are then moved behind it. Environment variables and configuration files serve many commands, so a
+//! command skips the settings that do not concern it.
+
+use std::ffi::OsString;
+
+use clap::builder::{CommandExt, Resettable};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{Arg, Command};
+
+use super::argv::{RewrittenArgs, contains_option, is_named, split_option, takes_value};
+
+/// The long names of options that belong together.
+type OptionSet = &'static [&'static str];
+
+/// Every command takes these: each can print an error, and none keeps a history.
+const ALWAYS: OptionSet = &["color", "no-history"];
+
+pub(super) const RUNNING_SERVERS: OptionSet = &["endpoint", "topology"];
+pub(super) const OWN_SERVERS: OptionSet = &["embedded", "simulated", "processes"];
+const SECRET: OptionSet = &["jwt-secret-file"];
+const USER: OptionSet = &["username", "password-file"];
+const OTHER_CREDENTIALS: OptionSet = &["jwt-token", "server.password"];
+const TLS: OptionSet = &["ca-file", "client-cert", "client-key", "insecure"];
+const TIMEOUTS: OptionSet = &["timeout", "connect-timeout"];
+const DEADLINE: OptionSet = &["deadline"];
+const NETWORK: OptionSet = &["no-net", "net"];
+const PERMISSIONS: OptionSet = &["read-only", "no-exec", "no-port-test", "fs-root", "env"];
+const LIMITS: OptionSet = &[
+    "max-operations",
+    "max-string",
+    "max-array",
+    "max-map",
+    "max-call-depth",
+    "max-output",
+    "max-memory",
+];
+const MODULES: OptionSet = &["module-path"];
+const LOG_LEVEL: OptionSet = &["log-level"];
+const LOG_OUTPUT: OptionSet = &["log-output", "log-json"];
+const FORMAT: OptionSet = &["format", "json"];
+
+const CLIENT: &[OptionSet] = &[
+    RUNNING_SERVERS,
+    SECRET,
+    USER,
+    OTHER_CREDENTIALS,
+    TLS,
+    TIMEOUTS,
+    DEADLINE,
+    LOG_LEVEL,
+];
+const HOST: &[OptionSet] = &[OWN_SERVERS, &["arangod", "seed", "temp-dir"]];
+const RESTRICTIONS: &[OptionSet] = &[NETWORK, PERMISSIONS, LIMITS];
+const SCRIPTS: &[OptionSet] = &[MODULES, &["database", "force-json", "no-warnings"]];
+
+/// The options that restrict a run or choose its target. A script must not receive one of them by mistake.
+const PROTECTIVE: &[&[OptionSet]] = &[
+    &[RUNNING_SERVERS, OWN_SERVERS, SECRET, USER, OTHER_CREDENTIALS, TLS],
+    &[DEADLINE, &["arangod", "database"]],
+    RESTRICTIONS,
+];
+
+/// The shared options of a command. A subcommand without any declaration has those of its parent.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct SharedOptions {
+    /// The options that its help shows.
+    usual: &'static [OptionSet],
+    /// The options that it takes besides. The help topics explain them.
+    rare: &'static [&'static [OptionSet]],
+    /// The restrictions that it would break. They are refused even if they come from the environment or a file.
+    pub(super) unenforceable: OptionSet,
+}
+
+impl CommandExt for SharedOptions {}
+
+pub(super) const NONE: SharedOptions = SharedOptions::new(&[], &[]);
+pub(super) const WRITES_FILES: SharedOptions = NONE.breaking(&["fs-root"]);
+
+pub(super) const RUN: SharedOptions = SharedOptions::new(
+    &[
+        RUNNING_SERVERS,
+        SECRET,
+        USER,
+        OWN_SERVERS,
+        &["seed"],
+        MODULES,
+        DEADLINE,
+        LOG_LEVEL,
+    ],
+    &[CLIENT, HOST, RESTRICTIONS, SCRIPTS, &[LOG_OUTPUT, FORMAT]],
+);
+pub(super) const EVAL: SharedOptions = SharedOptions::new(
+    &[
+        RUNNING_SERVERS,
+        SECRET,
+        USER,
+        OWN_SERVERS,
+        &["seed"],
+        MODULES,
+        DEADLINE,
+        LOG_LEVEL,
+        FORMAT,
+    ],
+    RUN.rare,
+);
+pub(super) const TEST: SharedOptions = SharedOptions::new(
+    &[&["seed"], RUNNING_SERVERS, DEADLINE],
+    &[CLIENT, HOST, RESTRICTIONS, SCRIPTS],
+);
+pub(super) const CHECK: SharedOptions = SharedOptions::new(&[MODULES, FORMAT], &[RESTRICTIONS, &[DEADLINE]]);
+pub(super) const PORT: SharedOptions = SharedOptions::new(&[MODULES, FORMAT], &[RESTRICTIONS]);
+pub(super) const LSP: SharedOptions = SharedOptions::new(&[MODULES], &[RESTRICTIONS]);
+
+/// A command that only reads also works through a coordinator, which has users.
+pub(super) const READS_AGENCY: SharedOptions = SharedOptions::new(
+    &[RUNNING_SERVERS, SECRET, USER, FORMAT],
+    &[CLIENT, HOST, RESTRICTIONS, &[LOG_OUTPUT]],
+);
+pub(super) const CHANGES_AGENCY: SharedOptions =
+    SharedOptions::new(&[RUNNING_SERVERS, SECRET, FORMAT], READS_AGENCY.rare);
+pub(super) const UI: SharedOptions = SharedOptions::new(&[RUNNING_SERVERS, SECRET, USER, DEADLINE], READS_AGENCY.rare);
+
+/// `dump` connects to all agents that the first one names.
+pub(super) const TAKES_DUMP: SharedOptions =
+    SharedOptions::new(UI.usual, &[CLIENT, &[LOG_OUTPUT, PERMISSIONS]]).breaking(NETWORK);
+pub(super) const READS_DUMP: SharedOptions = SharedOptions::new(&[FORMAT], &[&[&["read-only"]]]);
+
+pub(super) const CLUSTER_UP: SharedOptions =
+    SharedOptions::new(&[&["topology"], SECRET, DEADLINE], &[]).breaking(&["no-exec", "fs-root"]);
+pub(super) const CLUSTER_STATUS: SharedOptions =
+    SharedOptions::new(&[&["topology"], FORMAT], &[&[&["timeout", "read-only"]]]);
+pub(super) const SIGNALS_SERVERS: SharedOptions =
+    SharedOptions::new(&[&["topology"]], &[&[&["timeout"]]]).breaking(&["no-exec"]);
+
+impl SharedOptions {
+    const fn new(usual: &'static [OptionSet], rare: &'static [&'static [OptionSet]]) -> Self {
+        Self {
+            usual,
+            rare,
+            unenforceable: &[],
+        }
+    }
+
+    const fn breaking(self, unenforceable: OptionSet) -> Self {
+        Self { unenforceable, ..self }
+    }
+
+    /// Returns the declaration of a command whose parent has this one.
+    pub(super) fn of_subcommand(self, command: &Command) -> Self {
+        command.get::<Self>().copied().unwrap_or(self)
+    }
+
+    /// Returns those of the program's options that the help of a command shows, in its order.
+    pub(super) fn usual<'a>(self, command: &'a Command, options: &'a [Arg]) -> impl Iterator<Item = Arg> + 'a {
+        let names = self.usual.iter().copied().flatten();
+        let usual = names.filter_map(|name| options.iter().find(|option| option.get_long() == Some(name)));
+        usual
+            .filter(|option| !option.is_hide_set())
+            .map(|option| for_command(option, command))
+    }
+
+    pub(super) fn takes(self, option: &Arg) -> bool {
+        let mut sets = self.rare.iter().copied().flatten().chain(self.usual).chain([&ALWAYS]);
+        sets.any(|set| option.get_long().is_some_and(|name| set.contains(&name)))
+    }
+
+    /// Adds those of the program's options that a command takes.
+    fn add_to(self, command: Command, options: &[Arg]) -> Command {
+        let taken = options.iter().filter(|option| self.takes(option));
+        let taken: Vec<Arg> = taken.map(|option| for_command(option, &command)).collect();
+        command.args(taken)
+    }
+}
+
+/// Copies a shared option, without its short name if the command has that already, as `dump` has `-o`.
+fn for_command(option: &Arg, command: &Command) -> Arg {
+    if command.get_arguments().any(|own| own.get_short() == option.get_short()) {
+        return option.clone().short(Resettable::Reset);
+    }
+    option.clone()
+}
+
+/// Returns whether an option restricts a run or chooses its target.
+pub(super) fn is_protective(option: &Arg) -> bool {
+    let mut sets = PROTECTIVE.iter().copied().flatten();
+    sets.any(|set| option.get_long().is_some_and(|name| set.contains(&name)))
+}
+
+/// Adds their shared options to all commands, for completions and the manual page.
+pub(super) fn add_to_all(program: Command) -> Command {
+    fn add(command: Command, inherited: SharedOptions, options: &[Arg]) -> Command {
+        let shared = inherited.of_subcommand(&command);
+        let command = command.mut_subcommands(|child| add(child, shared, options));
+        if command.is_subcommand_required_set() {
+            command
+        } else {
+            shared.add_to(command, options)
+        }
+    }
+
+    let options: Vec<Arg> = program.get_arguments().cloned().collect();
+    program.mut_subcommands(|command| add(command, NONE, &options))
+}
+
+/// The command that a command line selects.
+pub(super) struct SelectedCommand {
+    /// Its words, such as `shard` and `move`. There are none for the REPL, and for scripts in the ways of arangosh.
+    pub(super) path: Vec<String>,
+    pub(super) shared: SharedOptions,
+    /// Whether it only leads to subcommands, as `shard` does.
+    pub(super) is_incomplete: bool,
+    /// The command line, with the shared options behind the command.
+    pub(super) args: Vec<OsString>,
+}
+
+impl SelectedCommand {
+    /// Finds the command in a command line.
+    pub(super) fn find(program: &Command, rewritten: &RewrittenArgs) -> Self {
+        let mut rest = rewritten.args.iter().cloned().peekable();
+        let mut args = Vec::from_iter(rest.next());
+        let (mut command, mut shared) = (program, NONE);
+        let mut path = Vec::new();
+        let mut options: Vec<(&Arg, Vec<OsString>)> = Vec::new();
+
+        while let Some(word) = rest.peek().map(|word| word.to_string_lossy().into_owned()) {
+            let (name, _) = split_option(&word);
+            let named = |command| Command::get_arguments(command).find(|option| is_named(option, name));
+            if let Some(inner) = command.find_subcommand(&word) {
+                (command, shared) = (inner, shared.of_subcommand(inner));
+                path.push(inner.get_name().to_owned());
+                rest.next();
+            } else if let Some(option) = named(program).filter(|_| path.is_empty() || named(command).is_none()) {
+                let count = if takes_value(&word, program) { 2 } else { 1 };
+                let mut words: Vec<OsString> = rest.by_ref().take(count).collect();
+                if name == "-o" {
+                    // The command may have another `-o`.
+                    words[0] = word.replacen("-o", "--format", 1).into();
+                }
+                options.push((option, words));
+            } else if path.is_empty() && word.starts_with('-') && word != "--" {
+                args.extend(rest.next());
+            } else {
+                break;
+            }
+        }
+
+        let rest: Vec<OsString> = rest.collect();
+        let is_incomplete = command.is_subcommand_required_set();
+        // `arangod` refuses all options before its name with a message of its own.
+        let has_options = !is_incomplete && path != ["arangod"];
+        let mut moved = Vec::new();
+        for (option, words) in options {
+            // A command that takes no endpoint does what `--endpoint none` asks for.
+            let value = words.last().map(|word| word.to_string_lossy()).unwrap_or_default();
+            let is_no_endpoint = option.get_id() == "endpoint" && (value == "none" || value.ends_with("=none"));
+            let is_skipped = !shared.takes(option) && (rewritten.is_configured(option) || is_no_endpoint);
+            // An option before the command is a default for the same one behind it.
+            let is_replaced = shared.takes(option)
+                && !matches!(option.get_action(), clap::ArgAction::Append)
+                && contains_option(&rest[..rest.len().saturating_sub(rewritten.script_tail)], option);
+
+            if has_options && !is_skipped && !is_replaced {
+                moved.extend(words)
+            } else {
+                args.extend(words)
+            }
+        }
+
+        args.extend(path.iter().map(OsString::from).chain(moved).chain(rest));
+        Self {
+            path,
+            shared,
+            is_incomplete,
+            args,
+        }
+    }
+
+    /// Adds its shared options to this command of the program.
+    pub(super) fn add_options(&self, program: Command) -> Command {
+        fn descend(command: Command, path: &[String], change: &dyn Fn(Command) -> Command) -> Command {
+            match path.split_first() {
+                Some((name, inner)) => command.mut_subcommand(name, |child| descend(child, inner, change)),
+                None => change(command),
+            }
+        }
+
+        if self.path.is_empty() {
+            return program;
+        }
+        // clap passes the values of global options up to the program, whose matches have all shared options.
+        let options: Vec<Arg> = program
+            .get_arguments()
+            .map(|option| option.clone().global(true))
+            .collect();
+        descend(program, &self.path, &|command| self.shared.add_to(command, &options))
+    }
+
+    /// Explains an error about a shared option that the command does not take. clap would call it unknown.
+    pub(super) fn explain(&self, error: clap::Error, program: &Command) -> clap::Error {
+        let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidArg) else {
+            return error;
+        };
+        let option = program.get_arguments().find(|option| is_named(option, word));
+        let name = option
+            .filter(|option| !self.shared.takes(option))
+            .and_then(Arg::get_long);
+        let Some(name) = name.filter(|_| error.kind() == ErrorKind::UnknownArgument) else {
+            return error;
+        };
+
+        let path = self.path.join(" ");
+        let remedy = match (path.as_str(), name) {
+            ("test", "format" | "json") => "use --report",
+            ("test", "log-output" | "log-json") => "the log is part of a test's output, so use --show-output",
+            _ => "leave it out",
+        };
+        let message = if self.shared.unenforceable.contains(&name) {
+            self.refusal(&format!("--{name}"))
+        } else {
+            format!("--{name} has no effect on `{path}`; {remedy}, or see `agencysh {path} --help`")
+        };
+        clap::Error::raw(ErrorKind::UnknownArgument, format!("{message}\n"))
+    }
+
+    /// The message about a restriction that the command would break; `source` is an option or a variable.
+    pub(super) fn refusal(&self, source: &str) -> String {
+        format!(
+            "`{}` cannot obey {source}; run it without this restriction",
+            self.path.join(" ")
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+    use crate::cli::{Cli, argv, base_command, restrictions};
+
+    #[test]
+    fn options_are_moved_behind_the_command() {
+        for (line, expected) in [
+            (
+                "a --endpoint x shard --insecure move s1",
+                "a shard move --endpoint x --insecure s1",
+            ),
+            (
+                "a --endpoint x status --endpoint y",
+                "a status --endpoint x --endpoint y",
+            ),
+            (
+                "a --deadline 1 eval --exit-code --deadline 2 x",
+                "a --deadline 1 eval --exit-code --deadline 2 x",
+            ),
+            ("a -o json dump -o x", "a dump --format json -o x"),
+            ("a --endpoint status eval 1", "a eval --endpoint status 1"),
+            ("a doc --endpoint none fs", "a --endpoint none doc fs"),
+            ("a --seed 1 x.rhai y --seed 2", "a run --seed 1 x.rhai y --seed 2"),
+        ] {
+            let program = base_command();
+            let rewritten = argv::rewrite(line.split(' ').map(OsString::from).collect(), &program).unwrap();
+            let args = SelectedCommand::find(&program, &rewritten).args;
+            assert_eq!(args.join(" ".as_ref()), expected);
+        }
+    }
+
+    #[test]
+    fn scripts_take_every_option_but_those_of_the_repl() {
+        let program = Cli::command();
+        let others = program.get_arguments().filter(|option| !EVAL.takes(option));
+        assert_eq!(Vec::from_iter(others.filter_map(Arg::get_long)), ["no-init", "prompt"]);
+    }
+
+    #[test]
+    fn every_restriction_is_protective() {
+        for option in Cli::command().get_arguments() {
+            let is_restriction = option.get_help_heading() == Some(restrictions::HELP_HEADING);
+            assert!(!is_restriction || is_protective(option), "{option}");
+        }
+    }
+}

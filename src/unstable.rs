@@ -1,0 +1,60 @@
+//! The internals that the C library, the Python package and our own tests need.
+//!
+//! **This module is not part of the public API.** Anything in it can change or disappear in any release, and so can the
+//! conversions between its types and the public ones.
+
+#[doc(no_inline)]
+pub use {
+    agencysh_client::{AgencyClient, ClientError, Transaction, json_excerpt},
+    agencysh_cluster::Cluster,
+    agencysh_control::{Environment, RunControl, RunGuard, RunLock, positive_seconds},
+    agencysh_natives::{
+        DataHandle, ErrorName, LargeInteger, NativeContext, NativeError, NativeResult, handle, of_tree, reference,
+        to_json, to_plain,
+    },
+    agencysh_os::{OwnerProcess, lock},
+    agencysh_runtime::script::{ScriptError, stdlib::PRELUDE},
+    agencysh_store::path::{absolute_path, segments},
+    agencysh_testing::{
+        Event, FileTags, Glob, Observer, Selection, TestRun, TestSettings, TestShard, validate_isolation_check,
+    },
+};
+
+pub use crate::host::{
+    Target, call_function, collect_tests, eval_with, list_tests, on_caller_stack, run_tests, script_error,
+};
+
+/// Implements the conversions in both directions between a public type and the type that it wraps.
+macro_rules! convert {
+    ($public:ty, $inner:ty) => {
+        impl From<$inner> for $public {
+            fn from(inner: $inner) -> Self {
+                Self(inner)
+            }
+        }
+
+        impl From<$public> for $inner {
+            fn from(public: $public) -> Self {
+                public.0
+            }
+        }
+    };
+}
+
+convert!(crate::AgencyClient, AgencyClient);
+convert!(crate::Cluster, Cluster);
+convert!(crate::Permissions, agencysh_natives::Permissions);
+convert!(crate::Target, Target);
+
+impl From<Cluster> for crate::Target {
+    fn from(cluster: Cluster) -> Self {
+        Self(Target::Shared(cluster))
+    }
+}
+
+#[cfg(feature = "emulator")]
+impl From<agencysh_cluster::LaunchOptions> for crate::Target {
+    fn from(options: agencysh_cluster::LaunchOptions) -> Self {
+        Self(options.into())
+    }
+}
