@@ -99,7 +99,8 @@ fn s43_jobs_for_unknown_logs_fail_and_two_for_one_log_both_finish() {
 
     for id in [json!(1), json!(log.id.to_string())] {
         let id = reconfigure(&log, id, &lead(&follower));
-        wait_job(&cluster, &id, "Failed");
+        let failed = wait_job(&cluster, &id, "Failed");
+        assert!(failed["reason"].is_string() && failed["timeFinished"].is_string());
     }
 
     let first = reconfigure(&log, json!(log.id), &lead(&follower));

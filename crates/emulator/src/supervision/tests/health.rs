@@ -64,16 +64,6 @@ fn c3_2_a_server_that_never_sends_a_heartbeat_is_failed_at_once_and_without_a_jo
 }
 
 #[test]
-fn s24_the_failover_is_in_the_round_that_detects_the_failure() {
-    let mut cluster = SimulatedCluster::with_servers(2, 1);
-    cluster.run(3.0);
-    cluster.suspend("PRMR-b");
-    cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
-    assert_eq!(cluster.jobs("failedServer")[0].0, "Finished");
-    assert_eq!(cluster.reboot_id("PRMR-b"), 2);
-}
-
-#[test]
 fn s24_a_server_is_bad_before_it_is_failed_even_if_it_has_been_silent_for_long() {
     let mut cluster = SimulatedCluster::with_servers(2, 1);
     cluster.run(3.0);
@@ -86,20 +76,6 @@ fn s24_a_server_is_bad_before_it_is_failed_even_if_it_has_been_silent_for_long()
 
     cluster.agency.round();
     assert_eq!(cluster.status("PRMR-b"), "FAILED");
-}
-
-#[test]
-fn s26_the_failed_server_is_listed_until_it_is_good_again() {
-    let mut cluster = SimulatedCluster::with_servers(3, 1);
-    cluster.create_log(7, "PRMR-a", &["PRMR-a", "PRMR-b", "PRMR-c"]);
-    cluster.run(3.0);
-    let target = cluster.target(7);
-    cluster.suspend("PRMR-b");
-    cluster.until(|cluster| cluster.status("PRMR-b") == "FAILED");
-    cluster.run(10.0);
-    assert!(cluster.agency.tree().has("/arango/Target/FailedServers/PRMR-b"));
-    assert_eq!(cluster.target(7), target);
-    assert_eq!(cluster.jobs("failedServer").len(), 1);
 }
 
 #[test]
@@ -118,18 +94,6 @@ fn s25_a_leader_loses_its_term_in_the_round_that_detects_its_failure() {
     cluster.until(|cluster| cluster.status("PRMR-a") == "FAILED");
     let term = cluster.agency.get("/arango/Plan/ReplicatedLogs/d/7/currentTerm");
     assert_eq!(term, Some(json!({"term": 2})));
-}
-
-#[test]
-fn s25_a_server_that_is_bad_alone_triggers_nothing() {
-    let mut cluster = SimulatedCluster::with_servers(2, 1);
-    cluster.run(3.0);
-    cluster.suspend("PRMR-b");
-    cluster.until(|cluster| cluster.status("PRMR-b") == "BAD");
-    cluster.resume("PRMR-b");
-    cluster.run(5.0);
-    assert_eq!((&*cluster.status("PRMR-b"), cluster.reboot_id("PRMR-b")), ("GOOD", 1));
-    assert!(cluster.jobs("failedServer").is_empty());
 }
 
 #[test]

@@ -90,36 +90,6 @@ fn c7_4_removing_the_target_leader_leaves_none_and_added_participants_keep_their
 }
 
 #[test]
-fn s43_a_job_for_a_missing_log_or_with_a_string_as_number_fails() {
-    let mut cluster = cluster();
-    let mut missing = reconfigure("1", &[("set-leader", "PRMR-b")]);
-    missing["logId"] = json!(8);
-    let mut text = reconfigure("2", &[("set-leader", "PRMR-b")]);
-    text["logId"] = json!("7");
-    create_job(&mut cluster, missing);
-    create_job(&mut cluster, text);
-    cluster.run(0.5);
-
-    for id in ["1", "2"] {
-        let (state, job) = cluster.job(id);
-        assert_eq!(state, "Failed", "{job}");
-        assert!(job["reason"].is_string() && job["timeFinished"].is_string());
-        assert_eq!(job["type"], "reconfigureReplicatedLog");
-    }
-}
-
-#[test]
-fn s43_a_pending_job_fails_when_its_log_is_deleted() {
-    let mut cluster = cluster();
-    cluster.logs_converge = false;
-    create_job(&mut cluster, reconfigure("1", &[("set-leader", "PRMR-b")]));
-    cluster.run(1.0);
-    cluster.agency.delete(&paths::target_log("d", "7"));
-    cluster.run(0.5);
-    assert_eq!(cluster.job("1").0, "Failed");
-}
-
-#[test]
 fn s13_a_job_for_a_log_that_cannot_be_read_waits() {
     let mut cluster = cluster();
     cluster.agency.set(

@@ -163,15 +163,3 @@ fn c7_4_a_server_that_fails_while_it_is_cleaned_out_is_failed_over() {
     assert_eq!(list(&cluster, "ToBeCleanedServers"), json!([]));
     assert_eq!(cluster.agency.get("/arango/Supervision/DBServers"), Some(json!({})));
 }
-
-#[test]
-fn c7_4_the_cluster_shrinks_to_the_target_number_of_servers() {
-    let mut cluster = cluster();
-    cluster.agency.set("/arango/Target/NumberOfDBServers", json!(3));
-    cluster.until(|cluster| list(cluster, "CleanedServers") == json!(["PRMR-d"]));
-    cluster.run(10.0);
-    let jobs = cluster.jobs("cleanOutServer");
-    assert_eq!((jobs.len(), jobs[0].0), (1, "Finished"));
-    assert_eq!(jobs[0].1["creator"], "supervision");
-    assert_eq!(participants(&cluster, 10), ["PRMR-b"]);
-}

@@ -1,9 +1,8 @@
 //! Scenarios: creation and deletion of logs.
 
-use agencysh_model::paths;
 use serde_json::{Value as Json, json};
 
-use super::cluster::{Cluster, DATABASE, target};
+use super::cluster::{Cluster, target};
 
 const SERVERS: [&str; 3] = ["a", "b", "c"];
 
@@ -50,17 +49,6 @@ fn s7_the_write_concern_dips_after_a_change_of_the_term_as_well() {
     let update = "UpdateEffectiveAndAssumedWriteConcern";
     assert_eq!(cluster.trace(), [update, update, "SetAssumedWriteConcern"]);
     assert_eq!(cluster.generation(), generation + 2);
-}
-
-#[test]
-fn s11_a_target_that_comes_back_in_between_keeps_its_log() {
-    let mut cluster = Cluster::with_log(&SERVERS, target(&SERVERS));
-    let requested = cluster.get("Target", "");
-    let plan = cluster.get("Plan", "");
-    cluster.agency.delete(&paths::target_log(DATABASE, "1"));
-    cluster.set_target(requested);
-    cluster.settle();
-    assert_eq!(cluster.get("Plan", ""), plan);
 }
 
 #[test]

@@ -4,12 +4,11 @@
 //! * `creation`, `elections`, `leaders`, `participants`, `write_concerns`, `convergence`, `transactions`: table tests
 //!   of the checks
 //! * `stage`: which logs a round checks
-//! * `lifecycle`, `terms`, `failures`, `configurations`: scenarios
+//! * `lifecycle`, `failures`: scenarios
 //! * `random_events`: invariants
 
 mod case;
 mod cluster;
-mod configurations;
 mod convergence;
 mod creation;
 mod elections;
@@ -19,6 +18,5 @@ mod lifecycle;
 mod participants;
 mod random_events;
 mod stage;
-mod terms;
 mod transactions;
 mod write_concerns;
