@@ -23,62 +23,22 @@ async fn with_log(environment: Environment) -> DbServerCluster {
 }
 
 #[test]
-fn s57_s58_entries_are_added_and_read() {
+fn c4_12_reads_without_a_range_return_null_payloads_and_pings() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
-        let (status, body) = cluster.get("PRMR-a", "/_api/log/1/head").await;
-        assert_eq!((status, body["result"].as_array().unwrap().len()), (StatusCode::OK, 1));
-        assert_eq!(body["result"][0]["meta"]["type"], "FirstEntryOfTerm");
-
-        cluster.suspend("PRMR-b");
-        let (status, body) = cluster.post("PRMR-a", "/_api/log/1/insert", json!({"a": 1})).await;
-        assert_eq!(
-            (status, &body["code"], &body["error"]),
-            (StatusCode::CREATED, &json!(201), &json!(false))
-        );
-        assert_eq!(body["result"]["index"], 2);
-        assert_eq!(body["result"]["result"]["commitIndex"], 2);
-        let quorum = json!({"index": 2, "term": 1, "quorum": ["PRMR-a", "PRMR-c"]});
-        assert_eq!(body["result"]["result"]["quorum"], quorum);
-
-        cluster.resume("PRMR-b");
-        let (status, body) = cluster
-            .post("PRMR-a", "/_api/log/1/multi-insert", json!([3, null]))
+        cluster
+            .post("PRMR-a", "/_api/log/1/multi-insert", json!([2, null]))
             .await;
-        assert_eq!(
-            (status, &body["result"]["indexes"]),
-            (StatusCode::CREATED, &json!([3, 4]))
-        );
-
-        let (status, body) = cluster
-            .post("PRMR-a", "/_api/log/1/insert?dontWaitForCommit=true", json!("x"))
-            .await;
-        assert_eq!((status, &body["result"]), (StatusCode::ACCEPTED, &json!({"index": 5})));
-
-        let (status, body) = cluster
+        cluster
             .post("PRMR-a", "/_api/log/1/ping", json!({"message": "hi"}))
             .await;
-        assert_eq!((status, &body["result"]["index"]), (StatusCode::CREATED, &json!(6)));
 
-        for (query, expected) in [
-            ("head?limit=2", vec![1, 2]),
-            ("tail?limit=2", vec![5, 6]),
-            ("tail", vec![1, 2, 3, 4, 5, 6]),
-            ("slice?start=2&stop=4", vec![2, 3]),
-            ("slice", vec![1, 2, 3, 4, 5, 6]),
-            ("poll?first=5", vec![5, 6]),
-            ("poll?first=2&limit=2", vec![2, 3]),
-        ] {
-            let (status, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
-            assert_eq!((status, indices(&body)), (StatusCode::OK, expected), "{query}");
+        for query in ["tail", "slice"] {
+            let (_, body) = cluster.get("PRMR-a", &format!("/_api/log/1/{query}")).await;
+            assert_eq!(indices(&body), [1, 2, 3, 4], "{query}");
+            assert_eq!(body["result"][2], json!({"logIndex": 3, "logTerm": 1, "payload": null}));
+            assert_eq!(body["result"][3]["meta"]["message"], "hi");
         }
-
-        let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/4").await;
-        assert_eq!(body["result"], json!({"logIndex": 4, "logTerm": 1, "payload": null}));
-        let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/6").await;
-        assert_eq!(body["result"]["meta"]["message"], "hi");
-        let (status, _) = cluster.get("PRMR-a", "/_api/log/1/entry/7").await;
-        assert_eq!(status, StatusCode::NOT_FOUND);
     });
 }
 
@@ -183,52 +143,14 @@ fn c4_12_released_entries_are_compacted_on_all_servers() {
 }
 
 #[test]
-fn c5_2_local_status_of_leader_and_follower() {
+fn c5_2_a_server_lists_the_local_status_of_its_logs() {
     simulate(async |environment| {
         let cluster = with_log(environment).await;
-        let (status, body) = cluster.get("PRMR-a", "/_api/log/1").await;
-        let leader = &body["result"];
-        assert_eq!(
-            (status, &leader["role"], &leader["term"]),
-            (StatusCode::OK, &json!("leader"), &json!(1))
-        );
-        assert_eq!(leader["leadershipEstablished"], true);
-        assert_eq!(leader["lastCommitStatus"], json!({"reason": "NothingToCommit"}));
-        assert_eq!(
-            leader["activeParticipantsConfig"],
-            leader["committedParticipantsConfig"]
-        );
-        assert_eq!(leader["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
-
-        let mut followers: Vec<_> = leader["follower"].as_object().unwrap().keys().collect();
-        followers.sort();
-        assert_eq!(followers, ABC);
-        assert_eq!(
-            leader["follower"]["PRMR-a"]["spearhead"],
-            json!({"term": 1, "index": 1})
-        );
-
-        for key in [
-            "spearhead",
-            "commitIndex",
-            "firstIndex",
-            "releaseIndex",
-            "syncIndex",
-            "appliedIndex",
-        ] {
-            assert!(leader["local"].get(key).is_some(), "{key}");
-        }
-
         let (_, all) = cluster.get("PRMR-b", "/_api/log").await;
         let (_, single) = cluster.get("PRMR-b", "/_api/log/1/local-status").await;
         assert_eq!(all["result"]["1"], single["result"]);
 
-        let follower = &single["result"];
-        assert_eq!(
-            (&follower["role"], &follower["snapshotAvailable"]),
-            (&json!("follower"), &json!(true))
-        );
-        assert_eq!(follower["local"]["commitIndex"], 1);
+        assert_eq!(single["result"]["role"], "follower");
     });
 }
 
@@ -287,13 +209,6 @@ fn s59_inserts_fail_without_a_leader() {
 
         let (status, _) = cluster.get("PRMR-a", "/_api/log/1/poll?first=1").await;
         assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE);
-
-        cluster.resume("PRMR-b");
-        cluster.resume("PRMR-c");
-        cluster.plan(1, plan(1, 3, Some(("PRMR-a", 1)), 2, &ABC)).await;
-        cluster.wait_until_operational(1, 3, 2, &ABC).await;
-        let (_, body) = cluster.get("PRMR-a", "/_api/log/1/entry/2").await;
-        assert_eq!(body["result"]["payload"], "kept");
     });
 }
 

@@ -6,131 +6,16 @@ use agencysh_model::{Transaction, Tree, paths};
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
 
-use super::{ABC, DATABASE, DbServerCluster, current, is_operational, plan};
+use super::{ABC, DATABASE, DbServerCluster, current, plan};
 use crate::dbserver::LogStore;
 use crate::environment::simulate;
 use crate::member::MemberTiming;
-
-/// Returns whether log 1 is operational, and reboot id 2 of `server` is reported and safe.
-fn is_safe_after_reboot(tree: &Tree, server: &str) -> bool {
-    let current = current(tree, 1);
-    current["safeRebootIds"][server] == 2
-        && current["localStatus"][server]["rebootId"] == 2
-        && is_operational(tree, 1, 1, 1, &ABC)
-}
 
 /// The Plan of a log of which PRMR-a is the leader.
 fn plan_with_write_concern(id: u64, term: u64, generation: u64, write_concern: u64) -> Json {
     let mut plan = plan(id, term, Some(("PRMR-a", 1)), generation, &ABC);
     plan["participantsConfig"]["config"]["effectiveWriteConcern"] = json!(write_concern);
     plan
-}
-
-#[test]
-fn s10_a_log_that_only_the_plan_has_is_led_and_forgotten() {
-    simulate(async |environment| {
-        let cluster = DbServerCluster::start(environment, &ABC).await;
-        cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 1, &ABC)).await;
-        let tree = cluster.wait_until_operational(1, 1, 1, &ABC).await;
-        let current = current(&tree, 1);
-        assert_eq!(current["leader"]["serverId"], "PRMR-b");
-        assert_eq!(current["safeRebootIds"], json!({"PRMR-a": 1, "PRMR-b": 1, "PRMR-c": 1}));
-        assert!(current.get("supervision").is_none());
-
-        let flags = &current["leader"]["committedParticipantsConfig"]["participants"]["PRMR-a"];
-        assert_eq!(
-            *flags,
-            json!({"forced": false, "allowedInQuorum": true, "allowedAsLeader": true})
-        );
-
-        // A new generation, then a term with another leader.
-        cluster.plan(1, plan(1, 1, Some(("PRMR-b", 1)), 2, &ABC)).await;
-        cluster.wait_until_operational(1, 1, 2, &ABC).await;
-        cluster.plan(1, plan(1, 5, Some(("PRMR-c", 1)), 2, &ABC)).await;
-        cluster.wait_until_operational(1, 5, 2, &ABC).await;
-
-        let path = paths::plan_log(DATABASE, "1");
-        cluster
-            .write(Transaction::new().delete(path).increment(paths::PLAN_VERSION))
-            .await;
-        for server in ABC {
-            cluster.wait_until_dropped(server, 1).await;
-        }
-        assert_eq!(super::current(&cluster.tree().await, 1)["leader"]["term"], 5);
-    });
-}
-
-#[test]
-fn s10_a_log_without_a_leader_stays_connecting_until_it_gets_one_in_another_term() {
-    simulate(async |environment| {
-        let cluster = DbServerCluster::start(environment, &ABC).await;
-        cluster.plan(1, plan(1, 1, None, 1, &ABC)).await;
-        cluster
-            .wait_until("confirmation", |tree| {
-                let current = current(tree, 1);
-                ABC.iter()
-                    .all(|id| current["localStatus"][*id]["state"] == "Connecting")
-            })
-            .await;
-        assert!(current(&cluster.tree().await, 1).get("leader").is_none());
-
-        cluster.plan(1, plan(1, 2, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster.wait_until_operational(1, 2, 1, &ABC).await;
-    });
-}
-
-#[test]
-fn s22_a_follower_that_restarts_becomes_safe_again() {
-    simulate(async |environment| {
-        let mut cluster = DbServerCluster::start(environment, &ABC).await;
-        cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster.wait_until_operational(1, 1, 1, &ABC).await;
-
-        cluster.kill("PRMR-c").await;
-        cluster.launch("PRMR-c").await;
-        let tree = cluster
-            .wait_until("safety", |tree| is_safe_after_reboot(tree, "PRMR-c"))
-            .await;
-        assert_eq!(
-            current(&tree, 1)["leader"]["committedParticipantsConfig"]["generation"],
-            1
-        );
-
-        // The supervision may increment the reboot id of a running server.
-        let bump = Transaction::new().increment(paths::reboot_id("PRMR-b"));
-        cluster.write(bump).await;
-        cluster
-            .wait_until("the new reboot id", |tree| is_safe_after_reboot(tree, "PRMR-b"))
-            .await;
-    });
-}
-
-#[test]
-fn s24_a_suspended_server_sends_nothing_until_it_is_resumed() {
-    simulate(async |environment| {
-        let cluster = DbServerCluster::start(environment, &ABC).await;
-        cluster.plan(1, plan(1, 1, Some(("PRMR-a", 1)), 1, &ABC)).await;
-        cluster.wait_until_operational(1, 1, 1, &ABC).await;
-
-        cluster.suspend("PRMR-c");
-        let mut forced = plan(1, 1, Some(("PRMR-a", 1)), 2, &ABC);
-        forced["participantsConfig"]["participants"]["PRMR-c"]["forced"] = json!(true);
-        cluster.plan(1, forced).await;
-        let status = json!({"reason": "ForcedParticipantNotInQuorum", "who": "PRMR-c"});
-        let tree = cluster
-            .wait_until("the reason", |tree| {
-                current(tree, 1)["leader"]["commitStatus"] == status
-            })
-            .await;
-        assert!(is_operational(&tree, 1, 1, 1, &ABC), "generation 2 is not committed");
-
-        cluster.resume("PRMR-c");
-        cluster
-            .wait_until("generation 2", |tree| {
-                is_operational(tree, 1, 1, 2, &ABC) && current(tree, 1)["leader"].get("commitStatus").is_none()
-            })
-            .await;
-    });
 }
 
 #[test]

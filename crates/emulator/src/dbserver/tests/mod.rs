@@ -150,20 +150,6 @@ impl DbServerCluster {
             .await
     }
 
-    /// Waits until a server has dropped a log.
-    async fn wait_until_dropped(&self, server: &str, id: u64) {
-        let end = Instant::now() + TEST_TIMEOUT;
-        loop {
-            let (status, body) = self.get(server, &format!("/_api/log/{id}/local-status")).await;
-            if status == StatusCode::NOT_FOUND {
-                assert_eq!(body["errorNum"], 1418);
-                return;
-            }
-            assert!(Instant::now() < end, "{server} keeps the log: {body}");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-    }
-
     /// Writes a log to the Plan.
     async fn plan(&self, id: u64, plan: Json) {
         let path = paths::plan_log(DATABASE, id);

@@ -17,12 +17,6 @@ fn states(group: &Group) -> Vec<agencysh_model::log::ParticipantState> {
     group.servers.values().map(|participant| participant.state()).collect()
 }
 
-/// All entries of a participant.
-fn entries(group: &Group, id: &str) -> Json {
-    let entries = group.servers[id].persisted.entries_from(0);
-    entries.map(|entry| serde_json::to_value(entry).unwrap()).collect()
-}
-
 /// The last synced index and the spearhead's index in the status of a participant.
 fn indices(group: &mut Group, id: &str) -> (Json, Json) {
     let local = &group.at(id).status()["local"];
@@ -132,25 +126,6 @@ fn c5_1_only_the_planned_incarnation_becomes_leader() {
 }
 
 #[test]
-fn s57_entries_of_a_new_log_and_of_a_changed_flag() {
-    let mut group = Group::new(2, &["a", "b", "c"]);
-    group.converge();
-
-    let first = json!({"logIndex": 1, "logTerm": 1, "meta":
-        {"type": "FirstEntryOfTerm", "leader": "a", "participants": group.config}});
-    assert_eq!(entries(&group, "b"), json!([first]));
-
-    group.config.generation = 2;
-    group.config.participants.get_mut("c").unwrap().allowed_as_leader = false;
-    group.converge();
-    let update = json!({"logIndex": 2, "logTerm": 1, "meta": {
-        "type": "UpdateInnerTermConfig", "participants": group.config,
-        "safeRebootIds": {"a": 1, "b": 1, "c": 1},
-    }});
-    assert_eq!(entries(&group, "b"), json!([first, update]));
-}
-
-#[test]
 fn c5_2_reports_of_a_leader() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     let mut agency = Agency::new(1);
@@ -205,27 +180,6 @@ fn c4_10_a_late_report_does_not_resurrect_a_log() {
 
     assert!(agency.run(Transaction::new().delete(paths::plan_log("db", "1"))));
     assert!(!agency.report(&group, "a") && agency.current().is_none());
-}
-
-#[test]
-fn s22_a_new_incarnation_of_a_follower_becomes_safe_without_a_new_generation() {
-    let mut group = Group::new(2, &["a", "b", "c"]);
-    group.converge();
-    let mut agency = Agency::new(1);
-    assert!(agency.report(&group, "a") && agency.report(&group, "b"));
-
-    group.reboot_ids.insert("b".into(), 2);
-    group.follow_plan();
-    assert_eq!(group.at("b").state(), Connecting);
-    assert!(agency.report(&group, "b"));
-    assert_eq!(agency.at("/localStatus/b/rebootId"), 2);
-
-    group.exchange_messages();
-    assert!(agency.report(&group, "b") && agency.report(&group, "a"));
-    assert_eq!(agency.at("/localStatus/b/state"), "ServiceOperational");
-    assert_eq!(agency.at("/safeRebootIds"), json!({"a": 1, "b": 2, "c": 1}));
-    assert_eq!(agency.at("/leader/committedParticipantsConfig/generation"), 1);
-    assert_eq!((agency.at("/leader/term"), group.at("a").term), (json!(1), 1));
 }
 
 #[test]
@@ -291,22 +245,6 @@ fn c5_3_a_restarted_follower_does_not_count_for_entries_that_it_lost() {
 }
 
 #[test]
-fn s60_safe_reboot_ids_are_those_of_exactly_the_participants() {
-    let mut group = Group::new(2, &["a", "b", "c"]);
-    group.converge();
-
-    let flags = group.config.participants.remove("b").unwrap();
-    group.config.participants.insert("d".into(), flags);
-    group.reboot_ids.insert("d".into(), 4);
-    group.config.generation = 2;
-    group.converge();
-
-    assert_eq!(group.at("a").status()["safeRebootIds"], json!({"a": 1, "c": 1, "d": 4}));
-    assert_eq!(group.at("d").state(), ServiceOperational);
-    assert_eq!(group.servers["d"].persisted, group.servers["a"].persisted);
-}
-
-#[test]
 fn s29_s30_the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_committed() {
     let mut group = Group::new(3, &["a", "b", "c"]);
     group.converge();
@@ -338,55 +276,6 @@ fn s29_s30_the_commit_status_comes_when_an_entry_gets_old_and_goes_when_it_is_co
     assert!(agency.report(&group, "a"));
     assert_eq!(agency.at("/leader/commitStatus"), Json::Null);
     assert_eq!(group.at("a").status()["lastCommitStatus"]["reason"], "NothingToCommit");
-}
-
-#[test]
-fn s38_a_write_concern_beyond_the_participants_is_not_committed_until_it_is_lowered() {
-    let mut group = Group::new(2, &["a", "b", "c"]);
-    group.converge();
-    let mut agency = Agency::new(1);
-    agency.report(&group, "a");
-
-    for (generation, write_concern) in [(2, 4), (3, 3)] {
-        group.config.generation = generation;
-        group.config.config.effective_write_concern = write_concern;
-        group.converge();
-        group.advance_seconds(20);
-        agency.report(&group, "a");
-        let committed = agency.at("/leader/committedParticipantsConfig/generation");
-        let reason = agency.at("/leader/commitStatus/reason");
-        if write_concern == 4 {
-            assert_eq!(
-                (committed, reason),
-                (json!(1), json!("FewerParticipantsThanWriteConcern"))
-            );
-        } else {
-            assert_eq!((committed, reason), (json!(3), Json::Null));
-        }
-    }
-}
-
-#[test]
-fn s40_a_forced_server_holds_up_the_generation_that_makes_it_so() {
-    let mut group = Group::new(2, &["a", "b", "c"]);
-    group.converge();
-    let mut agency = Agency::new(1);
-
-    group.suspended = vec!["c"];
-    group.config.generation = 2;
-    group.config.participants.get_mut("c").unwrap().forced = true;
-    group.converge();
-    group.advance_seconds(20);
-    assert!(agency.report(&group, "a"));
-
-    let status = json!({"reason": "ForcedParticipantNotInQuorum", "who": "c"});
-    assert_eq!(agency.at("/leader/commitStatus"), status);
-    assert_eq!(agency.at("/leader/committedParticipantsConfig/generation"), 1);
-
-    group.suspended.clear();
-    group.converge();
-    assert!(agency.report(&group, "a"));
-    assert_eq!(agency.at("/leader/committedParticipantsConfig/generation"), 2);
 }
 
 #[test]

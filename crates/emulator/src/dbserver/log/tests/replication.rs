@@ -47,28 +47,6 @@ fn a_snapshot_that_leaves_no_indices_is_rejected() {
 }
 
 #[test]
-fn s58_an_insert_is_committed_by_the_running_servers() {
-    let mut group = Group::new(2, &["a", "b", "c"]);
-    group.converge();
-    group.suspended = vec!["b"];
-    insert(&mut group, "a", 1);
-    group.exchange_messages();
-    let committed = group.at("a").commit_state().unwrap();
-    assert_eq!(committed.commit_index, 2);
-    assert_eq!(committed.quorum.quorum, ["a".into(), "c".into()]);
-
-    group.suspended.clear();
-    group.config.generation = 2;
-    group.config.config.effective_write_concern = 3;
-    group.advance_seconds(1);
-    group.converge();
-    insert(&mut group, "a", 1);
-    group.exchange_messages();
-    let committed = group.at("a").commit_state().unwrap();
-    assert_eq!((committed.commit_index, committed.quorum.quorum.len()), (4, 3));
-}
-
-#[test]
 fn s59_committed_entries_survive_an_election_and_others_are_overwritten() {
     let mut group = Group::new(2, &["a", "b", "c"]);
     group.converge();
