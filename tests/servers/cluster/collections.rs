@@ -63,7 +63,8 @@ fn unique(cluster: &TestCluster, name: &str) -> String {
 fn s52_a_collection_has_a_group_logs_and_shards() {
     let cluster = TestCluster::with_members(3, 1);
     let body = json!({
-        "name": unique(&cluster, "c"), "numberOfShards": 3, "replicationFactor": 2, "writeConcern": 1,
+        "name": unique(&cluster, "c"), "numberOfShards": 3, "replicationFactor": 2, "writeConcern": 2,
+        "waitForSync": true,
     });
     let id = create_collection(&cluster, body);
 
@@ -77,6 +78,8 @@ fn s52_a_collection_has_a_group_logs_and_shards() {
     assert_eq!(shards.len(), 3);
 
     let group = group_of(&cluster, &id);
+    let mutable = json!({ "replicationFactor": 2, "writeConcern": 2, "waitForSync": true });
+    assert_eq!(group["Target"]["attributes"]["mutable"], mutable);
     assert_eq!(group["Plan"]["shardSheaves"].as_array().unwrap().len(), 3);
     assert_eq!(
         group["Current"]["supervision"]["targetVersion"],

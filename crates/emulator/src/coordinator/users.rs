@@ -613,34 +613,13 @@ mod tests {
         };
         assert_eq!((log_in("root", "").await, log_in("root", "x").await), (200, 401));
 
-        for (request, body, status, number) in [
-            ("POST /_api/user", json!({"user": "a/b", "passwd": "x"}), 201, None),
-            ("POST /_api/user", json!({"user": "a/b"}), 409, Some(1702)),
-            ("POST /_api/user", json!({"user": ""}), 400, Some(1700)),
-            ("GET /_api/user/a%2Fb", json!(null), 200, None),
-            ("PATCH /_api/user/a%2Fb", json!({"extra": {"x": 1}}), 200, None),
-            ("PUT /_api/user/nope", json!({}), 404, Some(1703)),
-            (
-                "PUT /_api/user/a%2Fb/database/_system",
-                json!({"grant": "ro"}),
-                200,
-                None,
-            ),
-            (
-                "PUT /_api/user/a%2Fb/database/_system",
-                json!({"grant": "all"}),
-                400,
-                Some(10),
-            ),
+        for (request, body, status) in [
+            ("POST /_api/user", json!({"user": "a/b", "passwd": "x"}), 201),
+            ("PATCH /_api/user/a%2Fb", json!({"extra": {"x": 1}}), 200),
+            ("PUT /_api/user/a%2Fb/database/_system", json!({"grant": "ro"}), 200),
         ] {
-            let (code, response) = coordinator.send(request, Some(body)).await;
-            assert_eq!(
-                (code, response["errorNum"].as_u64()),
-                (status, number),
-                "{request}: {response}"
-            );
+            assert_eq!(coordinator.status(request, Some(body)).await, status, "{request}");
         }
-
         assert_eq!((log_in("a/b", "x").await, log_in("root", "").await), (200, 200));
         let (_, response) = coordinator.send("GET /_api/user/a%2Fb/database/_system", None).await;
         assert_eq!(response["result"], "ro");

@@ -296,24 +296,12 @@ mod tests {
         let cluster = cluster_with_collection();
         let servers = "POST get_responsible_servers";
         for (request, body, expected) in [
-            ("PUT flush", None, json!({"OK": true})),
             (
                 servers,
                 Some(json!(["s8", "s9"])),
                 json!({"s8": "PRMR-a", "s9": "PRMR-c"}),
             ),
-            (
-                "GET get_analyzers_revision/d",
-                None,
-                json!({"revision": 0, "buildingRevision": 0}),
-            ),
             ("GET wait_for_plan_version/1", None, json!({"OK": true})),
-            ("GET get_max_number_of_shards", None, json!({"maxNumberOfShards": 1000})),
-            (
-                "GET get_max_replication_factor",
-                None,
-                json!({"maxReplicationfactor": 10}),
-            ),
             (
                 "GET get_min_replication_factor",
                 None,

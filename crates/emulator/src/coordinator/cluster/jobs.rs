@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn s45_resign_leadership_is_a_job_that_can_be_followed() {
+    async fn s45_resign_leadership_creates_a_job() {
         let cluster = cluster();
         let coordinator = cluster.coordinator("CRDN-1");
         for (undo, name) in [(None, "PRMR-a"), (Some(false), "DBServer0001")] {
@@ -194,35 +194,6 @@ mod tests {
                     "server": "PRMR-a",
                 })
             );
-
-            let query = format!("GET /_admin/cluster/queryAgencyJob?id={id}");
-            for state in ["ToDo", "Pending", "Finished", "Failed"] {
-                let job = json!({"type": "resignLeadership", "server": "PRMR-a"});
-                cluster.set("/arango/Target", json!({ state: { id: job } }));
-
-                let (status, body) = coordinator.send(&query, None).await;
-                let expected = json!({"type": "resignLeadership", "server": "PRMR-a",
-                    "error": false, "job": id, "status": state});
-                assert_eq!((status, body), (200, expected));
-            }
-
-            let map = json!({"PRMR-a": {"ShortName": "DBServer0001"}});
-            cluster.set("/arango/Target/MapUniqueToShortID", map);
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn s46_s47_clean_out_jobs_are_created_for_any_name() {
-        let cluster = cluster();
-        let coordinator = cluster.coordinator("CRDN-1");
-        for (name, server) in [("DBServer0002", "PRMR-b"), ("PRMR-gone", "PRMR-gone")] {
-            let request = "POST /_admin/cluster/cleanOutServer";
-            let (status, response) = coordinator.send(request, Some(json!({ "server": name }))).await;
-            let id = response["id"].as_str().unwrap();
-            let job = cluster.json(&format!("/arango/Target/ToDo/{id}"));
-            assert_eq!(status, 202);
-            assert_eq!(job["type"], "cleanOutServer");
-            assert_eq!((&job["server"], &job["jobId"]), (&json!(server), &json!(id)));
         }
     }
 

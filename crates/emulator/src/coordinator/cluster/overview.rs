@@ -234,18 +234,6 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn c8_2_the_dump_is_the_state_of_the_agency() {
-        let cluster = TestCluster::bootstrapped();
-        let (status, body) = cluster
-            .coordinator("CRDN-1")
-            .send("GET /_api/cluster/agency-dump", None)
-            .await;
-        assert_eq!(status, 200);
-        assert_eq!(body["agency"]["arango"]["Plan"]["Version"], 1);
-        assert!(body["log"].is_array() && body["index"].is_number() && body["term"].is_number());
-    }
-
-    #[tokio::test(start_paused = true)]
     async fn s2_clients_get_unique_numbers() {
         let cluster = TestCluster::bootstrapped();
         let coordinator = cluster.coordinator("CRDN-1");

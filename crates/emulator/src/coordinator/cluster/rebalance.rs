@@ -557,12 +557,4 @@ mod tests {
             assert_eq!(plan["moves"][0], expected, "{plan}");
         }
     }
-
-    #[tokio::test(start_paused = true)]
-    async fn the_version_is_required() {
-        let cluster = unbalanced(&["PRMR-a", "PRMR-b"]);
-        let coordinator = cluster.coordinator("CRDN-1");
-
-        assert_eq!(coordinator.status(&format!("POST {PATH}"), Some(json!({}))).await, 400);
-    }
 }

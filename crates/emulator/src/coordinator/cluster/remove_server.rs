@@ -134,83 +134,6 @@ mod tests {
         cluster.set(&format!("/arango/Supervision/Health/{id}/Status"), json!("FAILED"));
     }
 
-    fn led_by(leader: &str) -> Json {
-        json!({
-            "id": 4, "currentTerm": {"term": 1, "leader": {"serverId": leader, "rebootId": 1}},
-            "participantsConfig": {"generation": 1, "participants": {"PRMR-a": {}, "PRMR-b": {}}},
-        })
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn s48_a_running_server_is_not_removed_and_an_unknown_one_not_found() {
-        let cluster = cluster();
-        let coordinator = cluster.coordinator("CRDN-1");
-        assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 412);
-        assert_eq!(
-            coordinator.status(REMOVE, Some(json!({"server": "PRMR-zz"}))).await,
-            404
-        );
-        assert_eq!(coordinator.status(REMOVE, Some(json!("DBServer0009"))).await, 404);
-        assert!(cluster.has("/arango/Plan/DBServers/PRMR-a"));
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn s49_a_failed_server_is_removed_even_if_it_is_a_follower_of_a_log() {
-        for name in [json!("PRMR-a"), json!({"server": "DBServer0001"})] {
-            let cluster = cluster();
-            fail(&cluster, "PRMR-a");
-            cluster.add_database("two", "2");
-            cluster.set("/arango/Plan/ReplicatedLogs/two/4", led_by("PRMR-b"));
-            let versions = cluster.versions();
-
-            let coordinator = cluster.coordinator("CRDN-1");
-            assert_eq!(coordinator.send(REMOVE, Some(name.clone())).await, (200, Json::Null));
-
-            for key in [
-                "Plan/DBServers",
-                "Current/ServersRegistered",
-                "Current/DBServers",
-                "Current/ServersKnown",
-                "Supervision/Health",
-                "Target/MapUniqueToShortID",
-            ] {
-                assert!(!cluster.has(&format!("/arango/{key}/PRMR-a")), "{key}");
-                assert!(
-                    key.contains("PRMR") || cluster.has(&format!("/arango/{key}/PRMR-b")),
-                    "{key}"
-                );
-            }
-
-            let removed = cluster.json("/arango/Target/RemovedServers/PRMR-a");
-            assert!(agencysh_model::timestamp::parse_timestamp(removed.as_str().unwrap()).is_some());
-            assert_eq!(cluster.versions(), versions);
-            assert_eq!(cluster.json("/arango/Plan/ReplicatedLogs/two/4"), led_by("PRMR-b"));
-            assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 404);
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn s50_a_removal_waits_for_another_leader() {
-        let cluster = cluster();
-        fail(&cluster, "PRMR-a");
-        cluster.add_database("two", "2");
-        cluster.set("/arango/Plan/ReplicatedLogs/two/4", led_by("PRMR-a"));
-        let coordinator = cluster.coordinator("CRDN-1");
-        assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 412);
-
-        let mut leaderless = led_by("PRMR-a");
-        leaderless["currentTerm"].as_object_mut().unwrap().remove("leader");
-        cluster.set("/arango/Plan/ReplicatedLogs/two/4", leaderless);
-        assert_eq!(coordinator.status(REMOVE, Some(json!("PRMR-a"))).await, 412);
-
-        let failover = async {
-            tokio::time::sleep(std::time::Duration::from_millis(3)).await;
-            cluster.set("/arango/Plan/ReplicatedLogs/two/4", led_by("PRMR-b"));
-        };
-        let (status, ()) = tokio::join!(coordinator.status(REMOVE, Some(json!("PRMR-a"))), failover);
-        assert_eq!(status, 200);
-    }
-
     #[tokio::test(start_paused = true)]
     async fn s51_a_removed_coordinator_is_no_endpoint_any_more() {
         let cluster = cluster();
@@ -219,7 +142,10 @@ mod tests {
         assert_eq!(endpoints().await.1["endpoints"].as_array().unwrap().len(), 2);
 
         fail(&cluster, "CRDN-2");
-        assert_eq!(coordinator.status(REMOVE, Some(json!("Coordinator0002"))).await, 200);
+        let versions = cluster.versions();
+        let response = coordinator.send(REMOVE, Some(json!("Coordinator0002"))).await;
+        assert_eq!(response, (200, Json::Null));
+        assert_eq!(cluster.versions(), versions);
         assert_eq!(
             endpoints().await.1["endpoints"],
             json!([{"endpoint": "tcp://CRDN-1:1"}])

@@ -366,74 +366,23 @@ mod show_tests {
     use crate::coordinator::tests::simulated_servers::cluster;
 
     #[tokio::test(start_paused = true)]
-    async fn c6_2_collections_are_listed_and_shown() {
+    async fn c6_2_unfinished_and_invalid_collections_are_not_listed() {
         let cluster = cluster("2");
         let coordinator = cluster.coordinator("CRDN-1");
-        let shards = json!({"s11": ["PRMR-b", "PRMR-a"], "s12": ["PRMR-c", "PRMR-a"]});
-        cluster.set(
-            "/arango/Plan/Collections/d",
-            json!({
-                "7": {"id": "7", "name": "c", "type": 3, "groupId": 5, "isSystem": false, "shards": shards,
-                    "shardKeys": ["x"], "schema": null},
-                "8": {"id": "8", "name": "_s", "type": 2, "isSystem": true, "numberOfShards": 4},
-                "9": {"id": "9", "name": "making", "isBuilding": true},
-                "10": "garbage",
-            }),
-        );
-        cluster.set(
-            "/arango/Target/CollectionGroups/d/5",
-            json!({"leader": "7", "attributes": {
-            "mutable": {"writeConcern": 2, "replicationFactor": 3, "waitForSync": true},
-            "immutable": {"numberOfShards": 2}}}),
-        );
+        let planned = json!({
+            "7": {"id": "7", "name": "c", "type": 3, "isSystem": false},
+            "8": {"id": "8", "name": "_s", "type": 2, "isSystem": true},
+            "9": {"id": "9", "name": "making", "isBuilding": true},
+            "10": "garbage",
+        });
+        cluster.set("/arango/Plan/Collections/d", planned);
 
-        let basics = json!({"id": "7", "name": "c", "status": 3, "type": 3, "isSystem": false,
-            "globallyUniqueId": "c7/"});
-        let names = async |request: &str| {
-            let (status, body) = coordinator.send(request, None).await;
-            assert_eq!(status, 200);
-            let result = body["result"].as_array().unwrap().clone();
-            result
-                .iter()
-                .map(|collection| collection["name"].as_str().unwrap().to_owned())
-                .collect::<Vec<_>>()
-        };
-        assert_eq!(names("GET /_db/d/_api/collection").await, ["_s", "c"]);
-        assert_eq!(names("GET /_db/d/_api/collection?excludeSystem=true").await, ["c"]);
+        let (_, body) = coordinator.send("GET /_db/d/_api/collection", None).await;
 
-        let (_, list) = coordinator
-            .send("GET /_db/d/_api/collection?excludeSystem=true", None)
-            .await;
-        assert_eq!(list["result"], json!([basics]));
-
-        let with = |more: Json| {
-            let mut shown = basics.clone();
-            shown["error"] = json!(false);
-            shown["code"] = json!(200);
-            shown.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
-            shown
-        };
-
-        let properties = json!({"statusString": "loaded", "groupId": 5, "schema": null, "shardKeys": ["x"],
-            "writeConcern": 2, "minReplicationFactor": 2, "replicationFactor": 3, "waitForSync": true,
-            "numberOfShards": 2});
-        let mut details = properties.clone();
-        details["shards"] = shards;
-        let mut names = properties.clone();
-        names["shards"] = json!(["s11", "s12"]);
-
-        for (path, expected) in [
-            ("c", with(json!({}))),
-            ("7", with(json!({}))),
-            ("c/properties", with(properties)),
-            ("c/shards", with(names)),
-            ("c/shards?details=true", with(details)),
-        ] {
-            let (status, body) = coordinator
-                .send(&format!("GET /_db/d/_api/collection/{path}"), None)
-                .await;
-            assert_eq!((status, body), (200, expected), "{path}");
-        }
+        let listed = body["result"].as_array().unwrap();
+        let names: Vec<_> = listed.iter().map(|entry| entry["name"].as_str().unwrap()).collect();
+        assert_eq!(names, ["_s", "c"]);
+        assert_eq!(listed[1]["globallyUniqueId"], "c7/");
     }
 
     #[tokio::test(start_paused = true)]

@@ -397,40 +397,17 @@ mod drop_tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn c6_2_a_dropped_collection_leaves_plan_and_current() {
-        let cluster = cluster("1");
-        let coordinator = cluster.coordinator("CRDN-1");
-        let send = async |request: &str, body: Option<Json>| {
-            cluster.simulating(db_servers, coordinator.send(request, body)).await
-        };
-        let create = "POST /_db/d/_api/collection";
-        send(create, Some(json!({"name": "a"}))).await;
-        send(create, Some(json!({"name": "b", "distributeShardsLike": "a"}))).await;
-        send(create, Some(json!({"name": "_s", "isSystem": true}))).await;
-
-        let [_, plan, _] = cluster.versions();
-        assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 500);
-        assert_eq!(send("DELETE /_db/d/_api/collection/_s", None).await.0, 403);
-        assert_eq!(cluster.versions()[1], plan);
-
-        for request in ["b", "a", "_s?isSystem=true"] {
-            let (status, _) = send(&format!("DELETE /_db/d/_api/collection/{request}"), None).await;
-            assert_eq!(status, 200, "{request}");
-        }
-
-        assert_eq!(cluster.versions()[1], plan + 3);
-        assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
-        assert_eq!(send("DELETE /_db/d/_api/collection/a", None).await.0, 404);
-    }
-
-    #[tokio::test(start_paused = true)]
     async fn ds4_a_collection_is_dropped_without_its_db_servers() {
         let cluster = cluster("1");
         let coordinator = cluster.coordinator("CRDN-1");
         let create = coordinator.send("POST /_db/d/_api/collection", Some(json!({"name": "a"})));
         cluster.simulating(db_servers, create).await;
+        let [_, plan, _] = cluster.versions();
+
         let coordinator = cluster.impatient_coordinator("CRDN-1");
         assert_eq!(coordinator.status("DELETE /_db/d/_api/collection/a", None).await, 200);
         assert_eq!(cluster.json("/arango/Current/Collections/d"), json!({}));
+        assert_eq!(cluster.json("/arango/Plan/Collections/d"), json!({}));
+        assert_eq!(cluster.versions()[1], plan + 1);
     }
 }

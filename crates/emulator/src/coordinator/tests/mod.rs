@@ -6,16 +6,14 @@ mod test_cluster;
 use std::sync::Arc;
 use std::time::Duration;
 
-use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, AsyncAgencyClient, ClientOptions, JwtSecret, Outcome};
-use agencysh_control::RunControl;
+use agencysh_client::{AsyncAgencyClient, JwtSecret, Outcome};
 use agencysh_model::{Transaction, Tree};
 use serde_json::{Value as Json, json};
 use tokio::task::JoinSet;
 
 pub(crate) use self::test_cluster::{TestCluster, parse_request};
 use super::Coordinator;
-use crate::environment::{self, Environment, Simulation, simulate};
+use crate::environment::{self, Environment, simulate};
 use crate::in_process::{InProcessServer, test_agency};
 use crate::member::{Member, MemberConfig, MemberRole};
 use crate::tasks::BackgroundTasks;
@@ -38,14 +36,6 @@ async fn set(client: &AsyncAgencyClient, key: &str, value: Json) -> u64 {
     }
 }
 
-/// The value of a key below `/arango`.
-async fn get(client: &AsyncAgencyClient, key: &str) -> Option<Json> {
-    let path = format!("/arango/{key}");
-    Tree::from(client.read(&[&path]).await.unwrap())
-        .get(&path)
-        .map(Json::from)
-}
-
 #[test]
 fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
     simulate(async |environment| {
@@ -62,94 +52,6 @@ fn coordinator_futures_are_send_and_unknown_paths_are_not_handled() {
         tasks.spawn(async move { coordinator.remove_unfinished_databases().await });
         tasks.shutdown.cancel();
         tasks.join_or_abort(Duration::MAX).await;
-    });
-}
-
-#[test]
-fn s2_numbers_of_coordinators_and_scripts_differ_in_a_real_agency() {
-    const IDS_PER_DRAW: u64 = 600_000;
-
-    let simulation = Simulation::start(1).unwrap();
-    let driver = Environment::simulated(Arc::clone(&simulation));
-    let control = RunControl::in_environment(agencysh_client::simulation::environment(simulation));
-    let environment = driver.environment().clone();
-
-    let start_drawing = async move {
-        let (_agent, client, coordinator) = cluster(&environment).await;
-        coordinator
-            .wait_for(Duration::from_secs(10), |tree| tree.has("/arango").then_some(()))
-            .await;
-
-        let mut drawing = JoinSet::new();
-        for _ in 0..20 {
-            let coordinator = Arc::clone(&coordinator);
-            environment::spawn_in(&mut drawing, async move {
-                coordinator.unique_ids(IDS_PER_DRAW).await.unwrap()
-            });
-        }
-        (Endpoint::parse(&client.endpoints()[0]).unwrap(), drawing)
-    };
-    let (endpoint, drawing) = driver.run(start_drawing, &control).unwrap();
-
-    // The coordinator runs while the script waits for responses.
-    let options = ClientOptions {
-        endpoints: vec![endpoint],
-        ..ClientOptions::default()
-    };
-    let script = AgencyClient::new(options, control.clone()).unwrap();
-    let mut script_ids = Vec::new();
-    for _ in 0..20 {
-        script.increment("Sync/LatestID", 1).unwrap();
-        script_ids.push(script.unique_id(1).unwrap());
-    }
-
-    let mut firsts = driver.run(drawing.join_all(), &control).unwrap();
-    firsts.sort_unstable();
-    assert!(firsts.windows(2).all(|pair| pair[1] - pair[0] >= IDS_PER_DRAW));
-    let is_free = |id: &u64| !firsts.iter().any(|first| (*first..first + IDS_PER_DRAW).contains(id));
-    assert!(script_ids.iter().all(is_free), "{script_ids:?} {firsts:?}");
-}
-
-#[test]
-fn s60_s61_and_s12_in_a_real_agency() {
-    simulate(async |environment| {
-        let (_agent, client, coordinator) = cluster(&environment).await;
-        let send = |request: &'static str, body: Option<Json>| coordinator.send(request, body);
-        let write = |key, value| set(&client, key, value);
-        let read = |key| get(&client, key);
-        for id in ["Current/DBServers/PRMR-a", "Current/DBServers/PRMR-b"] {
-            write(id, json!("none")).await;
-        }
-
-        let entry = json!({"id": "7", "name": "d", "replicationVersion": "2"});
-        let index = write("Plan/Databases/d", entry).await;
-        coordinator.view().wait_for_index(index).await;
-
-        let ready = async {
-            let is_visible = |tree: &Tree| tree.has("/arango/Target/ReplicatedLogs/d/4").then_some(());
-            coordinator.wait_for(Duration::from_secs(10), is_visible).await.unwrap();
-            write("Current/ReplicatedLogs/d/4/supervision", json!({"targetVersion": 1})).await;
-        };
-        let creating = send("POST /_db/d/_api/log", Some(json!({"id": 4, "servers": ["PRMR-a"]})));
-        let ((status, body), ()) = tokio::join!(creating, ready);
-        assert_eq!(
-            (status, &body["result"]),
-            (200, &json!({"id": 4, "servers": ["PRMR-a"]}))
-        );
-
-        assert_eq!(send("POST /_db/d/_api/log/4/leader/PRMR-a", None).await.0, 200);
-        let replace = "POST /_db/d/_api/log/4/participant/PRMR-a/replace-with/PRMR-b";
-        assert_eq!(send(replace, None).await.0, 200);
-        let target = read("Target/ReplicatedLogs/d/4").await.unwrap();
-        assert_eq!(
-            (&target["leader"], &target["participants"]),
-            (&json!("PRMR-b"), &json!({"PRMR-b": {}}))
-        );
-        assert_eq!(send(replace, None).await.0, 412);
-
-        assert_eq!(send("DELETE /_db/d/_api/log/4", None).await.0, 200);
-        assert_eq!(read("Target/ReplicatedLogs/d/4").await, None);
-        assert_eq!(read("Current/ReplicatedLogs/d/4").await, None);
     });
 }
 

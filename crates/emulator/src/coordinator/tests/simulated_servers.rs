@@ -22,7 +22,6 @@ pub(crate) fn supervision(tree: &Tree) -> Option<Transaction> {
     tree.children("/arango/Plan/Databases")
         .find_map(|(database, _)| supervise(tree, database))
         .or_else(|| db_servers(tree))
-        .or_else(|| db_servers(tree))
 }
 
 fn supervise(tree: &Tree, database: &str) -> Option<Transaction> {

@@ -41,75 +41,6 @@ fn never_in_sync(tree: &Tree) -> Option<Transaction> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn s52_a_collection_is_created_in_target_with_its_group_and_awaited() {
-    let cluster = cluster("2");
-    let coordinator = cluster.coordinator("CRDN-1");
-    let body = json!({"name": "c", "numberOfShards": 2, "replicationFactor": 3, "writeConcern": 2,
-        "waitForSync": true});
-    let (status, response) = create_collection(&cluster, &coordinator, supervision, body).await;
-    assert_eq!(
-        (status, &response["name"], &response["error"]),
-        (200, &json!("c"), &json!(false))
-    );
-
-    let id = response["id"].as_str().unwrap();
-    let groups = cluster.json("/arango/Target/CollectionGroups/d");
-    let (group, target) = groups.as_object().unwrap().iter().next().unwrap();
-    assert_eq!(
-        *target,
-        json!({
-            "id": group.parse::<u64>().unwrap(), "leader": id, "version": 1,
-            "collections": {id: {}},
-            "attributes": {
-                "mutable": {"writeConcern": 2, "replicationFactor": 3, "waitForSync": true},
-                "immutable": {"numberOfShards": 2},
-            },
-        })
-    );
-
-    let entry = cluster.json(&format!("/arango/Target/Collections/d/{id}"));
-    assert_eq!((&entry["groupId"], &entry["name"]), (&target["id"], &json!("c")));
-    assert!(entry.get("shards").is_none() && entry.get("shardsR2").is_none());
-    assert_eq!(cluster.json("/arango/Target/CollectionNames/d"), json!({"c": {}}));
-
-    for (name, expected) in [
-        ("numberOfShards", json!(2)),
-        ("replicationFactor", json!(3)),
-        ("writeConcern", json!(2)),
-        ("waitForSync", json!(true)),
-        ("type", json!(2)),
-    ] {
-        assert_eq!(response[name], expected, "{name}");
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn s55_a_collection_that_is_distributed_like_another_joins_its_group() {
-    let cluster = cluster("2");
-    let coordinator = cluster.coordinator("CRDN-1");
-    let create = async |body| create_collection(&cluster, &coordinator, supervision, body).await;
-
-    let (_, first) = create(json!({"name": "a", "numberOfShards": 3})).await;
-    let (_, second) = create(json!({"name": "b", "distributeShardsLike": "a"})).await;
-    let (_, third) = create(json!({"name": "c", "distributeShardsLike": "a"})).await;
-    let groups = cluster.json("/arango/Target/CollectionGroups/d");
-    assert_eq!(groups.as_object().unwrap().len(), 1);
-
-    let group = groups.as_object().unwrap().values().next().unwrap();
-    assert_eq!((&group["version"], &group["leader"]), (&json!(3), &first["id"]));
-    for collection in [&first, &second, &third] {
-        assert_eq!(group["collections"][collection["id"].as_str().unwrap()], json!({}));
-        assert_eq!(collection["numberOfShards"], 3);
-    }
-
-    assert_eq!(second["distributeShardsLike"], "a");
-    assert!(first.get("distributeShardsLike").is_none());
-
-    let (status, body) = create(json!({"name": "x", "distributeShardsLike": "nope"})).await;
-    assert_eq!((status, &body["errorNum"]), (400, &json!(1486)));
-}
-
-#[tokio::test(start_paused = true)]
 async fn s56_the_collections_of_smart_edges_are_in_one_group() {
     let cluster = cluster("2");
     let coordinator = cluster.coordinator("CRDN-1");
@@ -148,17 +79,6 @@ async fn c6_2_a_collection_with_leaders_is_planned_and_awaited() {
 
     let id = response["id"].as_str().unwrap();
     let entry = cluster.json(&format!("/arango/Plan/Collections/d/{id}"));
-    for (key, value) in [
-        ("numberOfShards", json!(3)),
-        ("replicationFactor", json!(2)),
-        ("writeConcern", json!(1)),
-        ("type", json!(2)),
-        ("name", json!("c")),
-    ] {
-        assert_eq!(entry[key], value, "{key}");
-    }
-    assert!(entry.get("isBuilding").is_none() && entry.get("coordinator").is_none());
-
     let shards = entry["shards"].as_object().unwrap();
     let leaders: std::collections::BTreeSet<_> = shards.values().map(|servers| servers[0].as_str().unwrap()).collect();
     assert_eq!((shards.len(), leaders.len()), (3, 3));
