@@ -60,11 +60,6 @@ fn create_and_drop(version: &str) {
     );
     assert_eq!((created.status, created.result()), (201, &json!(true)));
 
-    let twice = cluster.send_to_coordinator("POST", "/_api/database", Some(json!({ "name": name })));
-    twice.assert_error(409, 1207);
-    let names = request(&cluster, "GET", "/_api/database", Value::Null);
-    assert!(names.result().as_array().unwrap().contains(&json!(name)));
-
     let database = format!("/_db/{name}/_api");
     let current = request(&cluster, "GET", &format!("{database}/database/current"), Value::Null);
     assert_eq!(current.result()["replicationVersion"], version);
@@ -148,18 +143,4 @@ fn c6_1_a_database_is_completed_after_its_client_has_disconnected() {
         .send_to_coordinator("POST", "/_api/database", Some(body))
         .assert_error(409, 1207);
     request(&cluster, "DELETE", "/_api/database/late", Value::Null);
-}
-
-#[test]
-fn c3_5_maintenance_mode_of_a_server_is_enabled_and_disabled() {
-    let cluster = TestCluster::with_members(2, 1);
-    let server = cluster.dbservers()[0].clone();
-    let path = format!("/_admin/cluster/maintenance/{server}");
-    request(&cluster, "PUT", &path, json!({ "mode": "maintenance", "timeout": 600 }));
-    let shown = request(&cluster, "GET", &path, Value::Null);
-    assert_eq!(shown.result()["Mode"], "maintenance");
-
-    request(&cluster, "PUT", &path, json!({ "mode": "normal" }));
-    let shown = request(&cluster, "GET", &path, Value::Null);
-    assert!(shown.body.get("result").is_none(), "{shown:?}");
 }

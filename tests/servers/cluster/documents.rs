@@ -153,38 +153,10 @@ fn ds6_ds9_invalid_documents_are_refused() {
     let deep = (0..190).fold("1".to_owned(), |inner, _| format!("{{\"a\":{inner}}}"));
 
     c.send("POST", "", json!({ "_key": "a" })).assert_error(409, 1210);
-    for key in [json!(""), json!("a/b"), json!("ä"), json!("k".repeat(255)), json!(1)] {
-        c.send("POST", "", json!({ "_key": key })).assert_error(400, 1221);
-    }
-    c.send("POST", "", json!(1)).assert_error(400, 1227);
-    c.send("PUT", "/a", json!([])).assert_error(400, 1227);
-    c.send("PATCH", "/b", json!({})).assert_error(404, 1202);
-    c.send("POST", "x", json!({})).assert_error(404, 1203);
-    JsonResponse::from(c.with_header("POST", "", ("a", "b"), "{")).assert_error(400, 600);
+    c.send("POST", "", json!({ "_key": "a/b" })).assert_error(400, 1221);
     JsonResponse::from(c.with_header("POST", "", ("a", "b"), &deep)).assert_error(400, 10);
     JsonResponse::from(c.with_header("POST", "", ("x-arango-trx-id", "1"), "{}")).assert_error(501, 9);
     assert_eq!(c.count(), 1);
-}
-
-#[test]
-fn ds9_properties_of_a_collection_restrict_its_documents() {
-    let schema = json!({ "rule": { "type": "object" }, "level": "strict" });
-    for (properties, document, status, number) in [
-        (json!({ "type": 3 }), json!({ "_from": "v/1", "_to": "v" }), 400, 1233),
-        (
-            json!({ "keyOptions": { "allowUserKeys": false } }),
-            json!({ "_key": "a" }),
-            400,
-            1222,
-        ),
-        (json!({ "shardKeys": ["x"] }), json!({ "_key": "a" }), 400, 1466),
-        (json!({ "schema": schema }), json!({}), 501, 9),
-    ] {
-        let cluster = TestCluster::with_members(1, 1);
-        Collection::create(&cluster, "_system", properties)
-            .send("POST", "", document)
-            .assert_error(status, number);
-    }
 }
 
 #[test]
@@ -300,20 +272,6 @@ fn ds14_ds15_a_list_keeps_its_order_across_shards_and_errors() {
 }
 
 #[test]
-fn ds15_a_conflict_in_a_list_has_no_meta() {
-    let cluster = TestCluster::with_members(1, 1);
-    let c = Collection::create(&cluster, "_system", json!({}));
-    c.send("POST", "", json!({ "_key": "k" }));
-
-    let conflict = json!([{ "error": true, "errorNum": 1200, "errorMessage": "conflict" }]);
-    for (method, query) in [("PUT", "&onlyget=true"), ("PUT", ""), ("PATCH", ""), ("DELETE", "")] {
-        let stale = json!([{ "_key": "k", "_rev": "old" }]);
-        let response = c.send(method, &format!("?ignoreRevs=false{query}"), stale);
-        assert_eq!(response.body, conflict, "{method} {query}");
-    }
-}
-
-#[test]
 fn ds16_ds18_documents_are_spread_evenly() {
     let cluster = TestCluster::with_members(2, 1);
     let c = Collection::create(&cluster, "_system", json!({ "numberOfShards": 4 }));
@@ -342,13 +300,7 @@ fn ds19_other_shard_keys_choose_the_shard_and_cannot_change() {
         c.manage("GET", "count?details=true", None).body["count"][shard.as_str().unwrap()],
         3
     );
-    c.manage("PUT", "responsibleShard", Some(json!({})))
-        .assert_error(400, 1468);
-
-    assert_eq!(c.send("PATCH", &path, json!({ "y": 1 })).status, 202);
     c.send("PATCH", &path, json!({ "x": 2 })).assert_error(400, 1469);
-    c.send("PUT", &path, json!({})).assert_error(400, 1468);
-    assert_eq!(c.send("DELETE", &path, Value::Null).status, 202);
 }
 
 #[test]

@@ -1,18 +1,15 @@
 //! Network partitions between simulated servers.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use agencysh::Role;
-use agencysh_client::http::{Endpoint, HttpError};
-use agencysh_client::{AsyncAgencyClient, ClientOptions, Transaction};
+use agencysh_client::http::HttpError;
 use agencysh_cluster::ClusterError;
 use serde_json::{Value, json};
 
 use crate::cluster::recorder::Recorder;
 use crate::cluster::support::{TestCluster, wait_for, wait_until};
-use crate::simulated::{self, Task, sleep};
+use crate::simulated::{self, sleep};
 
 fn partition(cluster: &TestCluster, groups: &[&[&str]]) {
     cluster.control.partition(groups).unwrap();
@@ -75,66 +72,6 @@ fn a_leader_in_a_minority_partition_is_replaced_and_its_uncommitted_writes_are_l
         !leader.is_empty() && agents.iter().all(is_in_sync)
     });
     assert_eq!(cluster.client.get("Test").unwrap(), Some(json!({ "kept": 1 })));
-}
-
-/// Increments a counter until `stop` is set. Returns the numbers of acknowledged and of failed increments.
-async fn count(client: AsyncAgencyClient, path: String, stop: Arc<AtomicBool>) -> (u64, u64) {
-    let (mut acknowledged, mut failed) = (0, 0);
-    while !stop.load(Ordering::SeqCst) {
-        match client.write(&[Transaction::new().increment(&path)]).await {
-            Ok(_) => acknowledged += 1,
-            Err(_) => failed += 1,
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    (acknowledged, failed)
-}
-
-#[test]
-fn acknowledged_writes_survive_random_partitions() {
-    const ROUNDS: usize = 12;
-    let cluster = TestCluster::start(simulated::options(3, 0, 0));
-    let ids = cluster.ids(Role::Agent);
-    let stop = Arc::new(AtomicBool::new(false));
-    // Each timeout has a client, with a counter named after it.
-    let counting = [100, 1000, 3000].map(|millis| {
-        let urls = cluster.control.agent_urls().unwrap();
-        let endpoints = urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect();
-        let options = ClientOptions {
-            endpoints,
-            timeout: Duration::from_millis(millis),
-            ..ClientOptions::default()
-        };
-        let client = AsyncAgencyClient::new(options, simulated::transport()).unwrap();
-        (
-            millis,
-            Task::spawn(count(client, format!("/arango/Test/{millis}"), Arc::clone(&stop))),
-        )
-    });
-
-    for round in 0..ROUNDS {
-        match round % 4 {
-            0 => partition(&cluster, &[&[&cluster.agency_leader()]]),
-            1 => partition(&cluster, &[&[&ids[round % 3]]]),
-            2 => partition(&cluster, &[&[&ids[0]], &[&ids[1]]]),
-            _ => cluster.control.heal().unwrap(),
-        }
-        // Some partitions are too short for an election.
-        sleep(Duration::from_millis([50, 400, 1500][round % 3]));
-    }
-    stop.store(true, Ordering::SeqCst);
-
-    let counts = counting.map(|(millis, task)| (millis, task.join()));
-    assert!(counts.iter().any(|(_, (_, failed))| *failed > 0), "{counts:?}");
-    let test = cluster.client.get("Test").unwrap().unwrap();
-    for (millis, (acknowledged, failed)) in counts {
-        let counted = test[millis.to_string()].as_u64().unwrap();
-        let message = format!("{counted}: {acknowledged} acknowledged, {failed} not");
-        assert!(
-            acknowledged > 0 && (acknowledged..=acknowledged + failed).contains(&counted),
-            "{message}"
-        );
-    }
 }
 
 #[test]

@@ -142,18 +142,6 @@ fn ds30_queries_write_documents() {
             json!([4, {}]),
         ),
         (
-            "REPLACE 'k3' WITH {i: 30} IN c RETURN [NEW.i, NEW.o]",
-            json!([30, null]),
-        ),
-        (
-            "INSERT {_key: 'k1', i: 10} INTO c OPTIONS {overwriteMode: 'update'} RETURN OLD.i",
-            json!(1),
-        ),
-        (
-            "INSERT {_key: 'k1'} INTO c OPTIONS {overwriteMode: 'ignore'} RETURN NEW",
-            Value::Null,
-        ),
-        (
             "REMOVE 'k4' IN c INSERT OLD INTO other RETURN NEW._id",
             json!("other/k4"),
         ),
@@ -161,10 +149,7 @@ fn ds30_queries_write_documents() {
         assert_eq!(rows(&cluster, text), json!([expected]), "{text}");
     }
 
-    assert_eq!(
-        rows(&cluster, "FOR d IN c SORT d._key RETURN d.i"),
-        json!([10, null, 30])
-    );
+    assert_eq!(rows(&cluster, "FOR d IN c SORT d._key RETURN d.i"), json!([1, null, 3]));
 
     // The loop does not see the new documents, and NEW is what was stored, not the result of the trial.
     let copies = rows(

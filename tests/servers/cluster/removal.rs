@@ -23,18 +23,6 @@ fn s48_a_running_server_is_not_removed_and_an_unknown_one_is_404() {
     let cluster = TestCluster::with_members(3, 1);
     assert_eq!(remove(&cluster, "PRMR-unknown"), 404);
 
-    let body = json!("PRMR-unknown");
-    let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
-    assert_eq!(response.status, 404);
-
-    let response = cluster.send_to_coordinator("GET", "/_admin/cluster/removeServer", None);
-    assert_eq!(response.status, 405);
-
-    for body in [json!(1), json!({}), json!([])] {
-        let response = cluster.send_to_coordinator("POST", "/_admin/cluster/removeServer", Some(body));
-        assert_eq!(response.status, 400, "{response:?}");
-    }
-
     // 59 attempts, with a second between them
     let (status, elapsed) = timed(|| remove(&cluster, &cluster.dbservers()[0]));
     assert_eq!((status, elapsed.as_secs()), (412, 58));

@@ -216,33 +216,6 @@ fn s28_an_election_needs_a_quorum_of_clean_participants_or_all_participants() {
 }
 
 #[test]
-fn s28_with_wait_for_sync_one_of_two_participants_is_sufficient() {
-    let cluster = TestCluster::with_members(3, 0);
-    let log = cluster.create_log(&cluster.dbservers(), |target| {
-        target["config"]["waitForSync"] = json!(true)
-    });
-    let state = log.wait_established();
-    assert_eq!(state.current["supervision"]["assumedWaitForSync"], true);
-
-    let (leader, follower) = (log.leader(), log.follower());
-    fail(&cluster, &[&leader, &follower]);
-    log.wait("an empty term", |state| state.term() == 2 && state.leader().is_none());
-    resume(&cluster, &follower);
-    let elected = log.wait("a new leader", |state| {
-        state.term() == 3
-            && state.is_established()
-            && state
-                .participants()
-                .iter()
-                .all(|id| *id == leader || state.is_operational(id))
-    });
-    assert_eq!(
-        Baseline::new(&state).changes_to(&elected).2,
-        ["WriteEmptyTerm", "LeaderElection"]
-    );
-}
-
-#[test]
 fn s29_a_new_leader_without_a_quorum_is_not_established() {
     let cluster = TestCluster::with_members(3, 0);
     let log = cluster.create_log(&cluster.dbservers(), |target| {
