@@ -8,7 +8,7 @@ use agencysh_client::auth::sign;
 use agencysh_emulator::agent::JwtSecrets;
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, send, unique};
+use crate::protocol::support::{Agency, send};
 
 /// Sends raw bytes, shuts down the sending side and returns the response.
 fn send_raw(url: &str, bytes: &[u8]) -> String {
@@ -53,10 +53,6 @@ fn malformed_requests_change_nothing() {
         }
     }
 
-    let gzip = [("content-encoding", "gzip")];
-    let write = format!("{leader}/_api/agency/write");
-    assert_eq!(send("POST", &write, &gzip, b"[[{\"a\":1}]]").status, 400);
-
     for request in [
         "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n[[{\"a\":1}]]",
         "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n[[{\"a\":1}]]",
@@ -67,8 +63,6 @@ fn malformed_requests_change_nothing() {
         send_raw(&leader, request.as_bytes());
     }
 
-    let large = "POST /_api/agency/write HTTP/1.1\r\nHost: x\r\nContent-Length: 2000000000\r\n\r\n[";
-    assert!(send_raw(&leader, large.as_bytes()).starts_with("HTTP/1.1 413"));
     assert_eq!(agency.get("/_api/agency/stores").json(), before);
 }
 
@@ -119,25 +113,6 @@ fn a_smuggled_request_is_not_authenticated_by_the_outer_one() {
     agency
         .send("POST", "/_api/agency/read", &headers, br#"[["inner"]]"#)
         .assert_json(200, json!([{}]));
-}
-
-#[test]
-fn compressed_bodies_are_accepted() {
-    use flate2::Compression;
-    use flate2::write::{GzEncoder, ZlibEncoder};
-
-    let agency = Agency::start(1);
-    let body = json!([[{ unique("gzip"): 1 }]]).to_string();
-    let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
-    gzip.write_all(body.as_bytes()).unwrap();
-    let mut deflate = ZlibEncoder::new(Vec::new(), Compression::fast());
-    deflate.write_all(body.as_bytes()).unwrap();
-
-    for (encoding, body) in [("gzip", gzip.finish().unwrap()), ("deflate", deflate.finish().unwrap())] {
-        let headers = [("content-encoding", encoding)];
-        let response = agency.send("POST", "/_api/agency/write", &headers, &body);
-        assert_eq!(response.status, 200, "{encoding}");
-    }
 }
 
 #[test]

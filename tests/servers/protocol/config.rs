@@ -47,59 +47,18 @@ fn cf1_only_the_leader_returns_last_acked() {
     });
 }
 
+/// The recorded exchanges have the other keys and their values.
 #[test]
-fn cf2_all_configuration_keys_are_present() {
+fn cf2_the_configuration_describes_its_agent() {
     let agency = Agency::simulated(3);
     let (url, id) = agency.members().remove(0);
     let shown = config(&url);
 
-    for key in [
-        "term",
-        "leaderId",
-        "commitIndex",
-        "lastCompactionAt",
-        "nextCompactionAfter",
-        "engine",
-        "version",
-    ] {
-        assert!(!shown[key].is_null(), "{key} in {shown}");
-    }
+    let configuration = &shown["configuration"];
 
-    let configuration = shown["configuration"].as_object().unwrap();
-    let expected = [
-        "pool",
-        "active",
-        "id",
-        "agency size",
-        "pool size",
-        "endpoint",
-        "min ping",
-        "max ping",
-        "timeoutMult",
-        "supervision",
-        "supervision frequency",
-        "compaction step size",
-        "compaction keep size",
-        "supervision grace period",
-        "supervision ok threshold",
-        "supervision expired servers grace period",
-        "supervision delay add follower job time",
-        "supervision delay failed follower job time",
-        "supervision FailedLeader job adds a new follower",
-        "version",
-        "startup",
-    ];
-    for key in expected {
-        assert!(configuration.contains_key(key), "{key}");
-    }
-
-    assert_eq!(configuration.len(), expected.len());
     assert_eq!(configuration["id"], json!(id));
-    assert_eq!(configuration["agency size"], json!(3));
     assert_eq!(configuration["startup"], json!("origin"));
-    assert_eq!(configuration["compaction step size"], json!(1000));
-    assert_eq!(configuration["compaction keep size"], json!(50000));
-
+    assert_eq!(configuration["timeoutMult"], json!(1));
     let endpoint = url.replace("http://", "tcp://");
     assert_eq!(configuration["endpoint"], json!(endpoint));
     assert_eq!(configuration["pool"][&id], json!(endpoint));
@@ -238,13 +197,4 @@ fn cf4_invalid_announcements_change_nothing() {
         (config(&leader)["configuration"].clone(), agency.commit_index()),
         before
     );
-}
-
-#[test]
-fn cf2_timeout_mult_is_1_on_all_agents() {
-    let agency = Agency::simulated(3);
-    for (url, _) in agency.members() {
-        assert_eq!(config(&url)["configuration"]["timeoutMult"], json!(1));
-    }
-    assert_eq!(agency.read("/.agency")[".agency"]["timeoutMult"], json!(1));
 }

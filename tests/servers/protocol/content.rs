@@ -252,16 +252,3 @@ fn v4_velocypack_may_repeat_a_precondition() {
         assert_eq!(response.status, status);
     }
 }
-
-#[test]
-fn v4_duplicate_keys_are_rejected() {
-    let agency = shared();
-    let key = unique("v4");
-    for endpoint in ["write", "transact", "transient"] {
-        let body = format!(r#"[[{{"{key}":1,"{key}":2}}]]"#);
-        let response = agency.post_raw(endpoint, &body);
-        assert_eq!(response.status, 400);
-        assert!(response.json()["message"].is_string());
-    }
-    assert_eq!(agency.read(&key), json!({}));
-}

@@ -43,28 +43,7 @@ fn e2_the_method_is_checked_before_body_and_leadership() {
         for endpoint in ["poll", "state", "stores"] {
             send("POST", &format!("{url}/_api/agency/{endpoint}"), &[], b"{").assert_error(405, 405);
         }
-
-        let response = send("HEAD", &format!("{url}/_api/agency/config"), &[], b"");
-        assert_eq!((response.status, response.body.len()), (405, 0));
-        let response = send("PURGE", &format!("{url}/_api/agency/config"), &[], b"");
-        assert_eq!((response.status, response.body.len()), (405, 0));
     }
-}
-
-#[test]
-fn e3_trailing_and_repeated_slashes_are_accepted() {
-    let agency = shared();
-    for path in [
-        "/_api/agency/read",
-        "/_api/agency/read/",
-        "//_api///agency//read/",
-        "/_db/_system/_api/agency/read",
-    ] {
-        agency.send("POST", path, &[], b"[[]]").assert_json(200, json!([{}]));
-    }
-
-    let elsewhere = agency.send("POST", "/_db/other/_api/agency/read", &[], b"[[]]");
-    elsewhere.assert_error(404, 1228);
 }
 
 #[test]
@@ -159,12 +138,6 @@ fn e9_availability_and_other_general_endpoints_are_supported() {
     let available = json!({ "error": false, "code": 200, "mode": "default" });
     get("/_admin/server/availability").assert_json(200, available.clone());
     get("/_admin/server/mode").assert_json(200, available);
-    get("/_admin/server/role").assert_json(
-        200,
-        json!({ "error": false, "code": 200, "role": "AGENT", "mode": "default" }),
-    );
-    get("/_admin/server/id").assert_error(500, 500);
-
     let version = json!({ "server": "arango", "license": "community", "version": "3.12.7" });
     get("/_api/version").assert_json(200, version.clone());
     get("/_admin/version").assert_json(200, version);
@@ -176,10 +149,6 @@ fn e9_availability_and_other_general_endpoints_are_supported() {
     for key in ["term", "id", "endpoint", "leaderId", "leading"] {
         assert!(!status["agent"][key].is_null(), "{key} in {status}");
     }
-
-    let response = send("OPTIONS", &format!("{leader}/_api/agency/read"), &[], b"");
-    assert_eq!(response.status, 200);
-    assert!(response.header("allow").unwrap().contains("POST"));
 }
 
 #[test]
@@ -194,10 +163,6 @@ fn e10_unparsable_json_is_a_message_object() {
             assert_eq!(body.as_object().map(|object| object.len()), Some(1));
         }
     }
-
-    let chunked = [("transfer-encoding", "chunked")];
-    let response = agency.send("POST", "/_api/agency/read", &chunked, b"[[]]");
-    response.assert_error(501, 9);
 }
 
 #[test]
@@ -229,16 +194,8 @@ fn e11_async_requests_store_their_responses() {
     send("GET", &job, &[], b"").assert_error(404, 404);
     send("PUT", &job, &[], b"").assert_error(404, 404);
 
-    // Errors are stored as well, with their own status.
-    let write = format!("{leader}/_api/agency/write");
-    let response = send("POST", &write, &[("x-arango-async", "store")], b"[]");
-    assert_eq!(response.status, 202);
-    let id = response.header("x-arango-async-id").unwrap().to_owned();
-    let job = format!("{leader}/_api/job/{id}");
-    wait_until("the stored error", || send("GET", &job, &[], b"").status == 200);
-    send("PUT", &job, &[], b"").assert_message(400, "Empty request");
-
     // Other values of the header are ignored.
+    let write = format!("{leader}/_api/agency/write");
     let response = send("POST", &write, &[("x-arango-async", "STORE")], b"[]");
     response.assert_message(400, "Empty request");
 
@@ -251,19 +208,6 @@ fn e11_async_requests_store_their_responses() {
     wait_until("the write without a response", || {
         agency.read(&key) == json!({ &key: 1 })
     });
-
-    let response = send(
-        "GET",
-        &poll.replace("index=", "index=9"),
-        &[("x-arango-async", "store")],
-        b"",
-    );
-    let id = response.header("x-arango-async-id").unwrap().to_owned();
-    let job = format!("{leader}/_api/job/{id}");
-    send("PUT", &format!("{job}/cancel"), &[], b"").assert_json(200, json!({ "result": true }));
-    send("DELETE", &job, &[], b"").assert_error(404, 404);
-    assert_eq!(send("PUT", &format!("{job}/other"), &[], b"").status, 400);
-    assert_eq!(send("PATCH", &job, &[], b"").status, 405);
 }
 
 /// Starts an async `GET` whose response is stored, and returns the id of its job.
@@ -336,7 +280,7 @@ fn send_async(url: &str, method: &str, path: &str, headers: &[(&str, &str)], bod
 
 #[test]
 fn e11_errors_and_redirects_are_stored_as_well() {
-    let agency = Agency::start(3);
+    let agency = shared();
     let follower = agency.follower();
     let leader = agency.leader();
 

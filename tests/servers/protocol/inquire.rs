@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::protocol::support::{Agency, send, unique};
 
 #[test]
-fn i1_known_unknown_and_mixed_ids() {
+fn i1_i2_known_unknown_mixed_and_no_ids() {
     let agency = Agency::simulated(3);
     let (key, id) = (unique("i1"), unique("i1-id"));
     let index = agency.write(json!([[{ &key: 1 }, {}, &id]]))[0];
@@ -20,25 +20,9 @@ fn i1_known_unknown_and_mixed_ids() {
     agency
         .post("inquire", &json!([&id, &unknown]))
         .assert_json(404, json!({ "results": [index, 0], "inquired": true }));
-}
-
-#[test]
-fn i2_an_empty_inquiry_has_empty_results() {
-    Agency::simulated(3)
+    agency
         .post("inquire", &json!([]))
         .assert_json(200, json!({ "results": [], "inquired": true }));
-}
-
-#[test]
-fn i3_an_id_used_twice_has_the_highest_index() {
-    let agency = Agency::simulated(3);
-    let (key, id) = (unique("i3"), unique("i3-id"));
-    let write = json!([[{ &key: { "op": "increment" } }, {}, &id]]);
-    let first = agency.write(write.clone())[0];
-    let second = agency.write(write)[0];
-    assert!(second > first);
-    assert_eq!(agency.post("inquire", &json!([id])).results(), [second]);
-    assert_eq!(agency.read(&key), json!({ &key: 2 }));
 }
 
 #[test]
@@ -109,7 +93,7 @@ fn i7_other_modes_include_uncommitted_writes() {
 }
 
 #[test]
-fn i8_results_have_the_order_of_the_request() {
+fn i3_i8_results_have_the_order_of_the_request_and_the_highest_index_of_each_id() {
     let agency = Agency::simulated(3);
     let key = unique("i8");
     let ids: Vec<String> = (0..4).map(|n| unique(&format!("i8-{n}"))).collect();

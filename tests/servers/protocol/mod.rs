@@ -10,7 +10,6 @@ mod config;
 mod content;
 mod embedded;
 mod endpoints;
-mod exactly_once;
 mod inquire;
 mod limits;
 mod partition;

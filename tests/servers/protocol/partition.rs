@@ -6,7 +6,8 @@ use agencysh::Fault;
 use agencysh_emulator::agent::CompactionRule;
 use serde_json::json;
 
-use crate::protocol::support::{Agency, committed_tree, config, send, wait_until};
+use crate::protocol::support::{Agency, assert_leadership_timeout, committed_tree, config, send, wait_until};
+use crate::simulated::timed;
 
 fn commit_index(url: &str) -> u64 {
     config(url)["commitIndex"].as_u64().unwrap()
@@ -49,7 +50,8 @@ fn w13_a_leader_without_followers_stops_waiting_for_a_commit() {
 
     let body = json!([[{ "stuck": { "op": "increment" } }, {}, "stuck-id"]]).to_string();
     let write = || send("POST", &format!("{leader}/_api/agency/write"), &[], body.as_bytes());
-    let lost = write();
+    let (lost, elapsed) = timed(write);
+    assert_leadership_timeout(elapsed);
     lost.assert_error(503, 503);
     assert_eq!(lost.json()["errorMessage"], json!("service unavailable"));
     write().assert_message(503, "No leader");

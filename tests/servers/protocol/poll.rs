@@ -78,22 +78,6 @@ fn pl2_entries_are_consecutive() {
 }
 
 #[test]
-fn pl3_blocks_until_a_commit() {
-    let agency = Agency::simulated(3);
-    let (leader, next) = (agency.leader(), agency.commit_index() + 1);
-    let [low, high] = [next, next + 1].map(|index| start_poll(&leader, &format!("?index={index}")));
-    sleep(Duration::from_secs(10));
-    assert!(is_pending(&low) && is_pending(&high));
-
-    agency.write(json!([[{ "l3": 1 }]]));
-    assert_eq!(entries(&send("PUT", &low, &[], b""), next), [next]);
-    assert!(is_pending(&high), "it still waits for a later commit");
-
-    agency.write(json!([[{ "l3": 2 }]]));
-    assert_eq!(entries(&send("PUT", &high, &[], b""), next + 1), [next + 1]);
-}
-
-#[test]
 fn pl4_an_empty_response_comes_after_the_timeout() {
     let agency = Agency::simulated(1);
     let commit = agency.commit_index();
@@ -202,6 +186,9 @@ fn pl3_several_polls_each_get_their_own_entries() {
     let deferred: Vec<(u64, String)> = (next..next + 4)
         .map(|index| (index, start_poll(&leader, &format!("?index={index}&timeout=60"))))
         .collect();
+
+    sleep(Duration::from_secs(10));
+    assert!(deferred.iter().all(|(_, job)| is_pending(job)));
 
     let written = agency.write(json!([[{ "l3": 1 }], [{ "l3": 2 }], [{ "l3": 3 }]]));
     assert_eq!(written, [next, next + 1, next + 2], "there are no other writers");

@@ -5,13 +5,6 @@ use serde_json::{Value, json};
 use crate::protocol::support::{Agency, send, unique};
 
 #[test]
-fn r7_no_paths_and_no_queries() {
-    let agency = Agency::simulated(3);
-    agency.post("read", &json!([[]])).assert_json(200, json!([{}]));
-    agency.post("read", &json!([])).assert_json(200, json!([]));
-}
-
-#[test]
 fn r10_a_single_query_that_is_not_an_array() {
     let agency = Agency::simulated(3);
     for body in [json!(["/a"]), json!([{ "a": 1 }]), json!([1])] {

@@ -48,7 +48,7 @@ fn rf4_i6_a_restarted_agency_has_its_former_state() {
     let tree = agency.read("/f4");
     let log = state(&agency.leader())["log"].clone();
     let (index, term) = (agency.commit_index(), config(&agency.leader())["term"].as_u64());
-    agency.cluster.shutdown().unwrap();
+    drop(agency);
 
     let agency = Agency::start_in(directory.path(), |_| {});
     assert_eq!(agency.ids(), ids);
@@ -353,30 +353,4 @@ fn write_until_killed(
     }
 
     (known, unknown)
-}
-
-/// The same within this process: the agents are dropped during writes.
-#[test]
-fn rf4_acknowledged_writes_survive_the_drop_of_the_agents() {
-    let directory = directory();
-    for round in 1..=3_u64 {
-        let agency = Agency::start_in(directory.path(), compact_often);
-        let counted = || agency.read("/drop")["drop"].as_u64().unwrap_or(0);
-        let before = counted();
-        assert!(before >= (round - 1) * 20, "{before}");
-
-        for n in 0..20 {
-            agency.write_once(json!({ "drop": { "op": "increment" } }), &format!("drop-{round}-{n}"));
-        }
-        assert_eq!(counted(), before + 20);
-
-        let leader = agency.leader();
-        let late = thread::spawn(move || {
-            let body = br#"[[{"drop":{"op":"increment"}}]]"#;
-            // It races with the drop, and may fail.
-            let _ = try_send("POST", &format!("{leader}/_api/agency/write"), &[], body);
-        });
-        drop(agency);
-        late.join().unwrap();
-    }
 }

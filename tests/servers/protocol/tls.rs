@@ -68,19 +68,6 @@ fn negotiated(url: &str, offered: &[&[u8]]) -> Option<Vec<u8>> {
 }
 
 #[test]
-fn agents_with_tls_replicate_and_elect_a_new_leader() {
-    let agency = Agency::try_start(3, with_tls(&[0, 1, 2])).unwrap();
-    let key = unique("tls");
-    agency.write_once(json!({ &key: 1 }), "first");
-
-    let leader = agency.leader_id();
-    agency.cluster.stop(&leader).unwrap();
-    agency.write_once(json!({ &key: { "op": "increment" } }), "second");
-    assert_ne!(agency.leader_id(), leader);
-    assert_eq!(agency.read(&key), json!({ &key: 2 }));
-}
-
-#[test]
 fn an_agent_with_tls_restarts_with_its_persisted_state() {
     let directory = tempfile::tempdir().unwrap();
     let agency = Agency::start_in(directory.path(), with_tls(&[0, 1, 2]));

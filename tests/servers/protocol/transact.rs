@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::protocol::support::{Agency, unique};
 
 #[test]
-fn tx1_mixed_items_in_order() {
+fn tx1_tx2_mixed_items_run_in_order_and_reads_see_preceding_writes() {
     let agency = Agency::simulated(3);
     let key = unique("t1");
     let response = agency.post(
@@ -29,18 +29,6 @@ fn tx1_mixed_items_in_order() {
     assert_eq!(results[1], json!({ &key: 6 }));
     assert_eq!(results[3], json!({}));
     assert_eq!(agency.read(&key), json!({ &key: 7 }));
-}
-
-#[test]
-fn tx2_reads_see_preceding_writes() {
-    let agency = Agency::simulated(3);
-    let key = unique("t2");
-    let increment = json!([{ &key: { "op": "increment" } }]);
-    let read = json!([&key]);
-    let response = agency.post("transact", &json!([increment, read, increment, read]));
-    let results = response.json();
-    assert_eq!(results[1], json!({ &key: 1 }));
-    assert_eq!(results[3], json!({ &key: 2 }));
 }
 
 #[test]

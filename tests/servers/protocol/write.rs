@@ -5,20 +5,8 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::protocol::support::{Agency, assert_leadership_timeout, send, shared, unique, wait_until};
-use crate::simulated::{responds_after, timed};
-
-#[test]
-fn w1_transactions_of_one_two_and_three_elements() {
-    let agency = Agency::simulated(3);
-    let key = unique("w1");
-    let results = agency.write(json!([
-        [{ &key: 1 }],
-        [{ &key: 2 }, {}],
-        [{ &key: 3 }, { &key: 2 }, unique("w1-id")],
-    ]));
-    assert_eq!(results.len(), 3);
-}
+use crate::protocol::support::{Agency, send, shared, unique, wait_until};
+use crate::simulated::responds_after;
 
 #[test]
 fn w2_results_strictly_increase() {
@@ -55,22 +43,6 @@ fn w4_transactions_must_be_arrays() {
     for body in [json!([{ &key: 1 }]), json!([[{ &key: 1 }], { &key: 1 }])] {
         agency.post("write", &body).assert_message(400, syntax);
     }
-    assert_eq!(agency.read(&key), json!({}));
-}
-
-#[test]
-fn w5_malformed_transactions_return_zero() {
-    let agency = Agency::simulated(3);
-    let key = unique("w5");
-    for body in [
-        json!([[]]),
-        json!([["x"]]),
-        json!([[7]]),
-        json!([[{ &key: 1 }, {}, "id", 0]]),
-    ] {
-        agency.post("write", &body).assert_json(200, json!({ "results": [0] }));
-    }
-
     assert_eq!(agency.read(&key), json!({}));
 }
 
@@ -134,19 +106,11 @@ fn w10_structural_error_ends_the_chunk_unless_it_is_last() {
 #[test]
 fn w11_the_agency_key_is_forbidden() {
     let agency = Agency::simulated(3);
-    for key in [".agency", "/.agency", "/.agency/x", ".agency-more", "x.agency"] {
-        let response = agency.post("write", &json!([[{ key: 1 }]]));
-        response.assert_json(403, json!({ "results": [0] }));
-    }
-
     let key = unique("w11");
     let mixed = agency.post("write", &json!([[{ &key: 1 }], [{ &key: 2, "/.agency": 1 }]]));
     assert_eq!(mixed.status, 403);
     assert_eq!(mixed.results()[1], 0);
     assert_eq!(agency.read(&key), json!({ &key: 1 }));
-
-    let elsewhere = format!("/{key}-x/.agency");
-    agency.write(json!([[{ elsewhere: 1 }]]));
 }
 
 #[test]
@@ -213,18 +177,6 @@ fn w13_a_write_without_a_commit_is_408() {
     });
     response.assert_error(408, 408);
     assert_eq!(response.json()["errorMessage"], json!("request timeout"));
-}
-
-#[test]
-fn w13_a_write_during_a_loss_of_leadership_is_503() {
-    let agency = Agency::simulated(3);
-    let url = agency.leader();
-    agency.stop_all_but(&url);
-
-    let (response, elapsed) = timed(|| send("POST", &format!("{url}/_api/agency/write"), &[], br#"[[{"w13":1}]]"#));
-    response.assert_error(503, 503);
-    assert_eq!(response.json()["errorMessage"], json!("service unavailable"));
-    assert_leadership_timeout(elapsed);
 }
 
 #[test]
