@@ -138,7 +138,7 @@ fn an_agent_with_a_full_backlog_does_not_delay_the_others() {
 // redirects
 
 #[test]
-fn the_number_of_followed_redirects_is_limited() {
+fn m22_the_number_of_followed_redirects_is_limited() {
     let mocks = Mocks::new();
     let count = AtomicUsize::new(0);
     let own_url = mocks.next_url();

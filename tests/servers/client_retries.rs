@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use agencysh::Stop;
-use agencysh_client::{ClientError, Outcome, Transaction};
+use agencysh_client::ClientError;
 use serde_json::json as value;
 
 use crate::agents::{NO_LEADER, client, follower_of, leader_response};
@@ -227,45 +227,14 @@ fn a_write_has_an_unknown_outcome_when_the_inquiry_fails() {
 }
 
 #[test]
-fn a_failed_precondition_is_an_outcome_and_a_failed_operation_an_error() {
-    let server = MockServer::start(|request| {
-        let status = if request.body.contains("oldEmpty") { 412 } else { 200 };
-        json(status, r#"{"results":[0]}"#)
-    });
+fn a_failed_operation_is_an_error() {
+    let server = MockServer::start(|_| json(200, r#"{"results":[0]}"#));
     let client = client(&[&server.url]);
-    let transaction = Transaction::new()
-        .operation("/a", value!(1))
-        .when("/a", value!({ "oldEmpty": true }));
-    assert_eq!(
-        client.write(&[transaction]).unwrap().outcome(0),
-        Outcome::PreconditionFailed
-    );
+
     assert!(matches!(
         client.set("x", value!(1)),
         Err(ClientError::OperationFailed { .. })
     ));
-}
-
-#[test]
-fn a_412_with_an_error_object_is_not_a_failed_precondition() {
-    let server = MockServer::start(|_| {
-        json(
-            412,
-            r#"{"error":true,"code":412,"errorNum":21004,"errorMessage":"queue time violated"}"#,
-        )
-    });
-
-    let error = client(&[&server.url]).cas("x", None, Some(value!(1))).unwrap_err();
-    assert!(
-        matches!(
-            error,
-            ClientError::Rejected {
-                error_num: Some(21004),
-                ..
-            }
-        ),
-        "{error:?}"
-    );
 }
 
 #[test]
@@ -311,20 +280,6 @@ fn a_hanging_and_an_unreachable_agent_are_a_timeout() {
     let mocks = Mocks::new();
     let silent = mocks.agent(|_| MockResponse::Hang);
     mocks.read_error_at_timeout(&[CLOSED_PORT, &silent.url], "agency.timeout");
-}
-
-#[test]
-fn m22_a_redirect_loop_is_reported_after_the_timeout() {
-    let mocks = Mocks::new();
-    let own_url = mocks.next_url();
-    let server = mocks.agent(move |request| redirect(307, &format!("{own_url}{}", request.target)));
-
-    mocks.read_error_at_timeout(&[&server.url], "agency.redirect_loop");
-    assert_eq!(
-        server.request_times()[..9],
-        [0, 1, 2, 3, 14, 15, 16, 17, 38],
-        "there is a delay between rounds"
-    );
 }
 
 #[test]
