@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use agencysh::Stop;
 use agencysh_client::ClientError;
@@ -303,22 +303,18 @@ fn m39_rejections_are_not_retried() {
 
 #[test]
 fn an_interrupt_ends_the_wait_for_a_leader() {
-    let server = MockServer::start(|_| json(503, NO_LEADER));
-    let client = client(&[&server.url]);
+    let mocks = Mocks::new();
+    let client = mocks.client(&[&mocks.next_url()]);
     let control = client.control().clone();
-
-    let begin = Instant::now();
-    let error = std::thread::scope(|scope| {
-        scope.spawn(|| {
-            while server.requests().is_empty() {
-                std::thread::yield_now();
-            }
-            control.interrupt();
-        });
-        client.get("x").unwrap_err()
+    let server = mocks.agent(move |_| {
+        control.interrupt();
+        json(503, NO_LEADER)
     });
+
+    let error = client.get("x").unwrap_err();
+
     assert!(matches!(error, ClientError::Stopped(Stop::Interrupted)), "{error:?}");
-    assert!(begin.elapsed() < Duration::from_secs(10));
+    assert_eq!(server.requests().len(), 1);
 }
 
 #[test]
