@@ -136,6 +136,9 @@ fn an_interrupt_from_another_thread_ends_loops_and_sleeps() {
         }
     });
 
+    // This setting lasts only for its own run.
+    host.eval("time::interrupt_sets_deadline(true)").unwrap();
+
     for code in [
         "print(1); loop {}",
         "fn f() { loop {} } print(1); loop { try { f(); } catch {} }",
@@ -327,25 +330,6 @@ fn sh1_process_exit_ends_a_run_like_exit() {
     let error = host.eval("process::exit(\"x\")").unwrap_err();
     assert_eq!(error.error_num(), Some(10));
     assert_eq!(host.eval("1").unwrap().exit_code, None, "the next run is not affected");
-}
-
-#[test]
-fn the_effect_of_an_interrupt_is_set_per_run() {
-    let host = Host::builder().permissions(Permissions::none()).build().unwrap();
-    host.eval("time::interrupt_sets_deadline(true)").unwrap();
-    let handle = host.interrupt_handle();
-    let script = "try { sleep(60); } catch { } loop { }";
-
-    let error = std::thread::scope(|scope| {
-        let run = scope.spawn(|| host.eval(script).unwrap_err());
-        // An interrupt before the run is ignored.
-        while !run.is_finished() {
-            handle.interrupt();
-            std::thread::sleep(std::time::Duration::from_millis(5));
-        }
-        run.join().unwrap()
-    });
-    assert_eq!(error.stop(), Some(&Stop::Interrupted));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use agencysh::{Host, LaunchOptions, RunningServers, Script};
 use serde_json::json;
 
-use crate::{TIMEOUT, endpoints_of, eval_json, wait_until};
+use crate::{TIMEOUT, endpoints_of, eval_json};
 
 #[test]
 fn hosts_on_several_threads_use_their_own_agencies() {
@@ -35,37 +35,24 @@ fn hosts_on_several_threads_use_their_own_agencies() {
 
 #[test]
 fn interrupts_and_deadlines_affect_one_host() {
-    let hosts: Vec<Host> = [None, Some(Duration::from_millis(50)), None]
-        .into_iter()
-        .map(|limit| match limit {
-            Some(limit) => Host::builder().deadline(limit),
-            None => Host::builder(),
-        })
-        .map(|builder| builder.build().unwrap())
-        .collect();
+    let (sender, begun) = std::sync::mpsc::channel();
+    let builder = Host::builder().output(move |_| sender.send(()).unwrap());
+    let hosts = [builder.clone().build().unwrap(), builder.build().unwrap()];
+    let limited = Host::builder().deadline(Duration::from_millis(50)).build().unwrap();
 
     std::thread::scope(|scope| {
-        let runs: Vec<_> = hosts
-            .iter()
-            .map(|host| scope.spawn(|| host.eval("sleep(600)")))
-            .collect();
-        wait_until("the deadline of the second host", || runs[1].is_finished());
-        // An interrupt before the run is ignored, so it is repeated.
-        while !runs[0].is_finished() {
-            hosts[0].interrupt_handle().interrupt();
-            std::thread::sleep(Duration::from_millis(1));
-        }
+        let runs = hosts.each_ref().map(|host| {
+            let run = scope.spawn(move || host.eval("print(1); sleep(600)"));
+            begun.recv_timeout(TIMEOUT).unwrap();
+            run
+        });
+        assert!(limited.eval("sleep(600)").unwrap_err().is_deadline());
 
-        assert!(!runs[2].is_finished(), "this run was not stopped");
-        while !runs[2].is_finished() {
-            hosts[2].interrupt_handle().interrupt();
-            std::thread::sleep(Duration::from_millis(1));
+        for (host, run) in hosts.iter().zip(runs) {
+            assert!(!run.is_finished(), "this run was not stopped");
+            host.interrupt_handle().interrupt();
+            assert!(run.join().unwrap().unwrap_err().is_interrupted());
         }
-
-        let mut errors = runs.into_iter().map(|run| run.join().unwrap().unwrap_err());
-        assert!(errors.next().unwrap().is_interrupted());
-        assert!(errors.next().unwrap().is_deadline());
-        assert!(errors.next().unwrap().is_interrupted());
     });
 }
 

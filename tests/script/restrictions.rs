@@ -16,6 +16,7 @@ use agencysh_natives::{
 };
 
 use crate::server::{MockServer, json, redirect};
+use crate::stop_cause::{STOP_AFTER, assert_ends_soon};
 use crate::wait::assert_eq_with_doubled_timeout;
 
 fn host(permissions: Permissions) -> HostBuilder {
@@ -755,14 +756,10 @@ fn a_single_call_ends_with_the_run() {
         "let a = []; for i in 0..1000 { a.push(i * 7919 % 1000) } for i in 0..15 { a += a } a.sort(); a",
         "crypto::pbkdf2(\"salt\", \"password\", 100000000, 20)",
     ] {
-        // The shortest time counts, as other load on the machine only adds time.
-        let ends_soon = (0..5).any(|_| {
-            let begin = std::time::Instant::now();
-            let builder = host(Permissions::none()).deadline(Duration::from_millis(100));
-            assert_eq!(failure(builder, script).kind(), "deadline.reached", "{script}");
-            begin.elapsed() < Duration::from_secs(2)
+        let host = host(Permissions::none()).deadline(STOP_AFTER).build().unwrap();
+        assert_ends_soon(script, || {
+            assert_eq!(host.eval(script).unwrap_err().kind(), "deadline.reached", "{script}");
         });
-        assert!(ends_soon, "{script}");
     }
 }
 

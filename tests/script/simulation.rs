@@ -5,6 +5,7 @@ use std::time::Duration;
 use agencysh::{Host, HostBuilder, LaunchOptions, Permissions, Stop};
 use serde_json::{Value, json};
 
+use crate::deadlines::interrupted_after_output;
 use crate::files::file_names;
 use crate::server::{MockServer, respond};
 
@@ -198,17 +199,9 @@ fn the_deadline_of_a_run_ends_a_script_that_hangs_in_real_time() {
 fn an_interrupt_ends_an_endless_sleep() {
     // This runs without servers, and with servers that always have something to do.
     for prepare in ["", "agency::current().leader();"] {
-        let (sender, started) = std::sync::mpsc::channel();
-        let host = builder(1).output(move |_| sender.send(()).unwrap()).build().unwrap();
-        let script = format!("{prepare} print(1); sleep(1.0 / 0.0)");
-
-        std::thread::scope(|scope| {
-            let run = scope.spawn(|| host.eval(&script));
-            started.recv_timeout(crate::wait::TIMEOUT).unwrap();
-            std::thread::sleep(Duration::from_millis(20));
-            host.interrupt_handle().interrupt();
-            assert_eq!(run.join().unwrap().unwrap_err().stop(), Some(&Stop::Interrupted));
-        });
+        let host = interrupted_after_output(builder(1));
+        let error = host.eval(&format!("{prepare} print(1); sleep(1.0 / 0.0)")).unwrap_err();
+        assert_eq!(error.stop(), Some(&Stop::Interrupted));
 
         let agents = host.eval("agency::current().agents().len()").unwrap();
         assert_eq!(agents.to_json().unwrap(), 3);

@@ -102,7 +102,8 @@ WAITS = {
         import pathlib, tempfile
         folder = tempfile.TemporaryDirectory()
         (pathlib.Path(folder.name) / "some_test.rhai").write_text("fn test_wait() { own::soon(); time::sleep(60) }")
-        with agencysh.Shell(functions={"own": {"soon": soon}}) as shell:
+        # A simulated sleep could be over before the signal.
+        with agencysh.Shell(launch={"backend": "embedded", "agents": 1}, functions={"own": {"soon": soon}}) as shell:
             measured(lambda: shell.test(folder.name))
         folder.cleanup()
     """,

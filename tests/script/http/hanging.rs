@@ -1,4 +1,4 @@
-//! H24: requests to servers that hang return at most 50 ms after a deadline or an interrupt (host-natives.md).
+//! H24: requests to servers that hang return soon after a deadline or an interrupt (host-natives.md).
 
 use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};

@@ -1,7 +1,5 @@
 //! D4 for `arango`: functions that check the deadline, and the end of blocked requests (host-natives.md).
 
-use std::time::{Duration, Instant};
-
 use agencysh_control::RunControl;
 use rhai::EvalAltResult;
 
@@ -9,7 +7,6 @@ use crate::engine::TestEngine;
 use crate::natives::arango::{api_requests, connected_engine, server};
 use crate::server::{MockResponse, MockServer, json as respond_json};
 use crate::stop_cause::StopCause;
-use crate::wait::wait_until;
 
 #[test]
 fn d4_arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
@@ -57,37 +54,14 @@ fn d4_arango_functions_raise_36_after_the_deadline_except_for_cleanup() {
     );
 }
 
-/// Runs `script`, which blocks on `hanging`, and returns the time from `cause` to its return.
-fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: StopCause) -> Duration {
-    let limit = Duration::from_millis(200);
+/// Checks that `cause` ends `script`, which blocks, in an engine that is connected to `current`.
+fn assert_stops(script: &str, current: &MockServer, cause: StopCause) {
     let control = RunControl::default();
     let engine = TestEngine::with(|builder| builder.control(control.clone()));
     engine.exec(&format!("arango::reconnect(`{}`, #{{ jwt_token: `T` }})", current.url));
 
-    let before = hanging.requests().len();
-    let start = Instant::now();
-    match cause {
-        StopCause::RunDeadline => control.set_run_timeout(Some(limit)),
-        StopCause::ScriptDeadline => drop(control.set_script_timeout(Some(limit))),
-        StopCause::Interrupt | StopCause::InterruptAsDeadline => {}
-    }
-
-    std::thread::scope(|scope| {
-        let interrupted = (cause == StopCause::Interrupt).then(|| {
-            scope.spawn(|| {
-                wait_until("the request", || hanging.requests().len() > before);
-                control.interrupt();
-                Instant::now()
-            })
-        });
-
+    cause.assert_stops(script, &control, || {
         let outcome = engine.try_eval(script).map(drop);
-        let stopped = Instant::now();
-        if cause == StopCause::Interrupt && outcome.is_ok() {
-            // The call was complete before the interrupt.
-            return Duration::MAX;
-        }
-
         if cause != StopCause::ScriptDeadline {
             let error = outcome.expect_err(script);
             assert!(
@@ -95,10 +69,7 @@ fn stop_delay(script: &str, current: &MockServer, hanging: &MockServer, cause: S
                 "{script} {cause:?}"
             );
         }
-
-        let ended = interrupted.map_or(start + limit, |thread| thread.join().unwrap());
-        stopped.saturating_duration_since(ended)
-    })
+    });
 }
 
 #[test]
@@ -120,30 +91,19 @@ fn d4_blocked_requests_end_at_a_deadline_or_an_interrupt() {
 
     let reconnect = |server: &MockServer| format!("try {{ arango::reconnect(`{}`) }} catch {{ }}", server.url);
     let scripts = [
-        ("arango::get(`/x`)".to_owned(), &current),
-        ("arango::post_raw(`/trickle`, 1)".to_owned(), &current),
-        ("arango::get_raw(`/head`)".to_owned(), &current),
-        ("arango::get(`/large`)".to_owned(), &current),
-        ("http::get(`/x`)".to_owned(), &current),
-        (reconnect(&login), &login),
-        (reconnect(&version), &version),
-        (reconnect(&login).replace("http:", "h2:"), &login),
+        "arango::get(`/x`)".to_owned(),
+        "arango::post_raw(`/trickle`, 1)".to_owned(),
+        "arango::get_raw(`/head`)".to_owned(),
+        "arango::get(`/large`)".to_owned(),
+        "http::get(`/x`)".to_owned(),
+        reconnect(&login),
+        reconnect(&version),
+        reconnect(&login).replace("http:", "h2:"),
     ];
 
-    for (script, hanging) in &scripts {
+    for script in &scripts {
         for cause in [StopCause::RunDeadline, StopCause::ScriptDeadline, StopCause::Interrupt] {
-            // 50 ms, plus a margin for a busy machine
-            let tolerance = Duration::from_millis(350);
-
-            // The shortest delay counts, as other load on the machine only adds time.
-            let mut delay = Duration::MAX;
-            for _ in 0..10 {
-                delay = delay.min(stop_delay(script, &current, hanging, cause));
-                if delay < tolerance {
-                    break;
-                }
-            }
-            assert!(delay < tolerance, "{script} {cause:?}: {delay:?}");
+            assert_stops(script, &current, cause);
         }
     }
 }

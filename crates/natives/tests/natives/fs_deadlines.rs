@@ -1,4 +1,4 @@
-//! D4 for `fs`: all functions return at most 50 ms after a deadline or an interrupt (host-natives.md).
+//! D4 for `fs`: all functions return soon after a deadline or an interrupt (host-natives.md).
 
 use std::io::Write as _;
 

@@ -1,13 +1,13 @@
 //! D8-D10, P19: deadlines, interrupts and monitored children (host-natives.md).
 
 use std::net::TcpListener;
-use std::sync::{Arc, Barrier};
 use std::time::{Duration, Instant};
 
 use agencysh_control::RunControl;
 use rhai::EvalAltResult;
 
 use crate::engine::TestEngine;
+use crate::stop_cause::StopCause;
 use crate::wait::wait_until;
 
 /// A child that neither reads nor writes, and runs for 60 s.
@@ -95,8 +95,8 @@ fn a_wait_with_a_timeout_returns_normally_at_the_scripts_deadline() {
     ));
 }
 
-#[test]
-fn the_deadline_of_the_run_ends_every_wait() {
+/// Checks that `cause` ends the run in every wait for a child, even inside `try`.
+fn assert_ends_every_wait(cause: StopCause) {
     for hanging in BLOCKING_CALLS.iter().chain(&[
         "process::status(pid, #{ timeout: 60 })",
         r#"process::run("sleep", [30], #{ timeout: 60 })"#,
@@ -107,53 +107,26 @@ fn the_deadline_of_the_run_ends_every_wait() {
         let engine = TestEngine::with(|builder| builder.control(control.clone()));
         let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
 
-        control.set_run_timeout(Some(Duration::from_millis(100)));
-        let begin = Instant::now();
-        let error = engine
-            .try_eval(&format!("let pid = {pid}; {LONG_TEXT} try {{ {hanging} }} catch {{ }}"))
-            .unwrap_err();
-        assert!(
-            matches!(*error, EvalAltResult::ErrorTerminated(..)),
-            "{hanging}: {error}"
-        );
-        assert!(begin.elapsed() < MAX_DURATION, "{hanging}: {:?}", begin.elapsed());
-
-        control.set_run_timeout(None);
+        let script = format!("let pid = {pid}; {LONG_TEXT} try {{ {hanging} }} catch {{ }}");
+        cause.assert_stops(hanging, &control, || {
+            let error = engine.try_eval(&script).unwrap_err();
+            assert!(
+                matches!(*error, EvalAltResult::ErrorTerminated(..)),
+                "{hanging}: {error}"
+            );
+        });
         kill_all(&engine);
     }
 }
 
 #[test]
+fn the_deadline_of_the_run_ends_every_wait() {
+    assert_ends_every_wait(StopCause::RunDeadline);
+}
+
+#[test]
 fn an_interrupt_ends_every_wait() {
-    for hanging in BLOCKING_CALLS {
-        let control = RunControl::default();
-        let engine = TestEngine::with(|builder| builder.control(control.clone()));
-        let pid = engine.eval(&format!("{IDLE_CHILD} child.pid"));
-
-        let barrier = Arc::new(Barrier::new(2));
-        let begin = Instant::now();
-        let interrupter = std::thread::spawn({
-            let (barrier, control) = (Arc::clone(&barrier), control.clone());
-            move || {
-                barrier.wait();
-                control.interrupt();
-            }
-        });
-
-        barrier.wait();
-        let error = engine
-            .try_eval(&format!("let pid = {pid}; {LONG_TEXT} {hanging}"))
-            .unwrap_err();
-        assert!(
-            matches!(*error, EvalAltResult::ErrorTerminated(..)),
-            "{hanging}: {error}"
-        );
-        assert!(begin.elapsed() < MAX_DURATION, "{hanging}");
-
-        interrupter.join().unwrap();
-        control.clear_interrupt();
-        kill_all(&engine);
-    }
+    assert_ends_every_wait(StopCause::Interrupt);
 }
 
 #[test]
