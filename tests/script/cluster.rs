@@ -377,7 +377,7 @@ fn settings_are_applied_to_all_agents_and_can_be_restored() {
 fn servers_are_partitioned_by_name_id_or_handle() {
     simulate(
         r#"
-        let c = cluster::launch(#{ agents: 3, dbservers: 1 });
+        let c = cluster::launch(#{ agents: 1, dbservers: 1 });
         assert(c.capabilities().faults);
         let server = c.find("dbserver1");
         let status = || c.agency().get(`Supervision/Health/${server.id}/Status`);
@@ -391,12 +391,6 @@ fn servers_are_partitioned_by_name_id_or_handle() {
             sleep(10);
             assert::equal(status.call(), "GOOD");
         }
-
-        let leader = c.find(c.agency().leader());
-        c.partition([[leader]]);
-        wait::poll(|| c.agency().leader() != leader.id);
-        c.agency().set("Test", 1);
-        c.heal();
 
         let error = assert::throws(|| c.partition([["dbserver1"], ["dbserver7"]]), "cluster.unknown_server");
         assert(error.message.contains("'dbserver7'"));

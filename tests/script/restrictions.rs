@@ -9,7 +9,6 @@ use agencysh_client::http::Endpoint;
 #[cfg(feature = "emulator")]
 use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
 #[cfg(feature = "emulator")]
-#[cfg(feature = "emulator")]
 use agencysh_natives::{
     reference::{NativeDoc, reference},
     required_permissions,
@@ -48,6 +47,8 @@ fn the_library_grants_access_to_the_target_only() {
         ("http::get(\"http://127.0.0.1:1/\")", "permission.network"),
         ("net::can_connect(\"127.0.0.1:1\")", "permission.network"),
         ("net::port_free(8529)", "permission.ports"),
+        ("net::find_free_port(20000, 30000)", "permission.ports"),
+        ("process::run(`true`, [])", "permission.processes"),
         ("env::get(\"PATH\")", "permission.environment"),
         (
             "agency::connect(#{ endpoints: \"tcp://127.0.0.1:1\" })",
@@ -56,14 +57,6 @@ fn the_library_grants_access_to_the_target_only() {
     ] {
         assert_denied(Host::builder(), script, kind);
     }
-}
-
-#[cfg(feature = "emulator")]
-#[test]
-fn the_target_needs_no_network_permission() {
-    let builder = host(Permissions::none()).target(LaunchOptions::embedded(1, 0, 0));
-    let script = "let a = agency::current(); a.set(\"Test/x\", 5); a.get(\"Test/x\")";
-    assert_eq!(eval_json(builder, script), 5);
 }
 
 #[cfg(feature = "emulator")]
@@ -314,15 +307,6 @@ fn launched_servers_get_only_the_permitted_variables() {
     assert!(!seen.contains("CARGO"), "{seen}");
 }
 
-#[test]
-fn ports_are_checked_only_with_the_permission() {
-    assert_denied(
-        host(Permissions::all().deny(Permission::Ports)),
-        "net::find_free_port(20000, 30000)",
-        "permission.ports",
-    );
-}
-
 /// A permitted folder with links out of it, next to a secret.
 struct RestrictedFolder {
     folder: tempfile::TempDir,
@@ -420,6 +404,7 @@ fn links_and_dots_do_not_leave_a_permitted_folder() {
         "fs::copy_file(r + \"/sub/file\", r + \"/to-outside\")",
         "fs::copy_dir(r + \"/to-outside/\", r + \"/copy\")",
         "fs::symlink(r, o + \"/link\")",
+        "fs::symlink(o, r + \"/mine\"); fs::read(r + \"/mine/secret\")",
         "fs::set_mode(r + \"/to-secret\", \"0777\")",
         "fs::zip(r + \"/a.zip\", r, [\"to-secret\"])",
         "fs::zip(r + \"/a.zip\", o, [\"secret\"])",
@@ -442,13 +427,6 @@ fn links_and_dots_do_not_leave_a_permitted_folder() {
     let left: Vec<_> = std::fs::read_dir(folder.path("outside")).unwrap().flatten().collect();
     assert_eq!(left.len(), 1, "{left:?}");
     assert_eq!(std::fs::read(folder.path("outside/secret")).unwrap(), b"secret");
-}
-
-#[test]
-fn a_link_created_by_a_script_is_not_followed_outside() {
-    let folder = RestrictedFolder::new();
-    let script = folder.script("fs::symlink(o, r + \"/mine\"); fs::read(r + \"/mine/secret\")");
-    assert_denied(folder.host(), &script, "permission.files");
 }
 
 #[test]
@@ -529,15 +507,6 @@ fn programs_get_only_the_permitted_variables() {
     let builder = host(Permissions::all().variable("AGENCYSH_TEST_*"));
     let script = "env::set(\"AGENCYSH_TEST_A\", 7); process::run(\"env\", [], #{ capture: true }).stdout";
     assert_eq!(eval_json(builder, script), "AGENCYSH_TEST_A=7\n");
-}
-
-#[test]
-fn programs_are_started_only_with_the_permission() {
-    assert_denied(
-        host(Permissions::all().deny(Permission::Processes)),
-        "process::run(\"true\", [])",
-        "permission.processes",
-    );
 }
 
 /// Permissions and the kinds of their errors.

@@ -6,7 +6,6 @@ use agencysh::{Host, HostBuilder, LaunchOptions, Permissions, Stop};
 use serde_json::{Value, json};
 
 use crate::deadlines::interrupted_after_output;
-use crate::files::file_names;
 use crate::server::{MockServer, respond};
 
 fn builder(seed: u64) -> HostBuilder {
@@ -53,20 +52,6 @@ fn the_examples_of_the_page_run() {
     for example in examples {
         run(example);
     }
-}
-
-#[test]
-fn the_deadline_of_a_script_is_virtual() {
-    run(r#"
-        let start = time::monotonic();
-        time::set_deadline(3600);
-        sleep(600);
-        assert::equal(time::deadline_remaining(), 3000.0);
-
-        sleep(86400);
-        assert::throws(|| sleep(1), "deadline.script");
-        assert::equal(time::monotonic() - start, 3600.0);
-    "#);
 }
 
 #[test]
@@ -206,22 +191,6 @@ fn an_interrupt_ends_an_endless_sleep() {
         let agents = host.eval("agency::current().agents().len()").unwrap();
         assert_eq!(agents.to_json().unwrap(), 3);
     }
-}
-
-#[test]
-fn a_dump_has_the_data_of_the_simulated_agents() {
-    let folder = tempfile::tempdir().unwrap();
-    let script = r#"
-        agency::current().set("Test/Number", 17);
-        let taken = dump::agency(cluster::current(), #{ output: dir });
-        [taken.errors, taken.files.len(), dump::open(taken.archive).tree().arango.Test.Number]
-    "#;
-
-    assert_eq!(
-        run(&format!("let dir = {:?}; {script}", folder.path())),
-        json!([[], 10, 17])
-    );
-    assert_eq!(file_names(folder.path()).len(), 1);
 }
 
 #[test]

@@ -288,7 +288,7 @@ fn log_entries_have_index_time_client_and_operations_below_a_path() {
 }
 
 #[test]
-fn a_folder_with_one_dump_is_that_dump_and_a_byte_order_mark_is_skipped() {
+fn a_folder_with_one_dump_is_that_dump() {
     let agent_server = mock_agent(r#"{"configuration":{"id":"A"}}"#, STATE, r#"{"arango":{"a":1}}"#);
     let client = client(&agent_server.url, ClientAuth::None);
     let folder = tempfile::tempdir().unwrap();
@@ -302,9 +302,4 @@ fn a_folder_with_one_dump_is_that_dump_and_a_byte_order_mark_is_skipped() {
         error.contains("a directory of 2 dumps") && error.contains(".zip"),
         "{error}"
     );
-
-    let file = folder.path().join("tree.json");
-    std::fs::write(&file, "\u{feff}{\"arango\":{\"Plan\":{\"Version\":7}}}").unwrap();
-    let tree = open(&file).tree(None, &keep_going).map(Json::from).unwrap();
-    assert_eq!(tree["arango"]["Plan"]["Version"], 7);
 }

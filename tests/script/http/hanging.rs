@@ -28,7 +28,7 @@ fn listen(serve: impl Fn(TcpStream) + Send + Clone + 'static) -> String {
 }
 
 /// A server that sends `head`, then repeats `chunk` at intervals.
-fn trickle(head: &'static [u8], chunk: &'static [u8], interval: Duration) -> String {
+pub(super) fn trickle(head: &'static [u8], chunk: &'static [u8], interval: Duration) -> String {
     listen(move |mut stream| {
         let received = stream.read(&mut [0; 4096]);
         if received.is_ok() && stream.write_all(head).is_ok() {

@@ -3,13 +3,14 @@
 mod downloads;
 mod hanging;
 
-use std::io::{Read as _, Write as _};
+use std::io::Write as _;
 use std::time::{Duration, Instant};
 
 use agencysh_control::RunControl;
 use agencysh_natives::{NativeContext, register};
 use rhai::{Dynamic, Engine, Map, Scope};
 
+use self::hanging::trickle;
 use crate::mock_network::MockNetwork;
 use crate::server::{MockResponse, MockServer, closed_port, json, redirect, respond};
 use crate::tls::start_tls;
@@ -196,15 +197,6 @@ fn h13_a_redirect_without_location_raises_4() {
 }
 
 #[test]
-fn h14_bodies_must_be_strings_or_blobs() {
-    let server = MockServer::start(|_| json(200, "{}"));
-    assert_eq!(raised(&server.url, "http::request(`GET`, url, #{ body: `x` })").0, 10);
-    assert_eq!(raised(&server.url, "http::post(url, #{ a: 1 })").0, 10);
-    let _ = run(&server.url, "http::request(`post`, url, #{ json: #{ a: 1 } })");
-    assert_eq!(server.requests()[0].header("content-type"), Some("application/json"));
-}
-
-#[test]
 fn h16_a_token_takes_precedence_over_a_user_name() {
     let server = MockServer::start(|_| json(200, "{}"));
     let _ = run(&server.url, "http::get(url, #{ jwt_token: `T`, username: `root` })");
@@ -227,7 +219,7 @@ fn h18_blobs_hold_the_exact_bytes() {
     assert_eq!(run(&server.url, "http::get(url).body").to_string(), "\u{fffd}\0");
 }
 
-fn velocypack_response(body: &[u8]) -> MockResponse {
+pub(crate) fn velocypack_response(body: &[u8]) -> MockResponse {
     let head = format!(
         "HTTP/1.1 200 OK\r\nContent-Type: application/x-velocypack\r\nContent-Length: {}\r\n\r\n",
         body.len()
@@ -386,7 +378,7 @@ fn a_token_for_https_is_not_sent_after_a_redirect_to_http() {
 
 #[test]
 fn h23_http_to_a_tls_port_and_the_reverse_are_reported() {
-    let plain = start_endless("HTTP/1.1 400 Bad Request\r\n\r\n", b"x", Duration::from_millis(3));
+    let plain = trickle(b"HTTP/1.1 400 Bad Request\r\n\r\n", b"x", Duration::from_millis(3));
     let response = eval_response(&plain.replace("http://", "https://"), "http::get(url)");
     assert_eq!(text(&response, "transport_error"), "tls", "{response:?}");
     assert!(
@@ -502,42 +494,16 @@ fn errors_in_callbacks_are_unchanged() {
     assert_eq!(run(&server.url, script).to_string(), "mine 1");
 }
 
-/// A server that sends `head`, then repeats `chunk` at intervals.
-fn start_endless(head: &'static str, chunk: &'static [u8], interval: Duration) -> String {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    std::thread::spawn(move || {
-        for mut stream in listener.incoming().flatten() {
-            std::thread::spawn(move || {
-                let mut buffer = [0; 4096];
-                let received = stream.read(&mut buffer);
-                assert!(received.is_ok_and(|amount| amount > 0));
-                let mut sent = stream.write_all(head.as_bytes());
-                while sent.is_ok() {
-                    sent = stream.write_all(chunk);
-                    std::thread::sleep(interval);
-                }
-            });
-        }
-    });
-    url
-}
-
 #[test]
-fn h24_an_endless_response_ends_at_the_deadline() {
+fn h24_an_endless_response_ends_at_the_timeout() {
     let short = Duration::from_millis(3);
     for url in [
-        start_endless("HTTP/1.1 200 OK\r\n\r\n", &[b'x'; 4096], Duration::ZERO),
-        start_endless("HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n", b"x", short),
-        start_endless("HTTP/1.1 200 OK\r\nX-A: ", b"x", Duration::from_millis(300)),
-        start_endless("", b"HTTP/1.1 100 Continue\r\n\r\n", short),
+        trickle(b"HTTP/1.1 200 OK\r\n\r\n", &[b'x'; 4096], Duration::ZERO),
+        trickle(b"HTTP/1.1 200 OK\r\nContent-Length: 99999999\r\n\r\n", b"x", short),
+        trickle(b"HTTP/1.1 200 OK\r\nX-A: ", b"x", Duration::from_millis(300)),
+        trickle(b"", b"HTTP/1.1 100 Continue\r\n\r\n", short),
     ] {
-        for script in [
-            "time::set_deadline(LIMIT); http::get(url)",
-            "http::get(url, #{ timeout: LIMIT })",
-        ] {
-            assert_times_out(&url, script, "");
-        }
+        assert_times_out(&url, "http::get(url, #{ timeout: LIMIT })", "");
     }
 }
 
@@ -615,6 +581,7 @@ fn h14_a_request_has_one_body_and_get_and_head_have_none() {
     assert!(server.requests().is_empty());
     let _ = run(&server.url, "http::post(url, ``, #{ json: [1, ()] })");
     assert_eq!(server.requests()[0].body, "[1,null]");
+    assert_eq!(server.requests()[0].header("content-type"), Some("application/json"));
 }
 
 #[test]

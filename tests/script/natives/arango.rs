@@ -15,6 +15,7 @@ use rhai::Map;
 use serde_json::json;
 
 use crate::engine::TestEngine;
+use crate::http::velocypack_response;
 use crate::server::{
     MockResponse, MockServer, ReceivedRequest, closed_port, json as respond_json, reserve_ports, respond,
 };
@@ -54,21 +55,12 @@ fn int(map: &Map, key: &str) -> i64 {
     map[key].as_int().unwrap()
 }
 
-fn velocypack_response(status: u16, body: &serde_json::Value) -> MockResponse {
-    let body = agencysh_store::vpack::encode(&body.clone().into());
-    let head = format!(
-        "HTTP/1.1 {status} X\r\nContent-Type: application/x-velocypack\r\nContent-Length: {}\r\n\r\n",
-        body.len()
-    );
-    MockResponse::Raw([head.as_bytes(), &body].concat())
-}
-
 #[test]
 fn a1_a_raw_response_has_the_parsed_and_the_original_body() {
     let value = json!({"a": [1, 2.5, null]});
     let sent = value.clone();
     let server = server(move |request| match request.target.as_str() {
-        "/_db/_system/packed" => velocypack_response(200, &sent),
+        "/_db/_system/packed" => velocypack_response(&agencysh_store::vpack::encode(&sent.clone().into())),
         "/_db/_system/text" => respond(200, &[("Content-Type", "text/plain")], "words"),
         "/_db/_system/empty" => respond(200, &[], ""),
         _ => respond_json(200, &sent.to_string()),
