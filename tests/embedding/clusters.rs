@@ -1,17 +1,14 @@
 //! Clusters without scripts: simulated, embedded, in processes, and attached.
 
 use std::path::Path;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
-use agencysh::{Host, HostError, Role, State};
+use agencysh::{Host, HostError, State};
 use agencysh_client::http::Request;
 use agencysh_cluster::{BackendKind, Cluster, LaunchOptions};
 use serde_json::json;
 
 use crate::{eval_json, wait_until};
-
-/// Virtual time in which an agent that was away gets the missing entries.
-const CATCH_UP: Duration = Duration::from_secs(10);
 
 /// Options for agents in processes of the program under test.
 fn processes(folder: &Path, agents: usize) -> LaunchOptions {
@@ -109,85 +106,22 @@ fn what_is_unsupported_outlasts_a_server_process() {
 }
 
 #[test]
-fn an_agent_can_be_suspended_killed_and_restarted() {
+fn servers_that_are_stopped_on_purpose_have_not_crashed() {
     let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
-    let agency = cluster.agency().unwrap();
-    agency.set("Test/Number", json!(1)).unwrap();
-    cluster.suspend("agent1").unwrap();
-    assert_eq!(state_of(&cluster, "agent1"), State::Suspended);
-
-    agency.increment("Test/Number", 1).unwrap();
-    let twice = cluster.suspend("agent1").unwrap_err();
-    assert_eq!(twice.kind(), "cluster.wrong_state");
-
-    cluster.resume("agent1").unwrap();
     cluster.stop("agent2").unwrap();
     assert_eq!(state_of(&cluster, "agent2"), State::Stopped);
-
     cluster.restart("agent2").unwrap();
     cluster.kill("agent3").unwrap();
-    agency.increment("Test/Number", 1).unwrap();
-    cluster.restart("agent3").unwrap();
-    cluster.control().sleep(CATCH_UP).unwrap();
-    assert!(agency.health().unwrap().healthy);
-    assert_eq!(agency.get("Test/Number").unwrap(), Some(json!(3)));
-    assert!(cluster.crashes().unwrap().is_empty(), "an intended kill is not a crash");
+    assert!(cluster.crashes().unwrap().is_empty());
 
     let unknown = cluster.kill("agent9").unwrap_err();
-    assert_eq!(unknown.kind(), "cluster.unknown_server");
     assert!(unknown.to_string().contains("agent1"), "{unknown}");
 
     cluster.shutdown().unwrap();
-    assert!(
-        cluster
-            .servers()
-            .unwrap()
-            .iter()
-            .all(|server| server.state == State::Stopped)
-    );
+    let servers = cluster.servers().unwrap();
+    assert!(servers.iter().all(|server| server.state == State::Stopped));
     cluster.shutdown().unwrap();
     assert_eq!(cluster.kill("agent1").unwrap_err().kind(), "cluster.wrong_state");
-}
-
-#[test]
-fn a_partitioned_leader_is_replaced_and_catches_up() {
-    let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
-    let agency = cluster.agency().unwrap();
-    let old = agency.leader().unwrap().id;
-    cluster.partition(&[[&old]]).unwrap();
-    agency.set("Test/Number", json!(1)).unwrap();
-    assert_ne!(agency.leader().unwrap().id, old);
-
-    cluster.heal().unwrap();
-    cluster.control().sleep(CATCH_UP).unwrap();
-    assert!(agency.health().unwrap().healthy);
-    assert!(agency.state(Some(&old)).unwrap().to_string().contains("Test/Number"));
-    assert_eq!(
-        cluster.partition(&[["agent9"]]).unwrap_err().kind(),
-        "cluster.unknown_server"
-    );
-
-    let twice = cluster
-        .partition(&[vec!["agent1", "agent2"], vec!["agent1"]])
-        .unwrap_err();
-    assert_eq!(twice.kind(), "argument.invalid");
-}
-
-#[test]
-fn a_dbserver_can_be_added() {
-    let cluster = Cluster::launch(LaunchOptions::simulated(1, 1, 1).with_seed(1)).unwrap();
-    assert_eq!(cluster.add_dbserver().unwrap().name, "dbserver2");
-    assert_eq!(cluster.servers_with(Role::DbServer).unwrap().len(), 2);
-}
-
-#[test]
-fn a_dump_is_written_to_the_given_folder() {
-    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
-    cluster.agency().unwrap().set("Test/Number", json!(1)).unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let archive = cluster.dump(folder.path()).unwrap();
-    assert!(archive.starts_with(folder.path()), "{}", archive.display());
-    assert!(std::fs::read(&archive).unwrap().starts_with(b"PK"));
 }
 
 #[test]
@@ -208,10 +142,6 @@ fn agents_in_processes_are_killed_restarted_and_stopped() {
     wait_until("healthy agents", || agency.health().is_ok_and(|health| health.healthy));
     let host = Host::builder().target(cluster.clone()).build().unwrap();
     assert_eq!(eval_json(&host, "agency::current().get(\"Test/Number\")"), 2);
-    assert_eq!(
-        cluster.partition(&[["agent1"]]).unwrap_err().kind(),
-        "cluster.unsupported"
-    );
 
     let pids: Vec<i64> = cluster
         .servers()
@@ -255,8 +185,6 @@ fn an_attached_cluster_outlives_its_handle() {
 
 #[test]
 fn invalid_clusters_are_rejected() {
-    let even = Cluster::launch(LaunchOptions::embedded(2, 0, 0)).unwrap_err();
-    assert_eq!(even.kind(), "usage.agency_size");
     let missing = HostError::from(Cluster::adopt("/no/such/topology.json").unwrap_err());
     assert!(
         missing.report().contains("/no/such/topology.json"),

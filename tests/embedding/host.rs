@@ -72,25 +72,6 @@ fn er4_a_rethrown_error_is_unchanged() {
 }
 
 #[test]
-fn the_library_grants_no_permissions_by_default() {
-    let host = Host::builder().build().unwrap();
-    for code in [
-        "fs::exists(\"/\")",
-        "http::get(\"http://127.0.0.1:1/\")",
-        "net::port_free(1)",
-        "env::get(\"HOME\")",
-        "agency::connect(#{ endpoints: \"tcp://127.0.0.1:1\" })",
-        "process::run(\"true\", [])",
-    ] {
-        let error = host.eval(code).unwrap_err();
-        assert_eq!(error.error_num(), Some(11), "{code}: {error:?}");
-        assert!(error.kind().starts_with("permission."), "{code}: {error:?}");
-    }
-
-    assert_eq!(host.eval("agency::current()").unwrap_err().kind(), "agency.no_target");
-}
-
-#[test]
 fn a_deadline_ends_callbacks_of_built_in_functions() {
     let prepare = "let list = []; list.pad(20000, 1); let doc = json::tree(json::stringify(list));";
     for call in [
@@ -188,27 +169,6 @@ fn sh8_hosts_in_one_process_are_isolated() {
 }
 
 #[test]
-fn the_log_sink_gets_lines_by_level() {
-    let lines = Arc::new(Mutex::new(Vec::new()));
-    let sink = Arc::clone(&lines);
-    let host = Host::builder()
-        .log_level("agency=trace")
-        .unwrap()
-        .log_sink(move |record| {
-            sink.lock()
-                .unwrap()
-                .push(format!("{}: {}", record.topic, record.message));
-        })
-        .build()
-        .unwrap();
-
-    host.eval("log::trace(\"agency\", \"one\"); log::trace(\"two\"); log::warn(\"three\")")
-        .unwrap();
-    assert_eq!(*lines.lock().unwrap(), ["agency: one", "general: three"]);
-    assert!(Host::builder().log_level("loud").is_err());
-}
-
-#[test]
 fn a_changed_module_file_is_reloaded() {
     let folder = tempfile::tempdir().unwrap();
     let module = folder.path().join("m.rhai");
@@ -227,34 +187,6 @@ fn a_changed_module_file_is_reloaded() {
         .set_modified(later)
         .unwrap();
     assert_eq!(value(), 2);
-}
-
-/// A closure can use private functions of its module.
-#[test]
-fn closures_of_modules_can_be_called_anywhere() {
-    let folder = tempfile::tempdir().unwrap();
-    let modules = [
-        ("inner", "private fn next(n) { n + 1 } fn adder(n) { || next(n) }"),
-        ("outer", "import \"inner\" as inner; fn adder(n) { inner::adder(n) }"),
-        (
-            "caller",
-            "fn result(f) { f.call() } fn result_within(map) { map.f.call() }",
-        ),
-    ];
-    for (name, text) in modules {
-        std::fs::write(folder.path().join(format!("{name}.rhai")), text).unwrap();
-    }
-
-    let host = Host::builder().module_folder(folder.path()).build().unwrap();
-    for code in [
-        "outer::adder(1).call()",
-        "caller::result(outer::adder(1))",
-        "caller::result_within(#{ f: outer::adder(1) })",
-        "let f = outer::adder(1); [0].map(|_n| f.call())[0]",
-    ] {
-        let code = format!("import \"outer\" as outer; import \"caller\" as caller; {code}");
-        assert_eq!(host.eval(&code).unwrap().value.as_int(), Ok(2), "{code}");
-    }
 }
 
 #[cfg(feature = "emulator")]

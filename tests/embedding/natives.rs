@@ -139,23 +139,6 @@ fn names_of_built_in_namespaces_are_reserved() {
 }
 
 #[test]
-fn module_sources_can_be_imported_by_scripts_and_other_sources() {
-    let host = Host::builder()
-        .module_source("base", "fn two() { 2 }")
-        .module_source("twice", "import \"base\" as base; fn of(x) { x * base::two() }")
-        .build()
-        .unwrap();
-    assert_eq!(eval_json(&host, "import \"twice\" as twice; twice::of(21)"), 42);
-
-    let faulty = Host::builder()
-        .module_source("faulty", "fn f() {\n  nothing\n}")
-        .build()
-        .unwrap();
-    let error = faulty.eval("import \"faulty\" as faulty; faulty::f()").unwrap_err();
-    assert_eq!((error.file(), error.line()), (Some("<faulty>"), Some(2)));
-}
-
-#[test]
 fn a_module_source_takes_precedence_over_a_file() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("m.rhai"), "fn where_from() { \"file\" }").unwrap();

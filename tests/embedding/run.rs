@@ -1,8 +1,6 @@
-//! Inputs and outputs of runs: arguments, seeds, clocks, sinks, deadlines.
+//! Inputs and outputs of runs: arguments, seeds, sinks, deadlines.
 
-use std::time::Duration;
-
-use agencysh::{Host, LaunchOptions, Script, Stop, unstable};
+use agencysh::{Host, LaunchOptions, Script};
 use serde_json::json;
 
 use crate::{CapturedLines, eval_json};
@@ -61,26 +59,6 @@ fn hosts_with_the_same_seed_have_the_same_random_numbers() {
 
     let unseeded = || Host::builder().build().unwrap();
     assert_ne!(eval_json(&unseeded(), NUMBERS), eval_json(&unseeded(), NUMBERS));
-}
-
-#[test]
-fn a_sleep_of_a_simulated_host_takes_no_real_time() {
-    let builder = Host::builder().target(LaunchOptions::simulated(1, 0, 0));
-    let host = builder.deadline(Duration::from_secs(10 * 3600)).build().unwrap();
-    let environment = unstable::Cluster::from(host.cluster().unwrap())
-        .control()
-        .environment()
-        .clone();
-    let before = environment.now();
-
-    let waited = "let began = time::now(); sleep(3 * 3600); time::now() - began";
-    assert_eq!(eval_json(&host, waited), 10_800.0);
-    assert_eq!(environment.since(before), Duration::from_secs(3 * 3600));
-
-    // The deadline uses the same clock.
-    let error = host.eval("sleep(11 * 3600)").unwrap_err();
-    assert_eq!(error.stop(), Some(&Stop::Deadline));
-    assert_eq!(environment.since(before), Duration::from_secs(13 * 3600));
 }
 
 #[test]

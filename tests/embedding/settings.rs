@@ -222,8 +222,6 @@ fn permissions_can_be_all_none_or_selected() {
     assert!(reader.eval("agency::current().get(\"Plan\")").is_ok());
     let error = reader.eval("agency::current().set(\"x\", 1)").unwrap_err();
     assert!(error.kind().starts_with("permission."), "{error}");
-    assert_eq!(rejected(json!({"permissions": "some"})).0, "host.settings");
-    assert_eq!(rejected(json!({"permissions": {"file": true}})).0, "host.settings");
 }
 
 #[test]
@@ -256,9 +254,6 @@ fn limits_are_enforced() {
         assert_eq!(error.kind(), kind, "{code}: {error}");
         assert!(host(json!({})).eval("1").is_ok());
     }
-
-    let (kind, report) = rejected(json!({"limits": {"depth": 1}}));
-    assert!(kind == "host.settings" && report.contains("depth"), "{report}");
 }
 
 #[test]

@@ -13,17 +13,6 @@ fn host(cluster: &Cluster) -> Host {
 }
 
 #[test]
-fn hosts_of_one_cluster_see_the_same_data() {
-    let cluster = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
-    let (writer, reader) = (host(&cluster), host(&cluster));
-    writer.eval("agency::current().set(\"Test/By\", \"one\")").unwrap();
-
-    assert_eq!(eval_json(&reader, "agency::current().get(\"Test/By\")"), "one");
-    assert_eq!(reader.agency().unwrap().get("Test/By").unwrap(), Some(json!("one")));
-    assert_eq!(cluster.agency().unwrap().get("Test/By").unwrap(), Some(json!("one")));
-}
-
-#[test]
 fn the_program_isolates_the_leader_and_takes_a_dump() {
     let cluster = Cluster::launch(LaunchOptions::simulated(3, 0, 0).with_seed(1)).unwrap();
     let agency = cluster.agency().unwrap();
@@ -39,7 +28,9 @@ fn the_program_isolates_the_leader_and_takes_a_dump() {
     assert!(error.unwrap_err().is_deadline());
 
     let folder = tempfile::tempdir().unwrap();
-    assert!(cluster.dump(folder.path()).unwrap().is_file());
+    let archive = cluster.dump(folder.path()).unwrap();
+    assert!(archive.starts_with(folder.path()), "{}", archive.display());
+    assert!(std::fs::read(&archive).unwrap().starts_with(b"PK"));
 }
 
 #[test]

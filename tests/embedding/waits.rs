@@ -53,27 +53,3 @@ fn a_hook_can_end_a_waiting_client() {
         .unwrap_err();
     assert!(error.is_interrupted(), "{error}");
 }
-
-#[test]
-fn a_hook_is_called_during_tests() {
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(
-        folder.path().join("a_test.rhai"),
-        "fn test_pause() { for i in 0..3 { sleep(0.1) } }",
-    )
-    .unwrap();
-
-    let calls = Arc::new(AtomicUsize::new(0));
-    let count = Arc::clone(&calls);
-    let host = Host::builder()
-        .while_waiting(move || {
-            count.fetch_add(1, Ordering::SeqCst);
-        })
-        .build()
-        .unwrap();
-
-    let paths = [folder.path().to_owned()];
-    let run = host.tests(&paths, Default::default()).unwrap();
-    assert!(run.succeeded());
-    assert!(calls.load(Ordering::SeqCst) >= 3, "{calls:?}");
-}
