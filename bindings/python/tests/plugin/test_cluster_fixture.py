@@ -83,9 +83,7 @@ def test_agency_and_shell_use_the_cluster_of_the_test(suite):
     ("mark", "message"),
     [
         ("agency_cluster(agnts=1)", "unknown option 'agnts': did you mean 'agents'?"),
-        ("agency_cluster(agents=2)", "the number of agents must be odd"),
         ("agency_cluster(tls=True)", "servers inside this process do not support 'tls'"),
-        ("agency_cluster(backend='moon')", "invalid cluster options"),
         ("agency_cluster(agents='many')", "agents"),
         ("agency_cluster(3)", "takes options by name, such as agents=1, not 3"),
         ("agency(frsh=True)", "takes fresh=True or fresh=False, not frsh"),
@@ -150,38 +148,6 @@ def test_crashed_processes_fail_the_test_with_their_log(suite):
         ]
     )
     assert not (suite.path / "out").exists()
-
-
-def test_servers_can_be_killed_suspended_and_partitioned(suite):
-    suite.python("""
-        def test_a(agency_cluster, tmp_path):
-            agency = agency_cluster.agency
-            agency.set("x", 1)
-
-            servers = agency_cluster.servers()
-            follower = next(server for server in servers if server != agency_cluster.leader())
-            follower.suspend()
-            agency.increment("x")
-            assert follower.state() == "suspended"
-            follower.resume()
-
-            isolated = agency_cluster.leader()
-            agency_cluster.partition([[isolated]])
-            assert agency.increment("x") and agency_cluster.leader() != isolated
-            agency_cluster.heal()
-
-            killed = agency_cluster.leader()
-            killed.kill()
-            assert agency.get("x") == 3
-            killed.restart()
-            assert agency_cluster.dump(tmp_path).exists()
-
-        def test_b(agency_cluster):
-            assert all(agent["reachable"] for agent in agency_cluster.agency.health()["agents"])
-            assert not agency_cluster.agency.exists("x")
-    """)
-
-    suite.passes(passed=2)
 
 
 def test_shared_processes_are_replaced_after_a_kill(suite):

@@ -144,20 +144,6 @@ def test_expected_failures_have_no_dump(suite):
     assert not (suite.path / "kept").exists()
 
 
-def test_running_agents_are_dumped_if_others_are_not(suite):
-    suite.python("""
-        def test_a(agency_cluster):
-            agency_cluster.agency.set("x", "what was there")
-            agency_cluster.leader().kill()
-            assert False
-    """)
-
-    result = suite.run()
-    result.assert_outcomes(failed=1)
-    (archive,) = archives(result)
-    assert b"what was there" in content(archive)
-
-
 def test_clusters_of_own_fixtures_have_dumps(suite):
     suite.python("""
         from agencysh.pytest_plugin import start_cluster

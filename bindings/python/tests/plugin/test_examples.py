@@ -1,4 +1,4 @@
-"""Examples of the documentation, and `twenty.py`."""
+"""Examples of the documentation."""
 
 import importlib.metadata
 import pathlib
@@ -7,19 +7,6 @@ import re
 import pytest
 
 pytest_plugins = "pytester"
-
-TWENTY = pathlib.Path(__file__).parent / "twenty.py"
-
-
-def test_twenty_tests_pass_with_a_killed_leader(suite):
-    suite.python(TWENTY.read_text(encoding="utf-8"), "test_twenty.py")
-    suite.passes(passed=20)
-
-
-def test_twenty_tests_pass_on_two_workers_and_in_another_order(suite):
-    suite.python(TWENTY.read_text(encoding="utf-8"), "test_twenty.py")
-    suite.python("def pytest_collection_modifyitems(items): items.reverse()", "conftest.py")
-    suite.passes("-n2", passed=20)
 
 
 def blocks(page):

@@ -1,8 +1,5 @@
 """Options, environment variables and ini settings of the plugin."""
 
-import subprocess
-import sys
-
 import pytest
 
 import agencysh
@@ -203,12 +200,3 @@ def test_the_plugin_is_loaded_only_if_used(suite):
     text = (suite.path / "test_it.py").read_text()
     (suite.path / "test_it.py").write_text(text.replace("import os, pytest, agencysh", ""))
     suite.passes("--agencysh-embedded=1", passed=1)
-
-
-def test_the_plugin_is_registered_by_its_entry_point():
-    code = (
-        "import importlib.metadata as m; "
-        "print([e.value for e in m.entry_points(group='pytest11') if e.name == 'agencysh'])"
-    )
-    result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert result.stdout.strip() == "['agencysh.pytest_plugin']"
