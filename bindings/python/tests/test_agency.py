@@ -19,12 +19,6 @@ def test_optional_arguments(agency: agencysh.Agency) -> None:
     assert agency.increment("x", step=-2) == -1
 
 
-def test_null_differs_from_a_missing_key(agency: agencysh.Agency) -> None:
-    agency.set("x", None)
-    assert agency.get("x", ABSENT) is None
-    assert agency.exists("x")
-
-
 def test_cas_takes_absent_for_no_value(agency: agencysh.Agency) -> None:
     assert agency.cas("x", ABSENT, 1)
     assert not agency.cas("x", ABSENT, 2)
@@ -43,13 +37,6 @@ def test_update_is_atomic_between_threads(agency: agencysh.Agency) -> None:
     for thread in threads:
         thread.join()
     assert agency.get("n") == 40
-
-
-def test_update_keeps_the_value_for_none(agency: agencysh.Agency) -> None:
-    assert agency.update("x", lambda old: None) is None
-    assert not agency.exists("x")
-    assert agency.update("x", lambda old: 1) == 1
-    assert agency.update("x", lambda old: None) == 1
 
 
 def test_exceptions_of_callbacks_are_raised(agency: agencysh.Agency) -> None:

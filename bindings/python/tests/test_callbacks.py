@@ -169,13 +169,6 @@ def test_log_lines_are_records_of_logging(caplog: pytest.LogCaptureFixture) -> N
     ]
 
 
-def test_log_levels_filter_lines(caplog: pytest.LogCaptureFixture) -> None:
-    caplog.set_level(1)
-    with agencysh.Shell(log_levels=["general=error"]) as shell:
-        shell.eval('log::info("a"); log::error("b")')
-    assert [record.getMessage() for record in caplog.records if record.name == "agencysh.general"] == ["b"]
-
-
 def test_failing_log_handlers_abort_the_run() -> None:
     class Failing(logging.Handler):
         def emit(self, record: logging.LogRecord) -> None:

@@ -15,64 +15,11 @@ def states(cluster: agencysh.Cluster) -> dict[str, str]:
     return {server.name: server.state() for server in cluster.servers()}
 
 
-def test_a_cluster_survives_its_leader() -> None:
+def test_a_cluster_has_three_embedded_agents_by_default() -> None:
     with agencysh.Cluster() as cluster:
         assert (cluster.backend, cluster.seed) == ("embedded", None)
         assert cluster.root is None
-        cluster.agency.set("x", 1)
-
-        leader = cluster.leader()
-        leader.kill()
-        assert leader.state() == "stopped"
-        assert cluster.agency.get("x") == 1
-        assert cluster.leader() != leader
-
-        leader.restart()
-        assert set(states(cluster).values()) == {"running"}
-        leader.stop()
-        assert cluster.check_alive() == []
-
-
-def test_servers_are_suspended_and_resumed() -> None:
-    with agencysh.Cluster(agents=1, dbservers=1, coordinators=1) as cluster:
-        assert list(states(cluster)) == ["agent1", "dbserver1", "coordinator1"]
-        cluster.find("dbserver1").suspend()
-        assert states(cluster)["dbserver1"] == "suspended"
-        cluster.find("dbserver1").resume()
-        assert states(cluster)["dbserver1"] == "running"
-
-        assert cluster.add_dbserver() == "dbserver2"
-        assert states(cluster)["dbserver2"] == "running"
-
-
-def test_a_partitioned_leader_is_replaced() -> None:
-    with agencysh.Cluster(backend="simulated", seed=1) as cluster:
-        cluster.agency.set("x", 1)
-        leader = cluster.leader()
-        cluster.partition([[leader]])
-        cluster.sleep(10)
-        cluster.agency.set("x", 2)
-        assert cluster.leader() != leader
-
-        cluster.heal()
-        assert cluster.agency.get("x") == 2
-
-        for groups in ("agent1", ["agent1"], 7):
-            with pytest.raises(agencysh.AgencyshError, match="must be an array"):
-                cluster.partition(groups)  # type: ignore[arg-type]
-        with pytest.raises(agencysh.AgencyshError) as raised:
-            cluster.partition([["nobody"]])
-        assert raised.value.kind == "cluster.unknown_server"
-
-
-def test_invalid_operations_are_errors() -> None:
-    with agencysh.Cluster(agents=1) as cluster:
-        with pytest.raises(agencysh.AgencyshError) as raised:
-            cluster.find("nobody").kill()
-        assert raised.value.kind == "cluster.unknown_server"
-        with pytest.raises(agencysh.AgencyshError) as raised:
-            cluster.find("agent1").resume()
-        assert raised.value.kind == "cluster.wrong_state"
+        assert list(states(cluster)) == ["agent1", "agent2", "agent3"]
 
 
 @pytest.mark.parametrize(

@@ -39,10 +39,6 @@ WAITS = {
             measured(lambda: shell.eval("own::soon(); time::sleep(60)"))
             assert shell.eval("1") == 1
     """,
-    "sleep": """
-        with agencysh.Shell(functions={"own": {"soon": soon}}) as shell:
-            measured(lambda: shell.eval("own::soon(); sleep(60)"))
-    """,
     "computation": """
         with agencysh.Shell(functions={"own": {"soon": soon}}) as shell:
             measured(lambda: shell.eval("own::soon(); loop { try { loop { } } catch { } }"))

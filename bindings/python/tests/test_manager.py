@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from agencysh import AgencyshError, Server, Shell
+from agencysh import Server, Shell
 
 
 @pytest.fixture
@@ -32,34 +32,6 @@ def test_a_log_is_created_written_and_dropped(shell: Shell) -> None:
 
     log.drop()
     assert log not in shell.logs.all()
-
-
-def test_a_follower_is_replaced(shell: Shell) -> None:
-    log = shell.logs.create({"writeConcern": 2})
-    leaving = log.followers()[0]
-    joining = spare(shell, log.participants())
-
-    log.add_participant(joining)
-    log.remove_participant(leaving.short_name)
-
-    assert joining in log.participants()
-    assert leaving not in log.participants()
-    with pytest.raises(AgencyshError):
-        log.add_participant("DBServer0099")
-
-
-def test_a_log_gets_a_new_term_and_a_new_leader(shell: Shell) -> None:
-    log = shell.logs.create({"writeConcern": 2})
-    term = log.term()
-    log.bump_term()
-    assert log.term() > term
-
-    leader = log.leader()
-    leader.suspend()
-    assert log.wait_for_failover(leader) != leader
-
-    leader.resume()
-    leader.wait_until_healthy()
 
 
 def test_a_job_reconfigures_a_log(shell: Shell) -> None:

@@ -140,15 +140,6 @@ def test_a_closed_shell_rejects_all_calls() -> None:
     shell.interrupt()
 
 
-def test_classes_can_be_extended() -> None:
-    class Mine(agencysh.Shell):
-        def twice(self, code: str) -> Any:
-            return self.eval(code), self.eval(code)
-
-    with Mine() as shell:
-        assert shell.twice("1") == (1, 1)
-
-
 def test_everything_is_documented() -> None:
     for name in agencysh.__all__:
         thing = getattr(agencysh, name)

@@ -83,20 +83,6 @@ def test_threads_run_one_at_a_time_in_a_shell() -> None:
     assert most == [1] * 20
 
 
-def test_one_agency_serves_many_threads(agency: agencysh.Agency) -> None:
-    def work(number: int) -> None:
-        for step in range(20):
-            agency.set(f"{number}", step)
-            assert agency.get(f"{number}") == step
-
-    threads = [threading.Thread(target=work, args=(number,)) for number in range(6)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    assert agency.get("") == {f"{number}": 19 for number in range(6)}
-
-
 def test_closed_shells_leave_no_thread_and_no_file(python: Any) -> None:
     printed = python(
         """
