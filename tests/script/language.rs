@@ -76,6 +76,7 @@ fn in_does_not_copy_a_variable_a_constant_or_a_member() {
 
 #[test]
 fn in_gives_the_result_of_a_plain_engine() {
+    let plain = Engine::new();
     let host = Host::builder().build().unwrap();
     let definitions = r#"let list = [1, 2.0, "a", 'b', [3], ()]; const LIST = list; let calls = 0;
         let map = #{ a: 1, list: list, text: "ab", contains: |key| true };
@@ -118,7 +119,7 @@ fn in_gives_the_result_of_a_plain_engine() {
                 "{definitions} let result = `failed`; try {{ result = {test}; }} catch {{}} `${{result}} ${{calls}}`"
             );
 
-            let expected = Engine::new().eval::<String>(&program).unwrap();
+            let expected = plain.eval::<String>(&program).unwrap();
             assert_eq!(host.eval(&program).unwrap().value.to_string(), expected, "{test}");
         }
     }
@@ -183,6 +184,7 @@ fn rhai_does_not_walk_into_the_value_of_a_break() {
 
 #[test]
 fn programs_give_the_result_of_a_plain_engine() {
+    let plain = Engine::new();
     let host = Host::builder().build().unwrap();
     for program in [
         "[10, 20, 30].reduce(|count, _x| (count ?? 0) + 1)",
@@ -207,7 +209,7 @@ fn programs_give_the_result_of_a_plain_engine() {
         "\"use js\"; 7 / 2",
         "// js::list\nlet a = [1]; let b = a; b.push(2); a",
     ] {
-        let expected = Engine::new().eval::<rhai::Dynamic>(program).unwrap();
+        let expected = plain.eval::<rhai::Dynamic>(program).unwrap();
         let actual = host
             .eval(program)
             .unwrap_or_else(|error| panic!("{program}: {error}"))

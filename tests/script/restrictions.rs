@@ -27,7 +27,11 @@ fn failure(builder: HostBuilder, script: &str) -> HostError {
 }
 
 fn assert_denied(builder: HostBuilder, script: &str, kind: &str) {
-    let error = failure(builder, script);
+    assert_denied_by(&builder.build().unwrap(), script, kind);
+}
+
+fn assert_denied_by(host: &Host, script: &str, kind: &str) {
+    let error = host.eval(script).expect_err(script);
     assert_eq!((error.kind(), error.error_num()), (kind, Some(11)), "{script}: {error}");
     assert!(
         error.message().contains("in the run's permissions"),
@@ -76,6 +80,7 @@ fn a_read_only_run_rejects_all_writes() {
     let read = "arango::post(\"/_api/agency/read\", [[\"/arango/Plan/Version\"]])[0].arango.Plan.Version";
     assert_eq!(eval_json(builder(), read), 1);
 
+    let host = builder().build().unwrap();
     for script in [
         "agency::current().set(\"Test/x\", 1)",
         "agency::current().remove(\"Plan\")",
@@ -100,14 +105,15 @@ fn a_read_only_run_rejects_all_writes() {
         "agency::current().request(\"POST\", \"/_api/agency/write#/_api/agency/read\", #{ json: [] })",
         "arango::get(\"/_api/agency_priv/requestVote?term=9\")",
     ] {
-        assert_denied(builder(), script, "permission.agency_writes");
+        assert_denied_by(&host, script, "permission.agency_writes");
     }
 }
 
 #[cfg(feature = "emulator")]
 #[test]
 fn without_process_control_no_request_can_stop_a_server() {
-    let builder = || host(Permissions::all().deny(Permission::Processes)).target(LaunchOptions::embedded(1, 0, 0));
+    let builder = host(Permissions::all().deny(Permission::Processes)).target(LaunchOptions::embedded(1, 0, 0));
+    let host = builder.build().unwrap();
     for script in [
         "arango::delete(\"/_admin/shutdown\")",
         "http::delete(\"http://127.0.0.1:1/_admin/shutdown\")",
@@ -115,7 +121,7 @@ fn without_process_control_no_request_can_stop_a_server() {
         "cluster::current().find(\"agent1\").request(\"DELETE\", \"/_admin/shutdown\")",
         "arango::post(\"/_admin/execute\", \"require('internal').executeExternal('sh')\")",
     ] {
-        assert_denied(builder(), script, "permission.processes");
+        assert_denied_by(&host, script, "permission.processes");
     }
 }
 
