@@ -223,8 +223,20 @@ fn tear_down_all() {
     db::drop_database("shop");
 }
 
-/// Undoes what earlier operations have done, and returns the handles for the next one.
-fn fixture() {
+/// Replaces the logs of earlier operations by a new one.
+fn new_log() {
+    for log in logs::all().filter(|log| log.read().target.properties.implementation.type == "black-hole") {
+        log.drop();
+    }
+    logs::create(#{}, #{ servers: ["dbserver1", "dbserver2", "dbserver3"], leader: "dbserver1" })
+}
+
+fn reset_keys() { state::update(#{ "Test": #{ count: 0, list: [1, 2, 3] }, "Target/CleanedServers": [] }); }
+
+fn fixture() { fixture(()) }
+
+/// Undoes what earlier operations have done, and returns the handles for the next one, with `log` or a new log.
+fn fixture(log) {
     let cluster = cluster::current();
     let agency = cluster.agency();
     let shard = cluster.shards("orders", "shop")[0];
@@ -232,10 +244,7 @@ fn fixture() {
     servers::set_maintenance(false, #{ wait: false });
     servers::revive_all();
     wait::poll(|| jobs::all(#{ state: ["ToDo", "Pending"] }).is_empty());
-    state::update(#{ "Test": #{ count: 0, list: [1, 2, 3] }, "Target/CleanedServers": [] });
-    for log in logs::all().filter(|log| log.read().target.properties.implementation.type == "black-hole") {
-        log.drop();
-    }
+    reset_keys();
 
     let leader = shard.leader();
     #{
@@ -246,22 +255,33 @@ fn fixture() {
         other: cluster.servers("dbserver").find(|server| server != leader),
         newcomer: `dbserver${agency.get("Target/LatestDBServerId") + 1}`,
         job: jobs::all(#{ state: "Finished" })[0],
-        log: logs::create(#{}, #{ servers: ["dbserver1", "dbserver2", "dbserver3"], leader: "dbserver1" }),
+        log: log ?? new_log(),
+    }
+}
+
+/// Returns the fixture for the run after `operation`. It renews only what that may have changed, as a new log is slow.
+fn fixture_after(operation, it) {
+    if operation.effect == () && operation.before == () {
+        return it;
+    }
+    switch operation.name.split("::")[0] {
+        "agency" | "state" => {
+            reset_keys();
+            it
+        }
+        "log" | "logs" => fixture(),
+        _ => fixture(it.log),
     }
 }
 
 /// Calls `check` with each row of the table, as a map, and with a fixture for it.
 fn for_each_operation(check) {
-    let it = ();
+    let it = fixture();
     for row in operations() {
         let operation = #{ name: row[0], run: row[1] } + (row.get(2) ?? #{});
-        it = it ?? fixture();
         check.call(operation, it);
-        if operation.effect != () || operation.before != () {
-            it = ();
-        }
+        it = fixture_after(operation, it);
     }
-    servers::revive_all();
 }
 
 fn effect_of(operation, it) {
@@ -365,9 +385,8 @@ fn test_across_an_election_an_operation_takes_effect_once() {
 
 fn test_under_a_deadline_an_operation_restores_what_it_has_switched_off() {
     for_each_operation(|operation, first| {
-        let needs_fixture = operation.effect != () || operation.before != ();
         for (seconds, index) in [0.002, 0.3] + (operation.deadlines ?? []) {
-            let it = if index > 0 && needs_fixture { fixture() } else { first };
+            let it = if index > 0 { fixture_after(operation, first) } else { first };
             let error = checked_run(operation, it, #{}, |run| time::with_deadline(seconds, run));
 
             let note = `${operation.name} within ${seconds} s: ${error}`;
