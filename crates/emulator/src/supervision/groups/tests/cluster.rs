@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use agencysh_model::Transaction;
 use serde_json::{Value as Json, json};
 
 use crate::supervision::groups::GroupSupervisor;
@@ -164,15 +163,6 @@ impl Cluster {
         if self.get(path) != value {
             self.agency.set(path, value);
         }
-    }
-
-    /// Removes a server, like `removeServer`.
-    pub(super) fn remove_server(&mut self, server: &str) {
-        let transaction = Transaction::new()
-            .delete(format!("/arango/Plan/DBServers/{server}"))
-            .delete(format!("/arango/Current/ServersKnown/{server}"))
-            .delete(format!("/arango/Supervision/Health/{server}"));
-        self.agency.apply(transaction);
     }
 
     /// Returns the logs of a group in the order of its sheaves.

@@ -1,4 +1,4 @@
-//! Scenarios: creation and deletion of logs.
+//! Scenarios: the soft write concern in a new term, and the trace of actions.
 
 use serde_json::{Value as Json, json};
 
