@@ -479,7 +479,6 @@ fn ds41_ds45_ds54_documents_follow_a_moved_leader_without_an_error() {
 fn ds49_ds50_a_move_waits_until_the_new_server_has_the_documents() {
     let cluster = TestCluster::with_members(2, 1);
     let c = replicated(&cluster, 1, 1);
-    c.send("POST", "?silent=true", json!(vec![json!({}); 20_000]));
     let (from, to) = (c.planned().remove(0), c.spare_server());
     c.failure_point("PUT", &to, "SynchronizeShard::disable");
 
@@ -487,6 +486,9 @@ fn ds49_ds50_a_move_waits_until_the_new_server_has_the_documents() {
     simulated::sleep(30 * SECOND);
     assert!(c.job_is(&job, "Pending"));
 
+    // The documents come only now, because each refused attempt to copy the shard serializes all of them.
+    c.send("POST", "?silent=true", json!(vec![json!({}); 20_000]));
+    simulated::sleep(SECOND / 10);
     c.failure_point("DELETE", &to, "SynchronizeShard::disable");
     let ((), elapsed) = timed(|| wait_until("the new server is in sync", || c.listed("servers").contains(&to)));
     assert!(elapsed >= SECOND / 2, "{elapsed:?}");

@@ -15,7 +15,7 @@ mod invariants;
 mod workload;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use agencysh::{Host, HostError, Permissions};
@@ -69,6 +69,12 @@ fn run(seed: u64) -> Result<Value, String> {
     check(&cluster, &host, seed).map_err(|violations| format!("{violations}\n\n{}", journal.lock().unwrap().join("\n")))
 }
 
+/// As [`run`], but the tests share one run of seed 1.
+fn shared_run(seed: u64) -> Result<Value, String> {
+    static FIRST: LazyLock<Result<Value, String>> = LazyLock::new(|| run(1));
+    if seed == 1 { FIRST.clone() } else { run(seed) }
+}
+
 /// Runs the faults beside the clients. Returns the final state of the first agent, or the violations.
 fn check(cluster: &Cluster, host: &Host, seed: u64) -> Result<Value, String> {
     let describe = |error: HostError| error.to_string();
@@ -97,7 +103,7 @@ fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
     let seeds: Vec<u64> = seeds::fixed(DEFAULT_ROUNDS).collect();
     check_all(2, &seeds, |&seed| {
         let hint = format!("AGENCYSH_FAULTS_SEED={seed} AGENCYSH_FAULTS_ROUNDS=1 repeats this");
-        run(seed)
+        shared_run(seed)
             .map(drop)
             .map_err(|violations| format!("{violations}\n\n{hint}"))
     });
@@ -106,7 +112,7 @@ fn nothing_acknowledged_is_lost_and_the_cluster_recovers() {
 #[test]
 fn a_seed_determines_every_entry_of_the_log() {
     for seed in seeds::fixed(1) {
-        let (first, second) = (run(seed).unwrap(), run(seed).unwrap());
+        let (first, second) = (shared_run(seed).unwrap(), run(seed).unwrap());
         let [first_log, second_log] = [&first, &second].map(|state| state["log"].as_array().unwrap());
 
         // The logs are compared entry by entry first, so that a failure shows the first difference.
@@ -129,8 +135,12 @@ fn leader_and_successor(seed: u64) -> (String, String) {
 
 #[test]
 fn other_seeds_give_other_leaders() {
-    let pairs: BTreeSet<_> = (0..40).map(leader_and_successor).collect();
+    let mut seeds = 0..40;
+    let mut pairs = BTreeSet::new();
 
     // These are all ordered pairs of three agents.
-    assert_eq!(pairs.len(), 6);
+    while pairs.len() < 6 {
+        let seed = seeds.next().unwrap_or_else(|| panic!("only {pairs:?}"));
+        pairs.insert(leader_and_successor(seed));
+    }
 }

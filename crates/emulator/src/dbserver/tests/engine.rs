@@ -115,6 +115,8 @@ fn c5_1_absurd_numbers_are_numbers_like_others() {
         cluster.wait_until_operational(MAX, MAX, MAX, &ABC).await;
         cluster.wait_until_operational(1, 0, 0, &ABC).await;
 
+        // The reason is reported after 20 s, and reading the tree all that time is expensive.
+        tokio::time::sleep(Duration::from_secs(20)).await;
         let reason = json!({"reason": "FewerParticipantsThanWriteConcern",
             "effectiveWriteConcern": MAX, "numParticipants": 3});
         let is_reported = |tree: &Tree| current(tree, 2)["leader"]["commitStatus"] == reason;

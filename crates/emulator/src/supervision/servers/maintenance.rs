@@ -155,7 +155,7 @@ mod tests {
         let end = cluster.agency.string(MAINTENANCE).unwrap();
         assert_eq!(end, timestamp(cluster.started + DEFAULT_DURATION));
 
-        cluster.run(3650.0);
+        cluster.step(10.0, 3650.0);
         assert_eq!(cluster.mode(), "Normal");
         cluster.agency.set(MAINTENANCE, json!("on"));
         cluster.run(1.0);
