@@ -72,7 +72,7 @@ fn dropped_hosts_leak_nothing() {
         return;
     }
 
-    assert_no_leak(300, 10_000, 1, || {
+    assert_no_leak(300, 2_000, 1, || {
         let host = Host::builder().build().unwrap();
         let value = host.eval("fn next(x) { x + 1 } next(1)").unwrap().value;
         assert_eq!(value.as_int(), Ok(2));

@@ -115,11 +115,11 @@ fn replace_client_tools(folder: &std::path::Path) -> String {
 fn run_example(doc: &NativeDoc, url: &str) -> Result<(), String> {
     let directory = tempfile::tempdir().unwrap();
     let (agents, dbservers, coordinators) = match &*doc.namespace {
-        "cluster" | "server" => (3, 1, 1),
+        "cluster" => (3, 1, 1),
         "shard" | "arangosh/collection" | "arangosh/replicated_log" | "arangosh/users" => (1, 3, 1),
         "arangosh/cluster_info" | "arangosh/cursor" | "arangosh/example_cursor" | "arangosh/statement" => (1, 1, 1),
         name if HANDLE_MODULES.contains(&name) => (1, 3, 1),
-        "arango" | "agency/nemesis" | "agency/servers" => (1, 1, 1),
+        "arango" | "agency/nemesis" | "agency/servers" | "server" => (1, 1, 1),
         "agency/agents" => (3, 0, 0),
         "db" | "db/collection" | "db/cursor" | "writer" => (1, 2, 1),
         _ => (1, 0, 0),

@@ -243,7 +243,7 @@ fn inspecting_a_silent_agency_ends_by_the_timeout() {
 
 #[test]
 fn the_timeout_of_db_covers_the_whole_call() {
-    run(r#"
+    let script = r#"
         fn assert_times_out(seconds, action) {
             let start = time::monotonic();
             assert::throws(|| action.call(#{ timeout: seconds }), "arango.timeout");
@@ -269,5 +269,7 @@ fn the_timeout_of_db_covers_the_whole_call() {
             assert_times_out(seconds, |limit| orders.shard("a", limit));
         }
         assert(arango::timeout() == 10 && db::name() == "_system");
-    "#);
+    "#;
+    let host = builder(1).target(LaunchOptions::simulated(1, 1, 1)).build().unwrap();
+    host.eval(script).unwrap_or_else(|error| panic!("{}", error.report()));
 }

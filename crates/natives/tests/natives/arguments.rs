@@ -1,5 +1,7 @@
 //! Built-in functions with arguments of any type may return errors, but never panic or hang.
 
+use std::sync::LazyLock;
+
 use agencysh_natives::NAMESPACES;
 use agencysh_natives::reference::reference;
 use proptest::prelude::*;
@@ -72,6 +74,8 @@ fn calls() -> Vec<(String, usize)> {
     calls
 }
 
+static CALLS: LazyLock<Vec<(String, usize)>> = LazyLock::new(calls);
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(500))]
     #[test]
@@ -79,8 +83,7 @@ proptest! {
         call in any::<prop::sample::Index>(),
         picks in prop::collection::vec(any::<prop::sample::Index>(), 8),
     ) {
-        let calls = calls();
-        let (name, arity) = call.get(&calls);
+        let (name, arity) = call.get(CALLS.as_slice());
         let arguments: Vec<&str> = picks.iter().take(*arity).map(|pick| *pick.get(VALUES)).collect();
         let script = format!("{name}({})", arguments.join(", "));
 
