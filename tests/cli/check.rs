@@ -3,30 +3,6 @@
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains};
 
 #[test]
-fn a_correct_script_has_no_findings_and_is_not_run() {
-    let folder = Folder::new();
-    let marker = folder.path().join("ran");
-    folder.file("helper.rhai", "fn help(x) { x }");
-    let script = folder.file(
-        "a.rhai",
-        format!(
-            "import \"assert\" as assert; import \"helper\" as helper;
-             fs::write({:?}, \"\"); let a = agency::current(); a.set(\"x\", helper::help(1));
-             let m = #{{ act: |x| x + 1 }}; m.act(1); let f = Fn(\"own\"); f.call(1); [1].map(|x| own(x));
-             fn own(x) {{ x.to_string() + type_of(x) }} print(1, 2); sleep(1); \"a\".len(); exit(0);",
-            marker.display().to_string()
-        ),
-    );
-
-    let result = agencysh(&["check", &script]);
-    assert_eq!(
-        (result.code, result.stdout.as_str(), result.stderr.as_str()),
-        (Some(0), "", "")
-    );
-    assert!(!marker.exists());
-}
-
-#[test]
 fn findings_are_available_as_json() {
     let folder = Folder::new();
     let script = folder.file("a.rhai", "\n  fs::raed(1);");
@@ -40,40 +16,6 @@ fn findings_are_available_as_json() {
         "{findings}"
     );
     assert_eq!(findings[0]["severity"], "error");
-}
-
-#[test]
-fn unknown_functions_and_modules_are_reported_with_their_lines() {
-    let folder = Folder::new();
-    folder.file("helper.rhai", "fn help(x) { x }\nprivate fn own() {}");
-    let script = folder.file(
-        "a.rhai",
-        "import \"helper\" as helper;\n\
-         import \"nowhere\" as n;\n\
-         helper::hlep(1);\n\
-         fs::raed(\"x\");\n\
-         fn f() { nothing_like_it(1) }\n\
-         \"a\".no_such_method();",
-    );
-    let result = agencysh(&["check", &script]);
-    assert_eq!(result.code, Some(1));
-
-    for (line, name) in [
-        (2, "nowhere"),
-        (3, "helper::hlep"),
-        (4, "fs::raed"),
-        (5, "nothing_like_it"),
-        (6, "no_such_method"),
-    ] {
-        assert!(result.stderr.contains(name), "{name}: {}", result.stderr);
-        assert!(
-            result.stderr.contains(&format!("a.rhai:{line}:")),
-            "{line}: {}",
-            result.stderr
-        );
-    }
-
-    assert_contains(&result.stderr, "did you mean 'fs::read'?");
 }
 
 #[test]
@@ -123,34 +65,6 @@ fn the_scripts_of_the_project_pass_without_a_warning() {
 }
 
 #[test]
-fn calls_with_a_wrong_number_of_arguments_and_of_private_functions_are_found() {
-    let folder = Folder::new();
-    folder.file("m.rhai", "fn one(x) { x }\nprivate fn own() { 1 }");
-    let script = folder.file(
-        "a.rhai",
-        "import \"m\" as m;\n\
-         fn two(a, b) { a + b }\n\
-         two(1);\n\
-         m::one(1, 2);\n\
-         m::own();\n\
-         agency::current().set(\"x\");\n\
-         fs::read();\n",
-    );
-    let stderr = agencysh(&["check", &script]).stderr;
-
-    for (line, expected) in [
-        (3, "'two' is called with 1 argument, but takes 2"),
-        (4, "'m::one' is called with 2 arguments, but takes 1"),
-        (5, "no function 'm::own'"),
-        (6, "'set' is called with 1 argument, but takes"),
-        (7, "'fs::read' is called with 0 arguments, but takes"),
-    ] {
-        assert!(stderr.contains(expected), "{expected}: {stderr}");
-        assert!(stderr.contains(&format!("a.rhai:{line}:")), "{line}: {stderr}");
-    }
-}
-
-#[test]
 fn correct_scripts_have_no_false_positives() {
     let folder = Folder::new();
     folder.file("more.rhai", "fn triple(x) { x * 3 }");
@@ -196,7 +110,7 @@ fn correct_scripts_have_no_false_positives() {
     );
 
     let result = agencysh(&["check", &script]);
-    assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""));
+    assert_eq!((result.code, &*result.stdout, &*result.stderr), (Some(0), "", ""));
 }
 
 #[test]

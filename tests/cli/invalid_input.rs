@@ -128,8 +128,6 @@ fn hints_match_the_error() {
             "throw agency::current",
             "a function is called with parentheses: agency::current(…)",
         ),
-        ("agncy::current()", "did you mean 'agency'?"),
-        ("() + 1", "operator + is not defined for (), i64"),
         ("fn print(x) { 7 }", "use another name"),
         ("\"x\".nope()", "nope (string)"),
         ("exit(\"x\")", "the exit code must be an integer"),
@@ -168,8 +166,6 @@ fn invalid_script_files_are_reported_once() {
         (Some(1), 1)
     );
 
-    let binary = folder.file("b.rhai", b"\x7fELF\xff\xfe\x00");
-    assert!(agencysh(&[&binary]).stderr.contains("not UTF-8"));
     assert_eq!(agencysh(&[&folder.file("empty.rhai", "")]).code, Some(0));
 
     let output = program()

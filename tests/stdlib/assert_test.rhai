@@ -69,8 +69,10 @@ fn test_throws_checks_the_kind_and_returns_the_error() {
     let error = assert::throws(|| fs::read("/no/such/file"), "fs.not_found");
     assert::equal(error.error_num, 14);
     assert::equal(fails("assert.throws", || assert::throws(|| ())).message, "nothing was thrown");
-    fails("assert.throws", || assert::throws(|| fs::read("/no/such/file"), "agency.no_leader"));
-    fails("assert.throws", || assert::throws(1));
+    let other = fails("assert.throws", || assert::throws(|| fs::read("/no/such/file"), "agency.no_leader"));
+    assert::contains(other.message, "fs.not_found was thrown, not agency.no_leader: No such file");
+    assert::contains(fails("assert.throws", || assert::throws(1)).message, "1 is not a function");
+    assert::equal(assert::throws(|| { throw () }).context.value, ());
     assert::equal(fails("assert.fail", || assert::fail("why")).message, "why");
 }
 

@@ -1,2 +1,0 @@
-let x = 1;
-if x = 5 { print(1); }

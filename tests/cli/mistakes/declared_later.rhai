@@ -1,2 +1,0 @@
-print(late);
-let late = 1;

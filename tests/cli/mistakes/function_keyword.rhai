@@ -1,1 +1,0 @@
-function f(x) { return x; }

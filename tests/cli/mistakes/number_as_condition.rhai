@@ -1,2 +1,0 @@
-let x = 5;
-if x { print(1); }

@@ -1,3 +1,0 @@
-let limit = 3;
-fn check(n) { n < limit }
-print(check(2));

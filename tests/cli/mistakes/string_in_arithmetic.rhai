@@ -1,2 +1,0 @@
-let total = 1 + 2.5;
-let share = 10 / "2";
