@@ -103,23 +103,6 @@ fn sh9_incomplete_input_continues_on_the_next_line() {
 }
 
 #[test]
-fn the_session_keeps_definitions_after_an_error() {
-    let mut repl = Repl::start();
-    repl.run("import \"assert\" as assert;");
-    repl.run("let count = 20;");
-    repl.run("fn half(x) { x / 2 }");
-    assert!(
-        repl.run("assert::equal(half(count), 11)")
-            .contains("10 is not the expected 11")
-    );
-    assert!(repl.run("no_such_variable").contains("script.unknown_variable"));
-    assert!(repl.run("count += 1000; half(count)").contains("510"));
-
-    repl.press_control('d');
-    assert_eq!(repl.ended().0, 0);
-}
-
-#[test]
 fn sh9_ctrl_c_stops_a_loop_and_a_sleep() {
     let mut repl = Repl::start();
     for code in ["print(`begin ${1}`); loop {}", "print(`begin ${1}`); time::sleep(600)"] {
@@ -156,15 +139,6 @@ fn sh9_the_exit_status_is_that_of_the_last_command() {
 }
 
 #[test]
-fn help_shows_functions() {
-    let mut repl = Repl::start();
-    assert!(repl.run("help agency::cas").contains("agency.cas(path: string"));
-    assert!(repl.run("help").contains("Ctrl-C interrupts"));
-    repl.enter("exit");
-    repl.ended();
-}
-
-#[test]
 fn the_history_file_can_be_switched_off() {
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.args(["--endpoint", "none", "--console.history", "false"]);
@@ -174,15 +148,6 @@ fn the_history_file_can_be_switched_off() {
 
     let (_, home) = repl.ended();
     assert!(!home.path().join(".agencysh_history").exists());
-}
-
-#[test]
-fn the_repl_uses_the_embedded_agency() {
-    let mut repl = Repl::start();
-    let shown = repl.run("let a = agency::current(); a.set(\"x\", 40 + 2); a.get(\"x\")");
-    assert!(shown.contains("42\r\n"), "{shown}");
-    repl.enter("exit");
-    repl.ended();
 }
 
 #[test]

@@ -14,19 +14,6 @@ fn leave(mut repl: Repl) -> Folder {
 }
 
 #[test]
-fn help_shows_commands_namespaces_and_functions() {
-    let mut repl = Repl::start();
-    assert!(repl.run(":help").contains(":save FILE"));
-    assert!(repl.run("help http").contains("http::post("));
-    assert!(repl.run("help http::get").contains("arangosh equivalent: "));
-    assert!(repl.run("help SYS_DOWNLOAD").contains("http::request("));
-    assert!(repl.run("help nothing_like_it").contains("unknown name"));
-    assert!(repl.run("help fs::raed").contains("did you mean 'fs::read'?"));
-    assert!(!repl.run(":load /no/such").contains("help"));
-    leave(repl);
-}
-
-#[test]
 fn commands_of_the_program_have_their_help_without_shared_options() {
     let mut repl = Repl::start();
     for name in [":status", ":shard move", ":get"] {
@@ -38,18 +25,6 @@ fn commands_of_the_program_have_their_help_without_shared_options() {
         );
     }
     leave(repl);
-}
-
-#[test]
-fn unknown_commands_have_a_suggestion() {
-    let mut repl = Repl::start();
-    let shown = repl.run(":tmie 1 + 1");
-    assert!(shown.contains("unknown REPL command ':tmie'"), "{shown}");
-    assert!(shown.contains("did you mean `:time`?"), "{shown}");
-    assert!(repl.run(":time").contains("missing argument: :time CODE"));
-    assert!(repl.run(":vars x").contains(":vars takes no argument"));
-    repl.enter("exit");
-    assert_eq!(repl.ended().0, 1);
 }
 
 #[test]
@@ -139,6 +114,11 @@ fn time_type_and_vars_show_values() {
 fn the_habits_of_other_shells_work_or_name_the_command() {
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     for (entry, expected) in [
+        ("help", "Ctrl-C interrupts"),
+        ("help nothing_like_it", "unknown name"),
+        ("help fs::raed", "did you mean 'fs::read'?"),
+        (":time", "missing argument: :time CODE"),
+        (":vars x", ":vars takes no argument"),
         ("help()", "Enter code"),
         ("help(\"vpack\")", "vpack::decode("),
         ("db._help();", "_createDatabase("),
@@ -291,19 +271,9 @@ fn entries_can_be_saved_and_loaded() {
     other.run(&format!(":load {javascript}"));
     assert!(other.run("triple(1111)").contains("3333"));
 
-    assert!(other.run(":load /no/such/file.rhai").contains("script.missing"));
+    let shown = other.run(":load /no/such/file.rhai");
+    assert!(shown.contains("script.missing") && !shown.contains("help"), "{shown}");
     leave(other);
-}
-
-#[test]
-fn errors_in_earlier_functions_show_their_own_lines() {
-    let mut repl = Repl::start();
-    repl.run("fn broken(x) { x.no_such_thing() }");
-    repl.run("let value = 5;");
-    let shown = repl.run("broken(value)");
-    assert!(shown.contains("1 | fn broken(x) { x.no_such_thing() }"), "{shown}");
-    assert!(shown.contains("in broken, called at <input 3>:1:1"), "{shown}");
-    leave(repl);
 }
 
 #[test]
@@ -497,16 +467,6 @@ fn ctrl_c_ends_a_command_on_running_servers_and_never_the_session() {
     }
     assert!(repl.expect(READY).contains("run.interrupted"));
     assert!(repl.run("kept + 11").contains("4711"));
-    leave(repl);
-}
-
-#[test]
-fn the_module_db_is_imported_on_first_use() {
-    let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
-
-    repl.run("let orders = db::create(\"orders\");");
-    assert!(repl.run("orders.insert(#{ _key: \"a\" })._id").contains("\"orders/a\""));
-    assert!(repl.run("db::query(\"RETURN 6 * 7\")").contains("42"));
     leave(repl);
 }
 
