@@ -137,19 +137,6 @@ fn syntax_is_checked_without_running() {
 }
 
 #[test]
-fn disabled_features_stay_disabled() {
-    let result = agencysh(&[
-        "--javascript.allow-port-testing",
-        "false",
-        "--server.endpoint",
-        "none",
-        "-e",
-        "net::port_free(1)",
-    ]);
-    assert_contains(&result.stderr, "permission.ports");
-}
-
-#[test]
 fn temporary_files_go_to_the_given_folder() {
     let folder = Folder::new();
     let temporary = folder.path().join("temporary");

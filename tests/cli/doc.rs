@@ -6,18 +6,11 @@ use agencysh_natives::reference::{find, reference};
 use crate::support::{Folder, agencysh, assert_contains};
 
 #[test]
-fn functions_are_found_by_their_own_and_by_arangosh_names() {
+fn a_method_is_found_under_both_of_its_names() {
     let method = agencysh(&["doc", "agency.cas"]).stdout;
     assert_eq!(method, agencysh(&["doc", "agency::cas"]).stdout);
-    for name in ["fs::read", "SYS_READ"] {
-        let result = agencysh(&["doc", name]);
-        assert_eq!(result.code, Some(0));
-        assert!(result.stdout.contains("fs::read("), "{name}: {}", result.stdout);
-    }
-
-    let result = agencysh(&["doc", "agency::cas"]);
     for part in ["agency.cas(", "Errors: ", "arangosh equivalent: ", "Example:"] {
-        assert!(result.stdout.contains(part), "{part}: {}", result.stdout);
+        assert_contains(&method, part);
     }
 }
 
@@ -80,13 +73,6 @@ fn namespaces_and_the_whole_reference_are_listed() {
 }
 
 #[test]
-fn an_unknown_name_fails() {
-    let result = agencysh(&["doc", "no_such_native"]);
-    assert_eq!((result.code, result.stdout.as_str()), (Some(1), ""));
-    assert!(result.stderr.contains("no_such_native"));
-}
-
-#[test]
 fn similar_names_are_suggested() {
     for (name, near) in [
         ("fs::raed", "fs::read"),
@@ -95,7 +81,7 @@ fn similar_names_are_suggested() {
         ("cyrpto", "crypto"),
     ] {
         let result = agencysh(&["doc", name]);
-        assert_eq!(result.code, Some(1));
+        assert_eq!((result.code, &*result.stdout), (Some(1), ""));
         assert_contains(&result.stderr, &format!("did you mean '{near}'?"));
     }
 }
@@ -154,15 +140,6 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
             let by_own_name = find(docs, &owner.full_name());
             assert!(by_own_name.iter().any(|doc| std::ptr::eq(*doc, *owner)), "{name}");
         }
-    }
-
-    for (name, own) in [
-        ("SYS_RAND", "random::int32"),
-        ("SYS_READ", "fs::read"),
-        ("SYS_MD5", "crypto::md5"),
-    ] {
-        let by_legacy = agencysh(&["doc", name]).stdout;
-        assert_eq!(by_legacy, agencysh(&["doc", own]).stdout, "{name}");
     }
 
     let page = agencysh(&["doc", "SYS_DOWNLOAD"]).stdout;

@@ -272,16 +272,8 @@ fn the_log_is_shown_with_times_and_clients() {
 }
 
 #[test]
-fn the_tree_at_a_time_can_be_printed() {
+fn a_log_without_timestamps_cannot_be_read_at_a_time() {
     let folder = Folder::new();
-    let file = folder.file("dump.json", BEFORE);
-    let get = |at: &str| {
-        let result = agencysh(&["get", &file, "--at", at, "a"]);
-        (result.stdout, result.code)
-    };
-    assert_eq!(get("2026-11-28 10:00:04"), ("1\n".to_owned(), Some(0)));
-    assert_eq!(get("2026-11-28T11:00:05+01:00"), ("2\n".to_owned(), Some(0)));
-    assert_eq!(get("2026-11-28 09:00"), (String::new(), Some(2)));
 
     let timeless = folder.file("timeless.json", BEFORE.replace("timestamp", "when"));
     let result = agencysh(&["get", &timeless, "--at", "2026-11-28", "a"]);

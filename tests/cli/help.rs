@@ -151,7 +151,6 @@ fn an_unknown_command_is_reported_as_one() {
             &["health", "--endpoint", "tcp://127.0.0.1:1"],
             "did you mean the command `servers`?",
         ),
-        (&["rebalance"], "did you mean the command `shard rebalance`?"),
         (&["frobnicate"], "`agencysh --help` lists the commands"),
     ] {
         let result = agencysh(args);

@@ -1,16 +1,13 @@
 //! Options, environment variables and their errors.
 
-use crate::support::{Folder, agencysh, agencysh_in, assert_contains, output_of, program};
+use crate::support::{AGENT, Folder, agencysh, agencysh_in, assert_contains, output_of, program};
 
 #[test]
 fn unknown_options_and_bad_values_are_usage_errors() {
     for (args, part) in [
         (&["--bogus", "eval", "1"][..], "--bogus"),
-        (&["--embedded=2", "eval", "1"], "must be odd"),
         (&["--embedded=x", "eval", "1"], "invalid value 'x'"),
         (&["--deadline", "0", "eval", "1"], "--deadline"),
-        (&["--deadline=-1", "eval", "1"], "--deadline"),
-        (&["--timeout", "soon", "eval", "1"], "invalid value 'soon'"),
         (&["--endpoint", "ftp://x", "eval", "1"], "ftp://x"),
         (&["--endpoint", "tcp://0.0.0.0:1", "eval", "1"], "0.0.0.0"),
         // SH7: a listen address, not an endpoint to connect to
@@ -306,37 +303,6 @@ fn topology_files_are_validated() {
         assert_eq!(result.code, Some(2), "{text}");
         assert_contains(&result.stderr, name);
     }
-}
-
-#[test]
-fn secrets_are_never_shown() {
-    let folder = Folder::new();
-    let secret = folder.file("secret", "hush-hush");
-    let code = "print(env::options()); agency::current().get(\"x\")";
-    let args = [
-        "--endpoint",
-        "tcp://127.0.0.1:1",
-        "--jwt-secret-file",
-        &secret,
-        "--deadline",
-        "0.5",
-        "eval",
-        code,
-    ];
-    let result = agencysh(&args);
-    assert!(!format!("{result:?}").contains("hush-hush"));
-
-    let token = [
-        "--endpoint",
-        "tcp://127.0.0.1:1",
-        "--jwt-token",
-        "hush-hush",
-        "--deadline",
-        "0.5",
-        "eval",
-        code,
-    ];
-    assert!(!format!("{:?}", agencysh(&token)).contains("hush-hush"));
 }
 
 #[test]

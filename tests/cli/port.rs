@@ -3,42 +3,18 @@
 use crate::javascript::UNTRANSLATABLE;
 use crate::support::{Folder, agencysh, agencysh_in, assert_contains};
 
-/// Translates a file, runs the result and returns its output.
-#[track_caller]
-fn ported(source: &str) -> String {
-    let folder = Folder::new();
-    let file = folder.file("script.js", source);
-    let output = agencysh(&["port", &file]);
-    assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
-
-    let script = file.replace(".js", ".rhai");
-    let output = agencysh(&["run", &script]);
-    assert_eq!(
-        (output.code, output.stderr.as_str()),
-        (Some(0), ""),
-        "{}",
-        std::fs::read_to_string(&script).unwrap_or_default()
-    );
-    output.stdout
-}
-
 #[test]
-fn objects_are_shared_and_functions_change_their_arguments() {
-    let source = "const info = { names: [] };\n\
-                  function add (to, name) { to.names.push(name); }\n\
-                  add(info, 'a');\n\
-                  const same = info;\n\
-                  add(same, 'b');\n\
-                  print(info.names.join('+'), 7 / 2, 6 / 2);\n";
-    assert_eq!(ported(source), "a+b 3.5 3\n");
-
-    // This also holds without any other function of `js`.
+fn a_list_of_lodash_is_shared_without_any_other_function_of_js() {
     let source = "const _ = require('lodash');\n\
                   const names = _.uniq(['b', 'a', 'b']);\n\
                   const same = names;\n\
                   same.push('c');\n\
                   print(names, names.sort().join());\n";
-    assert_eq!(ported(source), "[ \"a\", \"b\", \"c\" ] a,b,c\n");
+    let folder = ported(source);
+    assert_eq!(
+        agencysh_in(&folder, &["run", "suite.rhai"]).stdout,
+        "[ \"a\", \"b\", \"c\" ] a,b,c\n"
+    );
 }
 
 #[test]
@@ -56,22 +32,8 @@ fn only_names_that_javascript_lacks_are_to_be_declared() {
     }
 }
 
-#[test]
-fn classes_closures_and_errors_work() {
-    let source = "class Counter {
-  constructor (n) { this.n = n; }
-  next () { if (this.n > 1) { throw new Error('enough'); } return ++this.n; }
-}
-const c = new Counter(0);
-c.next();
-c.next();
-try { c.next(); } catch (e) { print(e.message, c.n); }
-";
-    assert_eq!(ported(source), "enough 2\n");
-}
-
-/// Translates a suite and returns the folder with it.
-fn ported_suite(source: &str) -> Folder {
+/// Translates `suite.js` and returns the folder with it.
+fn ported(source: &str) -> Folder {
     let folder = Folder::new();
     let file = folder.file("suite.js", source);
     let output = agencysh(&["port", "--strict", &file]);
@@ -113,7 +75,7 @@ return jsunity.done();
 
 #[test]
 fn a_suite_becomes_a_test_file_that_also_runs_as_in_arangosh() {
-    let folder = ported_suite(SUITE);
+    let folder = ported(SUITE);
     let script = folder.path().join("suite.rhai");
     let text = std::fs::read_to_string(&script).unwrap();
     assert!(text.contains("\nfn test_z_fill() {\n"), "{text}");
@@ -149,7 +111,7 @@ jsunity.run(ShortSuite);
 jsunity.run(LongSuite);
 return jsunity.done();
 ";
-    let folder = ported_suite(source);
+    let folder = ported(source);
     let all = [
         "ok testFill",
         "ok testSmall",

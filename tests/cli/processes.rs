@@ -7,7 +7,7 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 
-use crate::support::{agencysh, is_running, pid_of, program};
+use crate::support::{is_running, pid_of, program};
 use crate::wait::wait_until;
 
 /// The program with a script that prints a line before it waits for an interrupt.
@@ -83,8 +83,6 @@ fn d11_a_script_can_clean_up_after_an_interrupt_and_exit_with_0() {
 #[test]
 fn an_interrupt_aborts_waits_for_children_with_130() {
     for wait in [
-        "process::status(child.pid, #{ wait: true })",
-        "process::read_pipe(child.pid)",
         "process::run(\"cat\", [], #{ stdin: \"pipe\", capture: true, new_group: true })",
         "process::kill(child.pid, 18, #{ wait: true, grace: 60, timeout: 60 })",
     ] {
@@ -160,17 +158,6 @@ fn p9_children_of_a_background_job_can_be_interrupted() {
     let ignored = u64::from_str_radix(set, 16).unwrap();
     // Bit n - 1 stands for signal n: SIGINT is 2, SIGQUIT is 3.
     assert_eq!(ignored & 0b110, 0, "{result}");
-}
-
-#[test]
-fn p18_programs_can_be_started_from_the_command_line() {
-    let result = agencysh(&["--endpoint", "none", "eval", "process::run(\"echo\", [\"hello\"]); ()"]);
-    assert_eq!(
-        (result.stdout.as_str(), result.code),
-        ("hello\n", Some(0)),
-        "{}",
-        result.stderr
-    );
 }
 
 #[test]

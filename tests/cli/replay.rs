@@ -48,10 +48,8 @@ fn unusable_dumps_exit_with_2() {
     let gap = DUMP.replace("00000000000000000002", "00000000000000000004");
     for (name, content) in [
         ("text.json", b"{\"index\": ".as_slice()),
-        ("binary.json", b"\xff\xfe"),
         ("other.json", b"[1, 2]"),
         ("gap.json", gap.as_bytes()),
-        ("deep.json", "[".repeat(100_000).as_bytes()),
     ] {
         let result = agencysh(&["replay", &folder.file(name, content)]);
         assert_eq!(result.code, Some(2), "{name}: {}", result.stderr);

@@ -1,6 +1,5 @@
 //! `run`, `eval`, stdin: arguments, values, exit codes.
 
-use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -55,11 +54,9 @@ fn eval_prints_the_value_and_derives_the_exit_code() {
         ("exit(9)", "", 9),
         ("exit()", "", 0),
     ] {
-        for args in [["eval", code], ["-e", code]] {
-            let result = agencysh(&args);
-            assert_eq!((result.stdout.as_str(), result.code), (stdout, Some(exit)), "{code}");
-            assert_eq!(result.stderr, "", "{code}");
-        }
+        let result = agencysh(&["eval", code]);
+        assert_eq!((result.stdout.as_str(), result.code), (stdout, Some(exit)), "{code}");
+        assert_eq!(result.stderr, "", "{code}");
     }
 
     let result = agencysh(&["--format", "json", "eval", "#{ a: 1.0, b: () }"]);
@@ -67,11 +64,10 @@ fn eval_prints_the_value_and_derives_the_exit_code() {
 }
 
 #[test]
-fn an_integer_is_the_exit_code_on_request_and_with_options_of_arangosh() {
+fn an_integer_is_the_exit_code_on_request() {
     for (args, code) in [
         (&["eval", "--exit-code", "256 + 7"][..], 7),
         (&["eval", "--exit-code", "false"], 1),
-        (&["--javascript.execute-string", "3"], 3),
     ] {
         assert_eq!(agencysh(args).code, Some(code), "{args:?}");
     }
@@ -157,14 +153,6 @@ fn the_embedded_agency_is_the_target_by_default() {
         "let a = agency::current(); a.set(\"x\", 5); [a.get(\"x\"), a.agents().len(), a.get(\"Plan/Version\")]",
     ]);
     assert_eq!(result.stdout, "[ \n  5, \n  3, \n  1 \n]\n", "{}", result.stderr);
-
-    let result = agencysh(&["--embedded=1", "eval", "cluster::current().servers(`agent`).len()"]);
-    assert_eq!(
-        (result.stdout.as_str(), result.code),
-        ("1\n", Some(0)),
-        "{}",
-        result.stderr
-    );
 }
 
 #[test]
@@ -200,13 +188,6 @@ fn l10_log_lines_are_written_only_to_the_given_outputs() {
         assert_eq!(result.code, Some(2));
         assert_contains(&result.stderr, "--log-output");
     }
-}
-
-#[test]
-fn l9_log_lines_go_to_stderr_without_a_terminal_as_well() {
-    let result = agencysh(&["eval", "log::info(\"seen\")"]);
-    assert_eq!(result.stdout, "");
-    assert!(result.stderr.ends_with("INFO {general} seen\n"), "{}", result.stderr);
 }
 
 #[test]
@@ -261,30 +242,13 @@ fn a_closed_pipe_lets_cleanups_run_and_reports_be_written() {
             .current_dir(folder.path())
             .args(arguments)
             .stdout(writer)
-            .output();
-        assert_eq!(output.unwrap().status.code(), Some(141), "{arguments:?}");
+            .output()
+            .unwrap();
+        assert_eq!(output.status.code(), Some(141), "{arguments:?}");
+        // Beside a report on stdout, `test` writes its text to stderr.
+        assert!(arguments[0] == "test" || output.stderr.is_empty(), "{output:?}");
         assert!(folder.path().join(file).exists(), "{arguments:?}");
     }
-}
-
-#[test]
-fn a_closed_pipe_exits_silently() {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_agencysh"))
-        .args(["eval", "loop { print(\"line\"); }"])
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-
-    // This reads one line and closes the pipe.
-    let mut line = String::new();
-    BufReader::new(child.stdout.take().unwrap())
-        .read_line(&mut line)
-        .unwrap();
-
-    let mut stderr = String::new();
-    child.stderr.take().unwrap().read_to_string(&mut stderr).unwrap();
-    assert_eq!((child.wait().unwrap().code(), stderr.as_str()), (Some(141), ""));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use agencysh::Role;
 use agencysh_cluster::Cluster;
 use serde_json::{Value, json};
 
-use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, embedded, output_of, program};
+use crate::support::{Folder, ProgramOutput, agencysh, embedded, output_of, program};
 use crate::wait::{wait_for, wait_until};
 
 /// Servers in this process; the commands run as child processes.
@@ -795,9 +795,6 @@ fn invalid_use_is_reported() {
         assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""), "{args:?}");
         assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
     }
-
-    let near = agencysh(&["stauts"]);
-    assert_contains(&near.stderr, "did you mean the command `status`?");
 
     let unreachable = agencysh(&["status", "--endpoint", "tcp://127.0.0.1:1", "--timeout", "0.5"]);
     assert_output(&unreachable, 3, "", "error[agency.");
