@@ -15,12 +15,14 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
     let folder = Folder::new();
     let script = "
         fn test_a() { loop {} }
+        fn test_b() {}
         fn tear_down(name) { print(\"torn down\"); }
         fn tear_down_all() { print(\"all torn down\"); }
     ";
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
+    folder.file("b_test.rhai", format!("{AGENT}{script}"));
 
-    let reports = ["--no-dump", "--legacy-reports", "r"];
+    let reports = ["--jobs=1", "--no-dump", "--legacy-reports", "r"];
     let result = with_enough_time(
         1.0,
         |limit| test(&folder, &[&["--deadline", limit][..], &reports[..]].concat()),
@@ -38,6 +40,8 @@ fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
     );
     assert!(out.contains("tear_down_all did not run"), "{out}");
     assert_eq!(out.matches("error[").count(), 1, "{out}");
+    assert_contains(out, "1 failed, 3 skipped");
+    assert_eq!(out.matches("the deadline of all tests has passed").count(), 2, "{out}");
 
     let tree = std::fs::read(folder.path().join("r/UNITTEST_RESULT.json")).unwrap();
     let tree: serde_json::Value = serde_json::from_slice(&tree).unwrap();
@@ -190,21 +194,10 @@ fn m89_files_are_skipped_by_markers_in_their_names() {
     assert_eq!(ran(&["--skip", "grey", "--skip=-cluster"]).0, ['e']);
     assert_eq!(ran(&["--only", "nightly"]).0, ['c']);
 
-    // Files named on the command line always run.
-    let named = [
-        "--jobs",
-        "1",
-        "--skip",
-        "grey",
-        "d-grey_test.rhai",
-        "c-nightly_test.rhai",
-    ];
-    let mut both = ran(&named).0;
-    both.sort_unstable();
-    assert_eq!(both, ['c', 'd']);
+    // Files named on the command line run, unless they need another deployment.
     assert_eq!(
-        ran(&["b-noncluster_test.rhai", "e_test.rhai"]).0,
-        ['e'],
+        ran(&["b-noncluster_test.rhai", "c-nightly_test.rhai"]).0,
+        ['c'],
         "there is no single server"
     );
 }

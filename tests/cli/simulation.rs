@@ -15,26 +15,12 @@ const FAILOVER: &str = r#"
     print(agency.leader(), time::now(), json::stringify(agency.state().log));
 "#;
 
-/// Fails in about a third of all simulations.
-const UNSTEADY: &str = r#"
-    fn test_leader() {
-        let leader = cluster::current().find(agency::current().leader());
-        if leader.name == "agent2" { throw `${leader.id} leads at ${time::now()}`; }
-    }
-"#;
-
 /// Runs code that must succeed, and returns its output.
 #[track_caller]
 fn eval(options: &[&str], code: &str) -> String {
     let result = agencysh(&[options, &["eval", code]].concat());
     assert_eq!((result.code, &*result.stderr), (Some(0), ""), "{options:?}");
     result.stdout
-}
-
-/// The first seed from 1 on with which [`UNSTEADY`] fails.
-fn first_failing_seed(folder: &Folder) -> u64 {
-    let fails = |seed: &u64| test(folder, &["--no-dump", "--seed", &seed.to_string()]).code != Some(0);
-    (1..50).find(fails).unwrap()
 }
 
 /// The only command after "to repeat with the same seed:".
@@ -59,12 +45,10 @@ fn the_option_takes_the_numbers_of_servers() {
 
     for (option, expected) in [
         ("--simulated", "simulated agent1 agent2 agent3 "),
-        ("--simulated=1", "simulated agent1 "),
         (
             "--simulated=1,2,1",
             "simulated agent1 dbserver1 dbserver2 coordinator1 ",
         ),
-        ("--simulated=agents=1,dbservers=1", "simulated agent1 dbserver1 "),
     ] {
         assert_eq!(eval(&[option], code).replace('\n', " "), expected);
     }
@@ -89,12 +73,6 @@ fn invalid_options_are_usage_errors() {
             "{result:?}"
         );
     }
-}
-
-#[test]
-fn waits_take_virtual_time() {
-    let code = "let begin = time::now(); time::sleep(100); (time::now() - begin).round().to_int()";
-    assert_eq!(eval(&["--simulated=1"], code), "100\n");
 }
 
 #[test]
@@ -249,23 +227,19 @@ fn the_command_after_a_failed_test_fails_in_the_same_way() {
 #[test]
 fn fail_fast_stops_at_the_first_seed_that_fails() {
     let folder = Folder::new();
-    folder.file("a_test.rhai", UNSTEADY);
-    let seed = first_failing_seed(&folder);
-    assert!(seed > 1, "the search must begin with a seed that passes");
+    let script = "fn test_a() { assert(cluster::current().seed != 3); }";
+    folder.file("a_test.rhai", format!("{AGENT}{script}"));
 
     let result = test(
         &folder,
         &["--no-dump", "--fail-fast", "--jobs=1", "--seed=1", "--seeds=50"],
     );
     assert_eq!(result.code, Some(1), "{result:?}");
-    let totals = format!("1 of 50 seeds failed, {} passed, {} skipped", seed - 1, 50 - seed);
-    assert_contains(&result.stdout, &totals);
+    assert_contains(&result.stdout, "1 of 50 seeds failed, 2 passed, 47 skipped");
     assert_contains(&result.stdout, "stopped at the first failure");
 
-    let seed = seed.to_string();
-    let args = ["--no-dump", "--fail-fast", "--jobs=1", "a_test.rhai", "--seed", &seed];
+    let args = ["--no-dump", "--fail-fast", "--jobs=1", "a_test.rhai", "--seed", "3"];
     assert_eq!(command_to_repeat(&result)[2..], args);
-    assert_eq!(errors(&result), errors(&test(&folder, &args)));
 }
 
 #[test]

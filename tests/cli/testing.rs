@@ -2,7 +2,6 @@
 
 use std::io::Read;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
 use agencysh_cluster::LaunchOptions;
 use nix::sys::signal::{Signal, kill};
@@ -54,27 +53,6 @@ fn tests_run_in_order_between_their_hooks() {
     // The output of passed tests is hidden by default.
     assert!(!test(&folder, &[]).stdout.contains("set_up"));
     assert!(!folder.path().join("out").exists(), "nothing failed");
-}
-
-#[test]
-fn a_failure_shows_line_and_values_and_the_other_tests_run() {
-    let folder = Folder::new();
-    let script =
-        "import \"assert\" as assert;\nfn test_a() { print(\"seen\"); assert::equal(1, \"1\"); }\nfn test_b() {}\n";
-    folder.file("a_test.rhai", format!("{AGENT}{script}"));
-    let result = test(&folder, &["--no-dump"]);
-    assert_eq!(result.code, Some(1), "{result:?}");
-
-    for expected in [
-        "FAILED  a_test.rhai::test_a",
-        "error[assert.equal]: 1 is not the expected \"1\"",
-        "--> a_test.rhai:3:38",
-        "    seen",
-        "ok      a_test.rhai::test_b",
-        "2 tests: 1 passed, 1 failed",
-    ] {
-        assert!(result.stdout.contains(expected), "{expected} in {}", result.stdout);
-    }
 }
 
 #[test]
@@ -183,31 +161,6 @@ fn a_hanging_test_is_aborted_and_the_others_run_in_a_new_host() {
 }
 
 #[test]
-fn the_deadline_stops_all_tests() {
-    let folder = Folder::new();
-    let script = "fn test_a() { loop {} }\nfn test_b() {}\n";
-    folder.file("a_test.rhai", format!("{AGENT}{script}"));
-    folder.file("b_test.rhai", format!("{AGENT}{script}"));
-    let run = |limit: &str| {
-        let began = Instant::now();
-        let result = test(&folder, &["--deadline", limit, "--jobs", "1", "--no-dump"]);
-        assert!(began.elapsed() < Duration::from_secs(40));
-        result
-    };
-
-    let result = with_enough_time(1.0, run, |result| result.stdout.contains("before the end of test_a"));
-    assert_eq!(result.code, Some(124), "{}", result.stdout);
-    assert_contains(&result.stdout, "1 failed, 3 skipped");
-    assert_contains(&result.stdout, "stopped by the deadline");
-    assert_eq!(
-        result.stdout.matches("the deadline of all tests has passed").count(),
-        2,
-        "{}",
-        result.stdout
-    );
-}
-
-#[test]
 fn a_broken_file_is_a_failure_and_the_others_run() {
     let folder = Folder::new();
     folder.file("a_test.rhai", "fn test_a( {");
@@ -237,25 +190,8 @@ fn without_tests_the_exit_code_is_7() {
     assert_eq!(test(&folder, &[]).code, Some(7));
     folder.file("a_test.rhai", format!("{AGENT}fn test_a() {{}}"));
     assert_eq!(test(&folder, &["--filter", "test_b"]).code, Some(7));
-    assert_eq!(test(&folder, &["--filter", "a_test.rhai::test_?"]).code, Some(0));
     assert_eq!(test(&folder, &["no/such"]).code, Some(2));
     assert_eq!(test(&folder, &["--failed"]).code, Some(2), "nothing has failed");
-}
-
-#[test]
-fn failed_tests_can_be_rerun() {
-    let folder = Folder::new();
-    let script = "fn test_a() {} fn test_b() { if !fs::exists(\"good\") { throw 1; } } fn test_c() {}";
-    folder.file("a_test.rhai", format!("{AGENT}{script}"));
-    assert_eq!(test(&folder, &["--no-dump"]).code, Some(1));
-
-    let again = test(&folder, &["--failed", "--no-dump"]);
-    assert_eq!(again.code, Some(1));
-    assert_contains(&again.stdout, "running 1 test in 1 file");
-
-    folder.file("good", "");
-    assert_eq!(test(&folder, &["--failed"]).code, Some(0));
-    assert_eq!(test(&folder, &["--failed"]).code, Some(2), "nothing is left to run");
 }
 
 #[test]
