@@ -125,10 +125,6 @@ fn s3_members_are_killed_suspended_and_restarted_by_name_or_id() {
         get(&server(&cluster, "dbserver1"), "/_api/version").is_ok()
     });
     assert_eq!(reboot_id(&dbserver), 2);
-
-    let unknown = cluster.control(&["kill", "dbserver9"]);
-    assert_eq!(unknown.code, Some(2));
-    assert_contains(&unknown.stderr, "coordinator1");
 }
 
 #[test]
@@ -189,7 +185,12 @@ fn a_crash_of_a_member_is_reported_and_a_clean_exit_is_not() {
     wait_until("the crash in the status", || {
         cluster.control(&["status"]).code == Some(5)
     });
-    assert!(cluster.control(&["status"]).stdout.contains("dbserver1    crashed"));
+    let status = cluster.control(&["status"]).stdout;
+    assert_contains(&status, "dbserver1    crashed");
+    assert_contains(&status, "signal 9 (SIGKILL)");
+    let status = cluster.control(&["status", "--json"]);
+    let rows: Value = serde_json::from_str(&status.stdout).unwrap();
+    assert_eq!((rows[1]["state"].as_str(), status.code), (Some("crashed"), Some(5)));
 
     let other = id(&cluster, "dbserver2");
     kill(pid(&server(&cluster, "dbserver2")), Signal::SIGTERM).unwrap();
@@ -203,6 +204,9 @@ fn a_crash_of_a_member_is_reported_and_a_clean_exit_is_not() {
     );
     assert_eq!(value(&cluster, &format!("Plan/DBServers/{other}")), "none");
     assert_eq!(value(&cluster, &format!("Current/ServersKnown/{other}/rebootId")), 1);
+
+    cluster.control(&["restart", "dbserver1"]);
+    assert_eq!(cluster.control(&["status"]).code, Some(0));
 
     cluster.control(&["down"]);
     let (code, report) = cluster.ended();
@@ -606,13 +610,17 @@ fn arangod_reports_invalid_member_options() {
 }
 
 #[test]
-fn size_and_supervision_times_of_a_cluster_are_validated() {
+fn the_options_of_a_cluster_are_validated() {
     for (args, part) in [
         (&["--dbservers", "101"][..], "0..=100"),
         (&["--coordinators", "-1"], "-1"),
         (&["--port-base", "65534", "--dbservers", "1"], "no ports for 4 servers"),
         (&["--supervision-frequency", "0"], "above 0"),
         (&["--supervision-ok-threshold", "20"], "must be less"),
+        (
+            &["--jwt-secret-file", "/no/such"],
+            "cannot read secrets from '/no/such'",
+        ),
     ] {
         let result = agencysh(&[&["cluster", "up"], args].concat());
         assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);

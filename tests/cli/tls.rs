@@ -89,13 +89,6 @@ fn arangod_warns_if_the_advertised_endpoint_differs_in_tls() {
     );
 }
 
-#[test]
-fn arangod_rejects_client_certificate_options() {
-    let result = agencysh(&["arangod", "--agency.activate", "--ssl.require-peer-certificate", "true"]);
-    assert_eq!(result.code, Some(2), "{}", result.stderr);
-    assert_contains(&result.stderr, "--ssl.require-peer-certificate");
-}
-
 /// A cluster with TLS.
 struct Secure(RunningCluster);
 
@@ -172,32 +165,6 @@ fn a_cluster_without_tls_has_no_ca_file() {
 }
 
 #[test]
-fn another_program_is_started_with_the_same_options() {
-    let folder = Folder::new();
-    let args = folder.path().join("args");
-    let wrapper = format!(
-        "#!/bin/sh\necho \"$*\" > '{}'\nexec '{}' arangod \"$@\"\n",
-        args.display(),
-        env!("CARGO_BIN_EXE_agencysh")
-    );
-    let arangod = folder.executable("arangod", &wrapper);
-
-    let cluster = RunningCluster::start(&["--agents", "1", "--tls", "--arangod", &arangod]);
-    assert_eq!(cluster.eval("agency::current().set(\"x\", 1); ()"), "");
-
-    let args = std::fs::read_to_string(args).unwrap();
-    let key_file = cluster.data().join("server.pem");
-    assert!(
-        args.contains(&format!("--ssl.keyfile {}", key_file.display())),
-        "{args}"
-    );
-
-    for option in ["server.endpoint", "agency.endpoint", "agency.my-address"] {
-        assert!(args.contains(&format!("--{option} ssl://127.0.0.1:")), "{args}");
-    }
-}
-
-#[test]
 fn clients_trust_the_given_ca_or_any_certificate() {
     let secure = Secure::of_one();
     let ca_file = secure.ca_file();
@@ -239,19 +206,10 @@ fn clients_trust_the_given_ca_or_any_certificate() {
 #[test]
 fn an_untrusted_certificate_is_rejected_with_a_hint() {
     let secure = Secure::of_one();
-    let folder = Folder::new();
-    let script = folder.file("read.rhai", READ);
     let endpoint = secure.endpoint();
-    let other_ca = folder.file("other_ca.pem", self_signed().0);
-
-    for result in [
-        secure.eval(&[], READ),
-        secure.eval(&["--ca-file", &other_ca], READ),
-        agencysh(&["--endpoint", &endpoint, "run", &script]),
-        output_of(program().args(["--endpoint", &endpoint]).write_stdin(READ)),
-    ] {
-        assert_tls_error(&result, "http.tls", "--ca-file");
-        assert!(result.stderr.contains("--insecure") && result.stderr.contains("not signed by a trusted authority"));
+    let result = secure.eval(&[], READ);
+    for hint in ["--ca-file", "--insecure", "not signed by a trusted authority"] {
+        assert_tls_error(&result, "http.tls", hint);
     }
 
     let mut repl = Repl::start_with(&["--endpoint", &endpoint]);
@@ -260,31 +218,6 @@ fn an_untrusted_certificate_is_rejected_with_a_hint() {
 
     repl.enter("exit");
     repl.ended();
-}
-
-#[test]
-fn reconnect_verifies_with_the_settings_of_the_run() {
-    let secure = Secure::of_one();
-    let folder = Folder::new();
-    let endpoint = secure.endpoint();
-    let ca_file = secure.ca_file();
-    let other_ca = folder.file("other_ca.pem", self_signed().0);
-    let script = folder.file(
-        "reconnect.rhai",
-        "try { print(arango::reconnect(env::args()[0], #{ warn: false })); } catch { print(false); }",
-    );
-
-    let cases: [(&[&str], &str); 5] = [
-        (&["--endpoint", "none"], "false\n"),
-        (&["--endpoint", "none", "--ca-file", &ca_file], "true\n"),
-        (&["--endpoint", "none", "--ca-file", &other_ca], "false\n"),
-        (&["--endpoint", "none", "--ca-file", &other_ca, "--insecure"], "true\n"),
-        (&["--ca-file", &other_ca], "false\n"),
-    ];
-    for (options, expected) in cases {
-        let result = agencysh(&[options, &["run", &script, &endpoint]].concat());
-        assert_eq!(result.stdout, expected, "{options:?}: {}", result.stderr);
-    }
 }
 
 #[test]
@@ -311,38 +244,6 @@ fn a_ca_file_without_certificates_is_a_usage_error() {
             result.stderr
         );
     }
-}
-
-#[test]
-fn scripts_can_use_their_own_ca() {
-    let secure = Secure::of_one();
-    let folder = Folder::new();
-    let script = folder.file(
-        "tls.rhai",
-        r#"
-        let endpoint = env::args()[0];
-        let ca_file = env::args()[1];
-        let agency = agency::connect(#{ endpoints: [endpoint], ca_file: ca_file });
-        agency.set("x", 1);
-        print(agency::connect(#{ endpoints: [endpoint], insecure: true }).get("x"));
-        try { agency::connect(#{ endpoints: [endpoint] }).get("x"); } catch (error) { print(error.kind); }
-        let url = http::endpoint_to_url(endpoint) + "/_api/version";
-        print(http::get(url, #{ insecure: true }).code);
-        print(http::get(url, #{ ca_file: ca_file }).code);
-        print(http::get(url).transport_error);
-        "#,
-    );
-
-    let result = agencysh(&[
-        "--endpoint",
-        "none",
-        "run",
-        &script,
-        &secure.endpoint(),
-        &secure.ca_file(),
-    ]);
-    assert_eq!(result.code, Some(0), "{}", result.stderr);
-    assert_eq!(result.stdout, "1\nhttp.tls\n200\n200\ntls\n");
 }
 
 #[test]

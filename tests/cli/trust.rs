@@ -169,6 +169,19 @@ fn only_the_api_of_arangosh_accepts_any_certificate_and_only_without_a_ca() {
         true,
         "insecure",
     );
+
+    let unverified = [
+        "http::get(url, #{ insecure: true })",
+        "agency::connect(#{ endpoints: url, insecure: true }).get(`x`)",
+    ];
+    setup.assert_reach(&["--endpoint=none"], &unverified, true, "insecure call");
+    let refused = agencysh(&["eval", &format!("http::get(`{}`).transport_error", setup.url)]);
+    assert_eq!(refused.stdout, "tls\n");
+
+    let root = setup.folder.file("root.pem", bundle("root"));
+    for options in [&["--ca-file", &root][..], &["--ca-file", &setup.ca, "--insecure"]] {
+        setup.assert_reach(options, &["arango::reconnect(url)"], true, "no target");
+    }
 }
 
 #[test]
