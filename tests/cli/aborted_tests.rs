@@ -8,7 +8,7 @@ use nix::unistd::Pid;
 
 use super::files::file_names;
 use super::support::{AGENT, Folder, assert_contains, is_running, pid_of, test, with_enough_time};
-use super::wait::wait_until;
+use super::wait::{wait_for, wait_until};
 
 #[test]
 fn tests_stopped_by_the_deadline_are_reported_without_tear_down() {
@@ -111,11 +111,12 @@ fn servers_exit_when_the_runner_is_killed() {
 fn servers_exit_after_the_second_ctrl_c() {
     let folder = Folder::new();
     let (mut child, servers) = start_tests(&folder);
-    kill(pid_of(&child), Signal::SIGINT).unwrap();
-    // The second signal may arrive during the shutdown of the servers.
-    std::thread::sleep(Duration::from_millis(20));
-    let _ = kill(pid_of(&child), Signal::SIGINT);
-    assert_eq!(child.wait().unwrap().code(), Some(130));
+    // Two signals in a row may count as one, so they are repeated. Some arrive during the shutdown of the servers.
+    let status = wait_for("exit of the runner", || {
+        kill(pid_of(&child), Signal::SIGINT).unwrap();
+        child.try_wait().unwrap()
+    });
+    assert_eq!(status.code(), Some(130));
     wait_until("exit of all servers", || {
         servers.iter().all(|server| !is_running(*server))
     });

@@ -1,5 +1,6 @@
 //! Invalid input and unusual environments.
 
+use std::io::Write;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -63,24 +64,12 @@ fn an_interrupt_exits_while_the_script_is_read_from_stdin() {
         .spawn()
         .unwrap();
 
-    // The pipe stays open, so the program is reading or still starting. It may have inherited an ignored signal until
-    // it installs its handler.
-    let pid = pid_of(&child);
-    let begin = Instant::now();
-    let status = loop {
-        assert!(
-            begin.elapsed() < Duration::from_secs(30),
-            "the program is still reading"
-        );
-        kill(pid, Signal::SIGINT).unwrap();
-        std::thread::sleep(Duration::from_millis(10));
-        if let Some(status) = child.try_wait().unwrap() {
-            break status;
-        }
-    };
+    // This is more than a pipe holds, so it returns only when the program is reading. The pipe stays open.
+    child.stdin.as_mut().unwrap().write_all(&vec![b' '; 2 << 20]).unwrap();
+    kill(pid_of(&child), Signal::SIGINT).unwrap();
 
-    // The signal kills the program if it arrives before the handler is installed.
-    assert!(matches!(status.code(), Some(130) | None), "{status}");
+    let status = wait_for("exit of the program", || child.try_wait().unwrap());
+    assert_eq!(status.code(), Some(130), "{status}");
 }
 
 #[test]

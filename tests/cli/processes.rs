@@ -66,8 +66,8 @@ impl Waiting {
 fn d11_a_script_can_clean_up_after_an_interrupt_and_exit_with_0() {
     let (waiting, line) = Waiting::start(
         "time::interrupt_sets_deadline(true); \
-         let child = process::start(\"sleep\", [60], #{ new_group: true }); print(\"ready\"); \
-         try { sleep(50); sleep(0); } catch (e) { \
+         let child = process::start(\"sleep\", [60], #{ new_group: true }); \
+         try { print(\"ready\"); sleep(50); sleep(0); } catch (e) { \
            let end = process::kill(child.pid); time::clear_deadline(); \
            print(e.error_num, e.message, end.signal); exit(0); } exit(9)",
     );
@@ -112,8 +112,8 @@ fn an_interrupt_aborts_each_of_several_scripts() {
 #[test]
 fn a_second_interrupt_exits_even_if_the_script_catches_the_first() {
     let (mut waiting, _) = Waiting::start(
-        "time::interrupt_sets_deadline(true); print(\"ready\"); \
-         try { sleep(50); sleep(0); } catch { print(\"once\"); } loop { }",
+        "time::interrupt_sets_deadline(true); \
+         try { print(\"ready\"); sleep(50); sleep(0); } catch { print(\"once\"); } loop { }",
     );
     kill(waiting.pid(), Signal::SIGINT).unwrap();
     assert_eq!(waiting.line(), "once");
@@ -127,7 +127,7 @@ fn ctrl_c_reaches_children_of_the_same_group_only() {
         "time::interrupt_sets_deadline(true); \
          let same = process::start(\"sleep\", [60]); \
          let own = process::start(\"sleep\", [60], #{ new_group: true, stdout: \"null\", stderr: \"null\" }); \
-         print(own.pid); try { sleep(50); sleep(0); } catch { time::clear_deadline(); \
+         try { print(own.pid); sleep(50); sleep(0); } catch { time::clear_deadline(); \
          print(process::status(same.pid, #{ wait: true }).signal, process::status(own.pid).status); } exit(0)",
     );
 

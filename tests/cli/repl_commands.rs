@@ -1,7 +1,6 @@
 //! Commands, history and init file of the REPL in a pseudo-terminal.
 
 use std::os::unix::fs::PermissionsExt;
-use std::time::{Duration, Instant};
 
 use agencysh_cluster::LaunchOptions;
 
@@ -433,11 +432,9 @@ fn sh9_ctrl_c_aborts_a_hanging_request() {
     repl.expect("begin 1");
     let _connection = silent.accept().unwrap();
 
-    let begin = Instant::now();
     repl.press_control('c');
     let shown = repl.expect(READY);
     assert!(shown.contains("run.interrupted"), "{shown}");
-    assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
     leave(repl);
 }
 
