@@ -1,6 +1,6 @@
 //! Options of arangosh.
 
-use crate::support::{Folder, agencysh, agencysh_in, assert_contains, output_of, program};
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit, assert_prints, output_of, program};
 
 #[test]
 fn sh2_invalid_scripts_have_different_exit_codes() {
@@ -15,8 +15,7 @@ fn sh2_invalid_scripts_have_different_exit_codes() {
         (&["-c", "/no/such.conf", "x.rhai"], 2, "/no/such.conf"),
     ] {
         let result = agencysh(args);
-        assert_eq!(result.code, Some(code), "{args:?}: {}", result.stderr);
-        assert!(result.stderr.contains(text), "{args:?}: {}", result.stderr);
+        assert_exit(&result, code, text);
     }
 }
 
@@ -35,12 +34,7 @@ fn sh3_scripts_run_in_order_until_one_fails() {
 
     let result = run(&[&first, &last]);
     let output = "first [\"word\", \"--x\"]\nlast\n";
-    assert_eq!(
-        (result.code, result.stdout.as_str()),
-        (Some(0), output),
-        "{}",
-        result.stderr
-    );
+    assert_prints(&result, output);
 
     let result = run(&[&first, &failing, &last]);
     assert_eq!(result.code, Some(1));
@@ -192,10 +186,8 @@ fn options_come_from_a_configuration_file_unless_the_command_line_has_them() {
 
     let wrong = run(&["-c", &folder.file("wrong.conf", "[server]\nendpoints = x\n")], "1");
     assert_eq!(wrong.code, Some(2));
-    assert!(
-        wrong.stderr.contains("wrong.conf:2") && wrong.stderr.contains("'server.endpoint'"),
-        "{wrong:?}"
-    );
+    assert_contains(&wrong.stderr, "wrong.conf:2");
+    assert_contains(&wrong.stderr, "'server.endpoint'");
 }
 
 #[test]
@@ -216,7 +208,7 @@ fn a_log_topic_can_have_its_own_destination() {
             ],
         )
     };
-    let logged = || std::fs::read_to_string(folder.path().join("a.log")).unwrap();
+    let logged = || folder.read("a.log");
 
     assert_contains(&run("none", "httpclient=file://a.log").stderr, "hello");
     assert_contains(&run("a.conf", "httpclient=file://a.log").stdout, "hello");
@@ -331,7 +323,6 @@ fn an_empty_or_repeated_deadline_is_refused() {
         ("--deadline 5 --deadline 9 --quiet eval 1", "multiple times"),
     ] {
         let output = output_of(crate::support::program().args(line.split(' ')));
-        assert_eq!(output.code, Some(2), "{line}");
-        assert_contains(&output.stderr, problem);
+        assert_exit(&output, 2, problem);
     }
 }

@@ -1,6 +1,6 @@
 //! `check`: static analysis of scripts.
 
-use crate::support::{Folder, agencysh, agencysh_in, assert_contains};
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit};
 
 #[test]
 fn findings_are_available_as_json() {
@@ -24,14 +24,10 @@ fn unknown_variables_and_syntax_errors_are_found_in_each_file() {
     let first = folder.file("a.rhai", "let x = 1;\nprint(y);");
     let second = folder.file("b.rhai", "print(1");
     let result = agencysh(&["check", &first, &second]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "script.unknown_variable");
+    assert_exit(&result, 1, "script.unknown_variable");
     assert_contains(&result.stderr, "a.rhai:2:7");
-    assert!(
-        result.stderr.contains("script.syntax") && result.stderr.contains("b.rhai:1:"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "script.syntax");
+    assert_contains(&result.stderr, "b.rhai:1:");
 }
 
 #[test]
@@ -133,8 +129,7 @@ fn import_cycles_are_found() {
 
     for (script, line) in [(&first, 1), (&own, 2)] {
         let result = agencysh(&["check", script]);
-        assert_eq!(result.code, Some(1), "{}", result.stderr);
-        assert_contains(&result.stderr, "error[import.cycle]");
+        assert_exit(&result, 1, "error[import.cycle]");
         assert_contains(&result.stderr, &format!("{script}:{line}:"));
     }
 
@@ -264,10 +259,7 @@ fn folders_and_the_working_directory_are_checked() {
     assert_eq!(check(&["good"]).code, Some(0));
     for args in [&[][..], &["bad"]] {
         let result = check(args);
-        assert!(
-            result.code == Some(1) && result.stderr.contains("--> bad/deep/c.rhai:1"),
-            "{result:?}"
-        );
+        assert_exit(&result, 1, "--> bad/deep/c.rhai:1");
     }
 }
 

@@ -10,7 +10,9 @@ use serde_json::{Value, json};
 
 use crate::running_cluster::RunningCluster;
 use crate::server::reserve_ports;
-use crate::support::{Folder, agencysh, assert_contains, is_running, output_of, pid_of, program, with_enough_time};
+use crate::support::{
+    Folder, agencysh, assert_contains, assert_exit, is_running, output_of, pid_of, program, with_enough_time,
+};
 use crate::wait::wait_until;
 
 /// What `cluster up` writes to stderr if there are only agents.
@@ -117,8 +119,7 @@ fn a_leader_can_be_suspended_and_resumed() {
     assert_eq!(cluster.eval_with(&timeout, &has_changed), "true\n");
 
     let rejected = cluster.control(&["suspend", leader]);
-    assert_eq!(rejected.code, Some(1));
-    assert_contains(&rejected.stderr, "it is suspended");
+    assert_exit(&rejected, 1, "it is suspended");
     assert_eq!(cluster.control(&["resume", leader]).code, Some(0));
 
     wait_until("all agents with a leader", || {
@@ -273,8 +274,7 @@ fn initial_contents_need_an_empty_agency_and_a_tree() {
     let run = |from: &str| agencysh(&up_from(&topology, &data, from));
 
     let missing = run("/no/such/dump");
-    assert_eq!(missing.code, Some(2));
-    assert_contains(&missing.stderr, "/no/such/dump");
+    assert_exit(&missing, 2, "/no/such/dump");
     assert_eq!(run(&folder.file("number", "7")).code, Some(2));
     assert!(!Path::new(&data).exists(), "the data directory exists");
 
@@ -284,8 +284,7 @@ fn initial_contents_need_an_empty_agency_and_a_tree() {
         &other,
         &folder.file("odd.json", r#"{"a":{"b/c":1}}"#),
     ));
-    assert_eq!(odd.code, Some(1));
-    assert_contains(&odd.stderr, "rejects the initial content");
+    assert_exit(&odd, 1, "rejects the initial content");
 
     let mut cluster = Command::new(env!("CARGO_BIN_EXE_agencysh"))
         .args(up_from(&topology, &data, &tree))
@@ -303,8 +302,7 @@ fn initial_contents_need_an_empty_agency_and_a_tree() {
     );
 
     let again = run(&tree);
-    assert_eq!(again.code, Some(1));
-    assert_contains(&again.stderr, "already contains an agency");
+    assert_exit(&again, 1, "already contains an agency");
     assert!(!Path::new(&topology).exists());
 }
 
@@ -330,16 +328,13 @@ fn invalid_cluster_commands_are_rejected() {
     assert_eq!(agencysh(&["cluster", "up", "--agents", "2"]).code, Some(2));
 
     let result = agencysh(&["cluster", "up", "--topology", "/no/such/folder/t.json"]);
-    assert_eq!(result.code, Some(2));
-    assert_contains(&result.stderr, "the directory of the topology file");
+    assert_exit(&result, 2, "the directory of the topology file");
 
     let result = agencysh(&["cluster", "up", "--agents", "1", "--arangod", "/no/such/arangod"]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "/no/such/arangod");
+    assert_exit(&result, 1, "/no/such/arangod");
 
     let result = agencysh(&["cluster", "up", "--agents", "1", "--arangod", "/bin/false"]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "exit status 1");
+    assert_exit(&result, 1, "exit status 1");
 }
 
 #[test]
@@ -393,11 +388,7 @@ fn agents_sign_with_a_private_key() {
         &public,
     ];
     let result = agencysh(&args);
-    assert!(
-        result.code == Some(2) && result.stderr.contains("cannot sign"),
-        "{}",
-        result.stderr
-    );
+    assert_exit(&result, 2, "cannot sign");
 }
 
 #[test]
@@ -434,8 +425,7 @@ fn arangod_rejects_unsupported_roles_and_unknown_options() {
         ),
     ] {
         let result = agencysh(&[&["arangod"], args].concat());
-        assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
-        assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
+        assert_exit(&result, 2, part);
     }
 
     let result = agencysh(&["arangod", "--help"]);
@@ -462,8 +452,7 @@ fn a_restarted_cluster_reuses_its_folder_and_ports() {
     let data = folder.path_of("data");
     for args in [["--agents", "1"], ["--port-base", "1024"]] {
         let result = agencysh(&[&["cluster", "up", "--data", &data], &args[..]].concat());
-        assert_eq!(result.code, Some(2), "{}", result.stderr);
-        assert_contains(&result.stderr, "have persisted the ports");
+        assert_exit(&result, 2, "have persisted the ports");
     }
 
     let cluster = RunningCluster::start_in(folder, &[]);
@@ -501,8 +490,7 @@ fn an_upgrade_and_a_check_of_the_version_exit() {
     for option in ["--database.auto-upgrade", "--database.check-version"] {
         let endpoint = ["--server.endpoint", "tcp://127.0.0.1:0", option, "true"];
         let result = agencysh(&[&agent[..], &endpoint].concat());
-        assert_eq!(result.code, Some(0), "{}", result.stderr);
-        assert_contains(&result.stderr, "the data is up to date");
+        assert_exit(&result, 0, "the data is up to date");
     }
 }
 
@@ -782,8 +770,7 @@ fn a_data_folder_with_tls_endpoints_requires_tls() {
         } else {
             "without TLS"
         };
-        assert_eq!(result.code, Some(2), "{}", result.stderr);
-        assert_contains(&result.stderr, expected);
+        assert_exit(&result, 2, expected);
         drop(RunningCluster::start_in(folder, &[&["--agents", "1"], first].concat()));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::cluster::get;
 use crate::running_cluster::RunningCluster;
 use crate::server::reserve_ports;
-use crate::support::{Folder, agencysh, assert_contains, pid_of};
+use crate::support::{Background, Folder, agencysh, assert_contains, assert_exit, pid_of};
 use crate::wait::{wait_for, wait_until};
 
 fn topology(cluster: &RunningCluster) -> Value {
@@ -246,16 +246,11 @@ fn members_join_an_agency_from_a_dump_with_renamed_servers() {
         (&["--rename", "PRMR-x"], "OLD=NEW"),
     ] {
         let result = agencysh(&[&["cluster", "up", "--from", &dump], more].concat());
-        assert_eq!(result.code, Some(2), "{}", result.stderr);
-        assert_contains(&result.stderr, part);
+        assert_exit(&result, 2, part);
     }
 
     let result = agencysh(&["cluster", "up", "--rename", "a=b"]);
-    assert!(
-        result.code == Some(2) && result.stderr.contains("--from"),
-        "{}",
-        result.stderr
-    );
+    assert_exit(&result, 2, "--from");
 }
 
 #[test]
@@ -342,7 +337,7 @@ fn ds1_other_dumps_keep_their_collections() {
 }
 
 /// A member outside of `cluster up`, killed at the end of the test.
-struct Member(Child);
+struct Member(Background);
 
 impl Member {
     fn start(args: &[&str]) -> Self {
@@ -355,12 +350,12 @@ impl Member {
             .args(args)
             .stderr(Stdio::piped())
             .spawn();
-        Self(child.unwrap())
+        Self(Background(child.unwrap()))
     }
 
     /// Waits for a log line with this text.
     fn logs(&mut self, part: &str) {
-        let mut lines = BufReader::new(self.0.stderr.as_mut().unwrap()).lines();
+        let mut lines = BufReader::new(self.0.0.stderr.as_mut().unwrap()).lines();
         assert!(
             lines.any(|line| line.unwrap().contains(part)),
             "{part} is not in the log"
@@ -368,21 +363,13 @@ impl Member {
     }
 
     fn terminate(&self) {
-        kill(pid_of(&self.0), Signal::SIGTERM).unwrap();
+        kill(pid_of(&self.0.0), Signal::SIGTERM).unwrap();
     }
 
     fn ended(mut self) -> (Option<i32>, String) {
         let mut text = String::new();
-        self.0.stderr.as_mut().unwrap().read_to_string(&mut text).unwrap();
-        (self.0.wait().unwrap().code(), text)
-    }
-}
-
-impl Drop for Member {
-    fn drop(&mut self) {
-        // The process may have exited already.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        self.0.0.stderr.as_mut().unwrap().read_to_string(&mut text).unwrap();
+        (self.0.0.wait().unwrap().code(), text)
     }
 }
 
@@ -601,12 +588,11 @@ fn arangod_reports_invalid_member_options() {
         ),
     ] {
         let result = agencysh(&[&["arangod"], args, &agency].concat());
-        assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
-        assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
+        assert_exit(&result, 2, part);
     }
 
     let result = agencysh(&["arangod", "--cluster.my-role", "DBSERVER"]);
-    assert!(result.code == Some(2) && result.stderr.contains("--cluster.agency-endpoint"));
+    assert_exit(&result, 2, "--cluster.agency-endpoint");
 }
 
 #[test]
@@ -623,8 +609,7 @@ fn the_options_of_a_cluster_are_validated() {
         ),
     ] {
         let result = agencysh(&[&["cluster", "up"], args].concat());
-        assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
-        assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
+        assert_exit(&result, 2, part);
     }
 }
 

@@ -1,6 +1,6 @@
 //! Runs the examples of `runbooks.md`. Those of `keys.md` need jq: see `tests/tools`.
 
-use crate::support::{Folder, agencysh, embedded, output_of, program};
+use crate::support::{Folder, agencysh, assert_exit, embedded, output_of, program};
 use crate::wait::wait_until;
 use crate::walkthrough::run_page;
 
@@ -67,9 +67,6 @@ fn runbooks_have_the_output_of_their_incidents_and_their_remedies_work() {
         (&["shards"], 0, "has no leader"),
     ] {
         let result = agencysh(&[args, &[dump.to_str().unwrap()]].concat());
-        assert!(
-            result.code == Some(code) && result.stderr.contains(note),
-            "{args:?}: {result:?}"
-        );
+        assert_exit(&result, code, note);
     }
 }

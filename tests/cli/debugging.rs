@@ -1,9 +1,7 @@
 //! `--debug` and `breakpoint()`, in a pseudo-terminal.
 
 use crate::repl::{READY, Repl};
-use crate::support::{Folder, agencysh_in, assert_contains, assert_in_order};
-
-const AGENT: &str = "fn cluster() { #{ agents: 1, dbservers: 0, coordinators: 0 } }";
+use crate::support::{AGENT, Folder, agencysh_in, assert_contains, assert_in_order};
 
 fn start(command_line: &str, files: &[(&str, &str)]) -> Repl {
     let folder = Folder::new();

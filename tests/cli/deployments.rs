@@ -2,11 +2,9 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use agencysh_cluster::{Cluster, LaunchOptions};
-
 use crate::running_cluster::RunningCluster;
 use crate::server::{MockServer, closed_port, json};
-use crate::support::{Folder, assert_contains, test};
+use crate::support::{Folder, assert_contains, embedded, test};
 
 /// A jsunity suite with one test.
 fn suite(body: &str) -> String {
@@ -87,7 +85,7 @@ fn a_file_that_cannot_have_its_options_is_skipped_in_the_reports() {
     let result = test(&folder, &["--endpoint", &server.url, "--report=junit=junit", "a.js"]);
     assert_eq!(result.code, Some(7), "{result:?}");
     assert_contains(&result.stdout, "no test has run: 1 file skipped");
-    let report = std::fs::read_to_string(folder.path().join("junit")).unwrap();
+    let report = folder.read("junit");
     assert_contains(&report, "its getOptions sets query.tracking");
 }
 
@@ -106,7 +104,7 @@ fn leftovers_are_found_without_an_agency() {
 #[test]
 fn suites_at_a_coordinator_can_use_its_agency() {
     let folder = Folder::new();
-    let cluster = Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
+    let cluster = embedded(1, 1, 1);
     let body = r#"assertEqual(3, IM.arangods.length); IM.agencyMgr.set("seen", 1);"#;
     folder.file("a-cluster.js", suite(body));
 

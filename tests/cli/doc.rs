@@ -3,7 +3,7 @@
 use agencysh_natives::arangosh_names;
 use agencysh_natives::reference::{find, reference};
 
-use crate::support::{Folder, agencysh, assert_contains};
+use crate::support::{Folder, agencysh, assert_contains, assert_exit, assert_prints};
 
 #[test]
 fn a_method_is_found_under_both_of_its_names() {
@@ -159,12 +159,7 @@ fn definitions_cover_every_namespace() {
     let folder = Folder::new();
     let files = folder.path().join("new/definitions");
     let result = agencysh(&["definitions", files.to_str().unwrap()]);
-    assert_eq!(
-        (result.code, result.stdout.as_str()),
-        (Some(0), ""),
-        "{}",
-        result.stderr
-    );
+    assert_prints(&result, "");
 
     for (namespace, line) in [
         ("fs", "fn read(path: string) -> string;"),
@@ -178,8 +173,7 @@ fn definitions_cover_every_namespace() {
     }
 
     let taken = agencysh(&["definitions", &folder.file("taken", "")]);
-    assert_eq!(taken.code, Some(1));
-    assert_contains(&taken.stderr, "cannot write definitions");
+    assert_exit(&taken, 1, "cannot write definitions");
 }
 
 #[test]

@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 use crate::files::file_names;
 use crate::running_cluster::RunningCluster;
 use crate::server::reserve_ports;
-use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, embedded, with_enough_time};
+use crate::support::{
+    Folder, ProgramOutput, agencysh, assert_contains, assert_exit, assert_prints, embedded, with_enough_time,
+};
 use crate::wait::wait_for;
 
 const SECRET: &str = "sesame-and-poppy";
@@ -121,8 +123,7 @@ fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
 
     let result = dump(&cluster, &out, &[]);
     cluster.control(&["resume", "agent2"]);
-    assert_eq!(result.code, Some(0), "{}", result.stderr);
-    assert_contains(&result.stderr, "agent2 was skipped: it is suspended");
+    assert_exit(&result, 0, "agent2 was skipped: it is suspended");
     assert_contains(&result.stderr, "agent3 was skipped: it exited");
 
     let manifest = manifest(&archive(&result));
@@ -139,8 +140,7 @@ fn m71_suspended_and_crashed_agents_are_skipped_with_the_reason() {
     }
 
     let result = dump(&cluster, &out, &[]);
-    assert_eq!(result.code, Some(3), "{}", result.stderr);
-    assert_contains(&result.stderr, "no agent responded");
+    assert_exit(&result, 3, "no agent responded");
     assert!(archive(&result).ends_with(".zip"));
     assert_eq!(self::manifest(&archive(&result))["agents"][0]["state"], "dead");
 }
@@ -161,8 +161,7 @@ fn unreachable_agents_are_recorded_in_the_dump() {
     assert_eq!(agents["agents"][0]["errors"][0]["kind"], "http.unreachable");
 
     let result = agencysh(&args);
-    assert_eq!(result.code, Some(2));
-    assert_contains(&result.stderr, "exists already");
+    assert_exit(&result, 2, "exists already");
     assert_eq!(file_names(folder.path()), ["mine.zip"]);
 }
 
@@ -175,8 +174,7 @@ fn a_wrong_secret_is_exit_4() {
     let out = Folder::new();
 
     let result = dump(&cluster, &out, &["--jwt-secret-file", &wrong]);
-    assert_eq!(result.code, Some(4), "{}", result.stderr);
-    assert_contains(&result.stderr, "authentication failed");
+    assert_exit(&result, 4, "authentication failed");
 }
 
 #[test]
@@ -217,8 +215,7 @@ fn invalid_arguments_are_usage_errors() {
         (&["get", "x", "--agent", "1"], "choosing an agent needs a dump"),
     ] {
         let result = agencysh(args);
-        assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
-        assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
+        assert_exit(&result, 2, part);
     }
 }
 
@@ -249,7 +246,7 @@ added    /arango/e: {}
     );
 
     let result = agencysh(&["dump", "diff", &before, &before]);
-    assert_eq!((result.code, &*result.stdout), (Some(0), ""));
+    assert_prints(&result, "");
 }
 
 #[test]
@@ -264,7 +261,7 @@ fn the_log_is_shown_with_times_and_clients() {
     increment /arango/a
     delete /arango/b/c
 ";
-    assert_eq!((result.code, &*result.stdout), (Some(0), expected));
+    assert_prints(&result, expected);
 
     let result = agencysh(&["dump", "log", &file, "b"]);
     assert_eq!(result.stdout, "2  2026-11-28 10:00:05.000  -\n    delete /arango/b/c\n");
@@ -277,6 +274,5 @@ fn a_log_without_timestamps_cannot_be_read_at_a_time() {
 
     let timeless = folder.file("timeless.json", BEFORE.replace("timestamp", "when"));
     let result = agencysh(&["get", &timeless, "--at", "2026-11-28", "a"]);
-    assert_eq!(result.code, Some(2));
-    assert_contains(&result.stderr, "has no timestamps");
+    assert_exit(&result, 2, "has no timestamps");
 }

@@ -1,6 +1,6 @@
 //! Reports of uncaught errors.
 
-use crate::support::{Folder, agencysh, assert_contains};
+use crate::support::{Folder, agencysh, assert_contains, assert_exit};
 
 #[test]
 fn er5_an_uncaught_error_shows_number_message_file_and_line_with_a_caret() {
@@ -73,23 +73,16 @@ fn a_missing_module_gets_one_suggestion_instead_of_a_list() {
 fn missing_modules_show_the_searched_paths() {
     let folder = Folder::new();
     let result = agencysh(&[&folder.file("a.rhai", "\nimport \"asert\" as a;")]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "import.not_found");
-    assert!(
-        result.stderr.contains("a.rhai:2:") && result.stderr.contains("asert.rhai"),
-        "{}",
-        result.stderr
-    );
+    assert_exit(&result, 1, "import.not_found");
+    assert_contains(&result.stderr, "a.rhai:2:");
+    assert_contains(&result.stderr, "asert.rhai");
 
     let importer = folder.file("b.rhai", "import \"bad\" as b;");
 
     folder.file("bad.rhai", b"\xff\xfe");
     let bad = agencysh(&[&importer]);
-    assert!(
-        bad.stderr.contains("script.not_utf8") && bad.stderr.contains("bad.rhai"),
-        "{}",
-        bad.stderr
-    );
+    assert_contains(&bad.stderr, "script.not_utf8");
+    assert_contains(&bad.stderr, "bad.rhai");
 }
 
 /// With an index of all modules below each one, this would take hours.
@@ -128,13 +121,9 @@ fn import_cycles_are_reported_with_their_modules() {
     folder.file("c.rhai", "import \"./b\" as b;");
     let script = folder.file("a.rhai", "import \"b\" as b;");
     let result = agencysh(&[&script]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "import.cycle");
-    assert!(
-        result.stderr.contains("b.rhai -> ") && result.stderr.contains("c.rhai -> "),
-        "{}",
-        result.stderr
-    );
+    assert_exit(&result, 1, "import.cycle");
+    assert_contains(&result.stderr, "b.rhai -> ");
+    assert_contains(&result.stderr, "c.rhai -> ");
 
     let own = folder.file("self.rhai", "import \"self\" as me;");
     assert!(agencysh(&[&own]).stderr.contains("import.cycle"));

@@ -181,8 +181,5 @@ fn failed_repeats_the_seeds_that_have_failed() {
 
     test(&folder, &["--no-dump", "--jobs", "1", "--seed", "11", "--seeds", "3"]);
     assert_eq!(test(&folder, &["--no-dump", "--jobs", "1", "--failed"]).code, Some(1));
-    assert_eq!(
-        std::fs::read_to_string(folder.path().join("seeds")).unwrap(),
-        "11 12 13 11 13 "
-    );
+    assert_eq!(folder.read("seeds"), "11 12 13 11 13 ");
 }

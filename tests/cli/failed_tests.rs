@@ -178,7 +178,7 @@ fn the_timeline_file_has_the_write_that_succeeded_in_a_new_term_and_the_names_of
     folder.file("a_test.rhai", script);
 
     agencysh_in(&folder, &["test", "--seed", "1"]);
-    let text = std::fs::read_to_string(folder.path().join("out/a_test-test_it.timeline.txt")).unwrap();
+    let text = folder.read("out/a_test-test_it.timeline.txt");
     for part in [
         "it required term 1, but the agency was in term ",
         "changes /arango/x from 1 to 2 (a_test.rhai:6)",
@@ -307,7 +307,7 @@ fn the_timeline_of_javascript_has_its_lines_and_is_written_beside_the_dump() {
     folder.file("a.js", script);
 
     let output = agencysh_in(&folder, &["test", "a.js", "--seed", "1"]);
-    let whole = std::fs::read_to_string(folder.path().join("out/a-test_it.timeline.txt")).unwrap();
+    let whole = folder.read("out/a-test_it.timeline.txt");
     for text in [&output.stdout, &whole] {
         assert!(text.contains("status 200 (a.js:5)"), "{text}");
         assert!(text.contains("error 1207: duplicate name (a.js:7)"), "{text}");

@@ -1,6 +1,6 @@
 //! `fmt`: the formatter.
 
-use crate::support::{Folder, agencysh, assert_contains, output_of, program};
+use crate::support::{Folder, agencysh, assert_contains, assert_exit, assert_prints, output_of, program};
 
 #[test]
 fn files_folders_and_stdin_are_formatted() {
@@ -12,19 +12,17 @@ fn files_folders_and_stdin_are_formatted() {
     let path = path.to_str().unwrap();
 
     let checked = agencysh(&["fmt", "--check", path]);
-    assert_eq!(checked.code, Some(1));
-    assert_contains(&checked.stderr, "one.rhai' is not formatted");
+    assert_exit(&checked, 1, "one.rhai' is not formatted");
 
     assert_eq!(agencysh(&["fmt", path]).code, Some(0));
     assert_eq!(std::fs::read_to_string(script).unwrap(), "if true {\n    print(1)\n}\n");
     assert_eq!(agencysh(&["fmt", "--check", path]).code, Some(0));
 
     let result = output_of(program().arg("fmt").write_stdin("f( 1 )"));
-    assert_eq!((result.code, &*result.stdout), (Some(0), "f(1)\n"));
+    assert_prints(&result, "f(1)\n");
 
     let result = agencysh(&["fmt", &broken]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "broken.rhai: line 1: no bracket matches");
+    assert_exit(&result, 1, "broken.rhai: line 1: no bracket matches");
     assert_eq!(std::fs::read_to_string(broken).unwrap(), "f(");
 }
 
@@ -75,10 +73,7 @@ fn a_diff_shows_the_changes_and_writes_nothing() {
 #[test]
 fn a_check_of_nothing_does_not_pass() {
     let result = output_of(program().args(["fmt", "--check"]).write_stdin(""));
-    assert!(
-        result.code == Some(1) && result.stderr.contains("name files or directories"),
-        "{result:?}"
-    );
+    assert_exit(&result, 1, "name files or directories");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! `--help`, the help topics, the manual page and the completions.
 
-use crate::support::{agencysh, output_of, program};
+use crate::support::{agencysh, assert_exit, output_of, program};
 
 const MAX_LINES: usize = 60;
 const MAX_COLUMNS: usize = 100;
@@ -164,8 +164,5 @@ fn an_unknown_command_is_reported_as_one() {
     }
 
     let result = agencysh(&["help", "health"]);
-    assert!(
-        result.code == Some(2) && result.stderr.contains("'servers'"),
-        "{result:?}"
-    );
+    assert_exit(&result, 2, "'servers'");
 }

@@ -23,7 +23,7 @@ fn a_new_project_passes_the_commands_of_its_workflow() {
     );
 
     // One seed is enough to see that the options exist.
-    let workflow = std::fs::read_to_string(folder.path().join(".github/workflows/agencysh.yml")).unwrap();
+    let workflow = folder.read(".github/workflows/agencysh.yml");
     let workflow = workflow.replace("--seeds 10", "--seeds 1");
     let commands: Vec<&str> = workflow
         .lines()
@@ -41,7 +41,7 @@ fn the_page_about_tests_shows_the_first_test() {
     let folder = Folder::new();
     agencysh_in(&folder, &["init"]);
 
-    let text = std::fs::read_to_string(folder.path().join("tests/failover_test.rhai")).unwrap();
+    let text = folder.read("tests/failover_test.rhai");
     let code = &text[text.find("fn ").unwrap()..];
     assert!(include_str!("../../docs/guides/testing.md").contains(code), "{code}");
 }

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
-use crate::support::{Folder, agencysh, embedded};
+use crate::support::{Folder, agencysh, assert_contains, assert_exit, embedded};
 use crate::wait::wait_until;
 
 /// The tree of a cluster with 20,000 more records of jobs, and 100 more collections, of which `c99` has its only
@@ -55,10 +55,7 @@ fn long_lists_begin_with_the_worst_and_say_what_they_leave_out() {
         "{shards:?}"
     );
     assert!(lines.contains(&"and 60 more; --limit 100 shows all"), "{shards:?}");
-    assert!(
-        shards.stdout.contains("\n[1] the only copy is on PRMR-gone"),
-        "{shards:?}"
-    );
+    assert_contains(&shards.stdout, "\n[1] the only copy is on PRMR-gone");
     assert!(!shards.stdout.contains("_users"), "{shards:?}");
 
     let named = agencysh(&["shards", &dump, "--collection", "_users"]);
@@ -82,10 +79,7 @@ fn long_lists_begin_with_the_worst_and_say_what_they_leave_out() {
 
     for option in ["--collection", "--server"] {
         let unknown = agencysh(&["shards", &dump, option, "none"]);
-        assert!(
-            unknown.code == Some(2) && unknown.stderr.contains("'none'"),
-            "{unknown:?}"
-        );
+        assert_exit(&unknown, 2, "'none'");
     }
 
     let jobs = agencysh(&["jobs", &dump]);
@@ -105,10 +99,7 @@ fn long_lists_begin_with_the_worst_and_say_what_they_leave_out() {
         first.starts_with("Target/Finished") && first.contains("20000 jobs"),
         "{size:?}"
     );
-    assert!(
-        size.stdout.contains("\nTarget/Finished: the supervision removes"),
-        "{size:?}"
-    );
+    assert_contains(&size.stdout, "\nTarget/Finished: the supervision removes");
     assert_eq!(agencysh(&["size", &dump, "--path", "Plan/None"]).code, Some(1));
 }
 

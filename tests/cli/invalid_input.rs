@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 
-use crate::support::{Folder, agencysh, assert_contains, pid_of, program};
+use crate::support::{Folder, agencysh, assert_contains, assert_exit, assert_prints, pid_of, program};
 use crate::wait::wait_for;
 
 #[test]
@@ -105,8 +105,7 @@ fn thrown_values_are_printed_readably() {
         ("'c'", ": c"),
     ] {
         let result = agencysh(&["eval", &format!("throw {thrown}")]);
-        assert_eq!(result.code, Some(1));
-        assert!(result.stderr.contains(expected), "{thrown}: {}", result.stderr);
+        assert_exit(&result, 1, expected);
     }
 }
 
@@ -124,8 +123,7 @@ fn hints_match_the_error() {
         ("let a = [1];\na.retain(|x| a.len() > 0)", "<eval>:2:3"),
     ] {
         let result = agencysh(&["eval", code]);
-        assert_eq!(result.code, Some(1), "{code}: {}", result.stderr);
-        assert!(result.stderr.contains(expected), "{code}: {}", result.stderr);
+        assert_exit(&result, 1, expected);
     }
 }
 
@@ -140,8 +138,7 @@ fn numbers_on_the_command_line_are_explained() {
         (&["--embedded=0", "eval", "1"], "must be odd"),
     ] {
         let result = agencysh(args);
-        assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
-        assert!(result.stderr.contains(expected), "{args:?}: {}", result.stderr);
+        assert_exit(&result, 2, expected);
     }
 }
 
@@ -234,8 +231,7 @@ fn endless_files_are_rejected() {
     for script in ["/dev/zero", &importing] {
         for command in ["run", "check"] {
             let result = agencysh(&["--endpoint", "none", command, script]);
-            assert_eq!(result.code, Some(1), "{command} {script}: {}", result.stderr);
-            assert_contains(&result.stderr, "error[script.too_long]");
+            assert_exit(&result, 1, "error[script.too_long]");
         }
     }
 
@@ -256,8 +252,7 @@ fn misspelt_commands_have_a_suggestion() {
         ("some.rhai", 1, "a script or a command is needed"),
     ] {
         let result = agencysh(&[word, "x"]);
-        assert_eq!(result.code, Some(code));
-        assert!(result.stderr.contains(part), "{word}: {}", result.stderr);
+        assert_exit(&result, code, part);
     }
 
     // `check` has files only
@@ -270,7 +265,7 @@ fn misspelt_commands_have_a_suggestion() {
 fn lost_output_on_a_full_disk_is_reported() {
     let logged = ["--endpoint", "none", "--log-output", "file:///dev/full", "-e"];
     let result = agencysh(&[&logged[..], &["log::error(1); log::error(2); print(3)"]].concat());
-    assert_eq!((result.code, result.stdout.as_str()), (Some(0), "3\n"));
+    assert_prints(&result, "3\n");
     assert_eq!(
         result.stderr.matches("cannot write log lines").count(),
         1,

@@ -96,11 +96,8 @@ fn errors_show_the_lines_of_the_javascript() {
     folder.file("broken.js", "print(1);\nlet = = 2;\n");
     let result = agencysh_in(&folder, &["broken.js"]);
     assert_eq!((result.code, &*result.stdout), (Some(1), ""));
-    assert!(
-        result.stderr.contains("'broken.js'") && result.stderr.contains("line 2"),
-        "{}",
-        result.stderr
-    );
+    assert_contains(&result.stderr, "'broken.js'");
+    assert_contains(&result.stderr, "line 2");
     assert!(agencysh_in(&folder, &["missing.js"]).stderr.contains("script.missing"));
 }
 
@@ -191,10 +188,8 @@ fn a_folder_has_suites_or_their_translations_but_no_helpers() {
 
     assert_eq!(agencysh_in(&folder, &["port", "suite.js"]).code, Some(0));
     let result = tested();
-    assert!(
-        result.stdout.contains("suite.rhai::") && result.stdout.contains("1 failed"),
-        "{result:?}"
-    );
+    assert_contains(&result.stdout, "suite.rhai::");
+    assert_contains(&result.stdout, "1 failed");
     assert!(
         !result.stdout.contains("suite.js") && !result.stdout.contains("helper.rhai"),
         "{result:?}"

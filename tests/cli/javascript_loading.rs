@@ -1,6 +1,6 @@
 //! JavaScript that becomes known while a script runs: modules, loaded files and texts, and their one global object.
 
-use crate::support::{Folder, agencysh_in, assert_contains};
+use crate::support::{Folder, agencysh_in, assert_contains, assert_prints};
 
 fn folder_with(files: &[(&str, &str)]) -> Folder {
     let folder = Folder::new();
@@ -25,7 +25,7 @@ fn check(files: &[(&str, &str)], expected: &str) {
 fn check_unported(files: &[(&str, &str)], expected: &str) -> Folder {
     let folder = folder_with(files);
     let result = agencysh_in(&folder, &["--endpoint", "none", "main.js"]);
-    assert_eq!((result.code, &*result.stdout), (Some(0), expected), "{}", result.stderr);
+    assert_prints(&result, expected);
     folder
 }
 

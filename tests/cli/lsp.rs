@@ -2,21 +2,21 @@
 
 use std::io::{BufReader, Write};
 use std::path::Path;
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::process::{ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 use lsp_server::{Message, Notification, Request, Response};
 use serde_json::{Value, json};
 
-use crate::support::Folder;
+use crate::support::{Background, Folder};
 
 /// Enough for every response on a busy machine.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The editor's end of a session with a running language server.
 struct Editor {
-    program: Child,
+    program: Background,
     input: ChildStdin,
     messages: Receiver<Message>,
     next_id: i32,
@@ -44,7 +44,7 @@ impl Editor {
 
         Self {
             input: program.stdin.take().unwrap(),
-            program,
+            program: Background(program),
             messages,
             next_id: 0,
         }
@@ -81,14 +81,6 @@ impl Editor {
                 return notification.params["diagnostics"].clone();
             }
         }
-    }
-}
-
-impl Drop for Editor {
-    fn drop(&mut self) {
-        // The program has ended unless the test has failed.
-        let _ = self.program.kill();
-        let _ = self.program.wait();
     }
 }
 
@@ -274,7 +266,7 @@ fn an_editor_gets_responses_about_a_script() {
 
     editor.request("shutdown", json!(null)).unwrap();
     editor.notify("exit", json!(null));
-    assert!(editor.program.wait().unwrap().success());
+    assert!(editor.program.0.wait().unwrap().success());
 }
 
 /// A range within one line.

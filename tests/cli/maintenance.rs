@@ -8,7 +8,7 @@ use agencysh_client::AgencyClient;
 use agencysh_cluster::LaunchOptions;
 use serde_json::{Value, json};
 
-use crate::support::{Folder, ProgramOutput, output_of, program};
+use crate::support::{Folder, ProgramOutput, assert_exit, output_of, program};
 use crate::wait::wait_until;
 
 struct Cluster {
@@ -328,10 +328,7 @@ fn can_restart_asks_the_servers_instead_of_their_health_records() {
     assert_eq!(cluster.get(&format!("Supervision/Health/{}/Status", ids[0])), "GOOD");
 
     let other = cluster.run(&format!("can-restart {}", ids[1]));
-    assert!(
-        other.code == Some(5) && other.stderr.contains("does not respond"),
-        "{other:?}"
-    );
+    assert_exit(&other, 5, "does not respond");
     let itself = cluster.run(&format!("can-restart {}", ids[0]));
     assert!(
         itself.code == Some(5) && itself.stdout.starts_with("no verdict"),
@@ -409,10 +406,7 @@ fn a_follower_that_has_missed_a_write_is_found_and_replaced() {
 #[test]
 fn the_replicas_of_a_dump_cannot_be_compared() {
     let result = output_of(program().args(["shards", "dump.zip", "--checksums"]));
-    assert!(
-        result.code == Some(2) && result.stderr.contains("needs a running cluster"),
-        "{result:?}"
-    );
+    assert_exit(&result, 2, "needs a running cluster");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Options, environment variables and their errors.
 
-use crate::support::{AGENT, Folder, agencysh, agencysh_in, assert_contains, output_of, program};
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit, assert_prints, output_of, program};
 
 #[test]
 fn unknown_options_and_bad_values_are_usage_errors() {
@@ -52,8 +52,7 @@ fn unknown_options_and_bad_values_are_usage_errors() {
         (&["eval"], "<CODE>"),
     ] {
         let result = agencysh(args);
-        assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
-        assert!(result.stderr.contains(part), "{args:?}: {}", result.stderr);
+        assert_exit(&result, 2, part);
         assert_eq!(result.stdout, "");
     }
 }
@@ -211,8 +210,7 @@ fn a_missing_target_is_reported_on_first_use() {
     assert_contains(&result.stderr, "cluster.not_ours");
 
     let result = agencysh(&["--endpoint", "none", "get", "x"]);
-    assert_eq!(result.code, Some(2), "{}", result.stderr);
-    assert_contains(&result.stderr, "--topology");
+    assert_exit(&result, 2, "--topology");
 }
 
 #[test]
@@ -227,12 +225,7 @@ fn a8_without_a_server_the_script_starts_and_its_first_request_fails() {
         "eval",
         "arango::get(\"/x\").error_num",
     ]);
-    assert_eq!(
-        (result.stdout.as_str(), result.code),
-        ("2001\n", Some(0)),
-        "{}",
-        result.stderr
-    );
+    assert_prints(&result, "2001\n");
 }
 
 #[test]
@@ -300,8 +293,7 @@ fn topology_files_are_validated() {
         ("d.json", r#"{"agents":[{"endpoint":"ftp://x"}]}"#),
     ] {
         let result = agencysh(&["--topology", &folder.file(name, text), "eval", "1"]);
-        assert_eq!(result.code, Some(2), "{text}");
-        assert_contains(&result.stderr, name);
+        assert_exit(&result, 2, name);
     }
 }
 

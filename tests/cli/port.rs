@@ -249,10 +249,7 @@ fn modules_of_the_module_path_go_below_the_output_folder_by_their_names() {
             "other",
         ],
     );
-    assert!(
-        result.stdout.contains("is the script of 'in/deep/a.js' already"),
-        "{result:?}"
-    );
+    assert_contains(&result.stdout, "is the script of 'in/deep/a.js' already");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use crate::running_cluster::RunningCluster;
 use crate::snapshot;
-use crate::support::{Folder, ProgramOutput, output_of, program};
+use crate::support::{Folder, ProgramOutput, assert_contains, output_of, program};
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/cases");
 const RUN_CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/port/run");
@@ -157,9 +157,5 @@ fn a_function_without_javascript_source_has_no_text() {
 
     let output = output_of(program().current_dir(folder.path()).args(["run", "main.rhai"]));
     assert_eq!(output.code, Some(1));
-    assert!(
-        output.stderr.contains("source of job is not known"),
-        "{}",
-        output.stderr
-    );
+    assert_contains(&output.stderr, "source of job is not known");
 }

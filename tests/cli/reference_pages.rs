@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use crate::files::file_names;
 use crate::snapshot;
-use crate::support::{Folder, agencysh, assert_contains, output_of, program};
+use crate::support::{Folder, agencysh, assert_exit, assert_prints, output_of, program};
 
 fn docs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("docs")
@@ -40,12 +40,7 @@ fn generate(folder: &Path) {
     // Neither value may show in the pages.
     command.env("COLUMNS", "40").env("AGENCYSH_DATABASE", "private");
     let result = output_of(command.args(["doc", "--markdown"]).arg(folder));
-    assert_eq!(
-        (result.code, result.stdout.as_str()),
-        (Some(0), ""),
-        "{}",
-        result.stderr
-    );
+    assert_prints(&result, "");
 }
 
 #[test]
@@ -87,6 +82,5 @@ fn the_book_has_the_pages_that_the_program_writes() {
 fn a_folder_that_cannot_be_created_is_an_error() {
     let folder = Folder::new();
     let result = agencysh(&["doc", "--markdown", &folder.file("taken", "")]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "cannot write the reference");
+    assert_exit(&result, 1, "cannot write the reference");
 }

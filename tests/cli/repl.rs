@@ -8,6 +8,9 @@ use crate::terminal::Terminal;
 /// Sent to the terminal when the REPL begins to read a line: bracketed paste on.
 pub(crate) const READY: &str = "\u{1b}[?2004h";
 
+/// Sent to the terminal when the REPL has read a line: bracketed paste off.
+pub(crate) const HAS_READ: &str = "\u{1b}[?2004l\r\n";
+
 pub(crate) struct Repl {
     terminal: Terminal,
     home: Folder,
@@ -70,6 +73,12 @@ impl Repl {
         self.terminal.expect(text)
     }
 
+    /// Ends the session, and returns the home folder.
+    pub(crate) fn leave(mut self) -> Folder {
+        self.enter("exit");
+        self.ended().1
+    }
+
     /// Waits for the end of the program; returns its exit code and the home folder.
     pub(crate) fn ended(mut self) -> (i32, Folder) {
         (self.terminal.wait().1.unwrap(), self.home)
@@ -112,8 +121,7 @@ fn sh9_ctrl_c_stops_a_loop_and_a_sleep() {
         assert!(repl.expect(READY).contains("run.interrupted"));
     }
     assert!(repl.run("40 + 2").contains("42"));
-    repl.enter("exit");
-    repl.ended();
+    repl.leave();
 }
 
 #[test]

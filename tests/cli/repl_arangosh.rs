@@ -1,10 +1,7 @@
 //! The REPL as a user of arangosh meets it: JavaScript, and values that stand for parts of the cluster.
 
-use crate::repl::{READY, Repl};
+use crate::repl::{HAS_READ, READY, Repl};
 use crate::support::{Folder, assert_contains};
-
-/// Sent to the terminal when the REPL has read a line: bracketed paste off.
-const HAS_READ: &str = "\u{1b}[?2004l\r\n";
 
 /// Enters each line, and checks that its output contains a text.
 #[track_caller]

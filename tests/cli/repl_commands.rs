@@ -2,15 +2,8 @@
 
 use std::os::unix::fs::PermissionsExt;
 
-use agencysh_cluster::LaunchOptions;
-
 use crate::repl::{READY, Repl};
-use crate::support::Folder;
-
-fn leave(mut repl: Repl) -> Folder {
-    repl.enter("exit");
-    repl.ended().1
-}
+use crate::support::{Folder, assert_contains, embedded};
 
 #[test]
 fn commands_of_the_program_have_their_help_without_shared_options() {
@@ -23,12 +16,12 @@ fn commands_of_the_program_have_their_help_without_shared_options() {
             "{shown}"
         );
     }
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
 fn commands_of_the_program_run_in_the_session() {
-    let agency = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = embedded(1, 0, 0);
     let endpoint = &agency.agent_urls().unwrap()[0];
     let mut repl = Repl::start_with(&["--endpoint", "none"]);
     repl.run("let kept = 41");
@@ -43,25 +36,25 @@ fn commands_of_the_program_run_in_the_session() {
     assert!(repl.run(":status").contains("leader       AGNT-"));
     assert!(repl.run(":target ftp://x").contains("ftp"));
 
-    leave(repl);
+    repl.leave();
     agency.shutdown().unwrap();
 }
 
 #[test]
 fn a_coordinator_as_the_target_is_not_reported_as_unresponsive() {
-    let cluster = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 1, 1)).unwrap();
+    let cluster = embedded(1, 1, 1);
     let url = cluster.find("coordinator1").unwrap().url;
     let mut repl = Repl::start_with(&["--endpoint", &url]);
 
     crate::wait::wait_until("the coordinator's response", || {
         repl.run(":target").contains("leader:    unknown")
     });
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
 fn the_predefined_variables_follow_the_target() {
-    let other = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let other = embedded(1, 0, 0);
     let url = &other.agent_urls().unwrap()[0];
     let mut repl = Repl::start();
     repl.run("let old = agency; cluster.servers(); agencyMgr.set(\"Probe\", 1000)");
@@ -70,7 +63,7 @@ fn the_predefined_variables_follow_the_target() {
     repl.run("agencyMgr.set(\"Probe\", 20)");
     let shown = repl.run("old.get(\"Probe\") + agency.get(\"Probe\") + cluster.agency().get(\"Probe\")");
     assert!(shown.contains("1040"), "{shown}");
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -80,7 +73,7 @@ fn lines_that_arrive_together_all_run() {
     for value in ["42", "77", "99"] {
         repl.expect(&format!("{value}\r\n"));
     }
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -106,7 +99,7 @@ fn time_type_and_vars_show_values() {
         assert!(shown.contains(line), "{line:?}: {shown}");
     }
 
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -144,7 +137,7 @@ fn an_entry_with_a_secret_can_be_recalled_but_is_not_stored() {
     assert!(repl.run("\u{1b}[A").contains("3003"));
     repl.run("6 * 7");
 
-    let history = std::fs::read_to_string(leave(repl).path().join(".agencysh_history")).unwrap();
+    let history = std::fs::read_to_string(repl.leave().path().join(".agencysh_history")).unwrap();
     assert!(history.contains("6 * 7") && !history.contains("hunter2"), "{history}");
 }
 
@@ -163,7 +156,7 @@ fn save_and_run(entries: &[&str]) -> (String, String) {
     }
     let path = elsewhere.path_of("saved.rhai");
     let messages = repl.run(&format!(":save {path}"));
-    let _home = leave(repl);
+    let _home = repl.leave();
 
     let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"));
     let output = program.args(["run", &path]).output().unwrap();
@@ -237,7 +230,7 @@ fn save_warns_about_a_failed_statement_and_a_secret_from_the_command_line() {
                 .contains(warning)
         );
     }
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -254,17 +247,13 @@ fn entries_can_be_saved_and_loaded() {
     assert!(repl.run(&format!(":save {path}")).contains("saved 4 entries to"));
 
     assert!(repl.run(&format!(":save {path}")).contains("cannot write"));
-    leave(repl);
+    repl.leave();
     let script = std::fs::read_to_string(&file).unwrap();
     assert!(!script.contains("not kept"), "{script}");
 
     let mut other = Repl::start();
     other.run(&format!(":load {path}"));
-    assert!(
-        other
-            .run("assert::equal(map.a, 43)")
-            .contains("42 is not the expected 43")
-    );
+    assert_contains(&other.run("assert::equal(map.a, 43)"), "42 is not the expected 43");
     assert!(other.run("twice(500) + map.a").contains("1042"));
     let javascript = folder.file(".arangosh.rc", "var triple = function (n) { return 3 * n; };");
     other.run(&format!(":load {javascript}"));
@@ -272,7 +261,7 @@ fn entries_can_be_saved_and_loaded() {
 
     let shown = other.run(":load /no/such/file.rhai");
     assert!(shown.contains("script.missing") && !shown.contains("help"), "{shown}");
-    leave(other);
+    other.leave();
 }
 
 #[test]
@@ -291,7 +280,7 @@ fn long_values_are_paged_or_else_truncated() {
     repl.press_control('c');
     repl.expect(READY);
 
-    leave(repl);
+    repl.leave();
 
     let mut repl = Repl::at_home(Folder::new(), |command| {
         command.env("PAGER", "/no/such/pager");
@@ -300,7 +289,7 @@ fn long_values_are_paged_or_else_truncated() {
     let shown = repl.run("let list = []; list.pad(3000, 7); list");
     assert!(shown.contains("more lines; `:page` shows all"), "{shown}");
     assert!(shown.lines().count() < 200, "{shown}");
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -329,7 +318,7 @@ fn the_history_file_is_private_and_contains_no_secrets() {
         repl.run(line);
     }
 
-    let home = leave(repl);
+    let home = repl.leave();
     let file = home.path().join(".agencysh_history");
     let history = std::fs::read_to_string(&file).unwrap();
     for entry in [
@@ -362,9 +351,9 @@ fn parallel_sessions_share_the_history_file() {
         second.run(&format!("2000 + {number}"));
     }
 
-    leave(second);
-    let home = leave(first);
-    let history = std::fs::read_to_string(home.path().join(".agencysh_history")).unwrap();
+    second.leave();
+    let home = first.leave();
+    let history = home.read(".agencysh_history");
     for number in 1..=3 {
         for line in [format!("1000 + {number}"), format!("2000 + {number}")] {
             assert_eq!(history.matches(&line).count(), 1, "{history}");
@@ -377,7 +366,7 @@ fn parallel_sessions_share_the_history_file() {
     third.press("\u{1b}[A");
     third.expect("000 + 3");
     third.press_control('u');
-    leave(third);
+    third.leave();
 }
 
 #[test]
@@ -387,8 +376,8 @@ fn the_history_is_bounded() {
     home.file(".agencysh_history", format!("#V2\n{}\n", lines.join("\n")));
     let mut repl = Repl::at_home(home, |_| {});
     repl.run("1 + 1");
-    let home = leave(repl);
-    let history = std::fs::read_to_string(home.path().join(".agencysh_history")).unwrap();
+    let home = repl.leave();
+    let history = home.read(".agencysh_history");
     // 2,000 entries and the line with the version
     assert!(history.lines().count() <= 2001, "{}", history.lines().count());
     assert!(history.ends_with("4999\n1 + 1\n"), "{}", history.len());
@@ -417,7 +406,7 @@ fn the_init_file_runs_first_and_its_errors_are_not_fatal() {
         command.arg("--no-init");
     });
     assert!(plain.run("greeting").contains("script.unknown_variable"));
-    leave(plain);
+    plain.leave();
 }
 
 #[test]
@@ -435,12 +424,12 @@ fn sh9_ctrl_c_aborts_a_hanging_request() {
     repl.press_control('c');
     let shown = repl.expect(READY);
     assert!(shown.contains("run.interrupted"), "{shown}");
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
 fn ctrl_c_ends_a_command_on_running_servers_and_never_the_session() {
-    let agency = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = embedded(1, 0, 0);
     let mut repl = Repl::start_with(&["--endpoint", &agency.agent_urls().unwrap()[0]]);
     // The prompt creates the client that the commands use.
     crate::wait::wait_until("the term in the prompt", || repl.run("").contains(" t1> "));
@@ -464,7 +453,7 @@ fn ctrl_c_ends_a_command_on_running_servers_and_never_the_session() {
     }
     assert!(repl.expect(READY).contains("run.interrupted"));
     assert!(repl.run("kept + 11").contains("4711"));
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -474,15 +463,9 @@ fn agency_and_cluster_are_declared_on_first_use() {
     assert!(repl.run(":target").contains("not started yet"));
 
     assert!(repl.run("cluster.lea\t).role").contains("\"agent\""));
-    assert!(
-        repl.run("cluster.shards(\"_users\")[0]")
-            .contains(" of _system/_users]")
-    );
-    assert!(
-        repl.run("agency.se\t\"x\", 41); agency.get(\"x\") + 1001")
-            .contains("1042")
-    );
-    leave(repl);
+    assert_contains(&repl.run("cluster.shards(\"_users\")[0]"), " of _system/_users]");
+    assert_contains(&repl.run("agency.se\t\"x\", 41); agency.get(\"x\") + 1001"), "1042");
+    repl.leave();
 }
 
 #[test]
@@ -494,7 +477,7 @@ fn lines_are_indented_by_their_open_brackets() {
     repl.run("fn f(x) {\rif x {\r1\r}\r}");
     assert!(repl.run("f(\r\r").contains("error"), "two empty lines end an entry");
     repl.run(&format!(":save {}", saved.display()));
-    leave(repl);
+    repl.leave();
 
     let script = std::fs::read_to_string(saved).unwrap();
     assert_eq!(script, "fn f(x) {\n    if x {\n        1\n    }\n}\n");
@@ -511,7 +494,7 @@ fn the_variables_of_arangosh_are_declared_on_first_use() {
     assert!(repl.run("arango.GET(\"/_api/version\").server").contains("\"arango\""));
 
     repl.run(&format!(":save {}", saved.display()));
-    leave(repl);
+    repl.leave();
     let script = std::fs::read_to_string(saved).unwrap();
     assert_eq!(
         script.matches("let db = js::require(\"arangosh/db\");").count(),
@@ -527,5 +510,5 @@ fn an_entry_that_is_valid_in_both_languages_has_that_of_the_session() {
     repl.run(":language javascript");
     let shown = repl.run("7007 / 2");
     assert!(shown.contains("3503.5") && shown.contains("agencysh(js)"), "{shown}");
-    leave(repl);
+    repl.leave();
 }

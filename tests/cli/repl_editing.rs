@@ -3,16 +3,9 @@
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use agencysh_cluster::LaunchOptions;
-
 use crate::repl::{READY, Repl};
-use crate::support::Folder;
+use crate::support::{Folder, assert_contains, embedded};
 use crate::wait::{wait_for, wait_until};
-
-fn leave(mut repl: Repl) {
-    repl.enter("exit");
-    repl.ended();
-}
 
 /// Enters a line until its output contains a text: completion gives up on an agency that does not respond at once.
 #[track_caller]
@@ -32,7 +25,7 @@ fn tab_completes_variables_functions_imports_and_keys_along_a_path() {
     repl.run("import \"agency/agen\t\" as members;");
     assert!(repl.run("membe\tcred\t[])").contains("root"));
     assert!(repl.run("\"abc\".starts_w\t\"ab\")").contains("true"));
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -51,7 +44,7 @@ fn tab_completes_files_help_topics_constants_and_commands() {
     assert!(repl.run(&format!("fs::si\t\"{begin}\t\")")).contains("20"));
     assert!(repl.run("help vpa\t").contains("vpack::decode("));
     assert!(repl.run("fs::SEP\t.len() + 1000").contains("1001"));
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -70,7 +63,7 @@ fn tab_completes_methods_and_live_paths_of_the_agency() {
         let shown = repl.run("a.get(\"Plan/Deep/Ve\t\") ?? 0");
         shown.contains("1\r\n").then_some(())
     });
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -85,7 +78,7 @@ fn tab_completes_the_names_that_the_cluster_has() {
     wait_for_completion(&mut repl, ":shards --coll\t ord\t", "_system/orders");
     wait_for_completion(&mut repl, "db._useDatabase(\"sh\t\")", "true");
     repl.expect("agencysh(rhai) embedded@shop");
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -96,7 +89,7 @@ fn tab_completes_the_manager_and_all_members_of_a_handle() {
     assert!(repl.run("server.rebo\t) + 1000").contains("1001"));
     assert!(repl.run("server.short_\t").contains("DBServer0001"));
     assert!(repl.run("jobs::al\t).len() + 1000 * 2").contains("2000"));
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -127,7 +120,7 @@ fn tab_completes_results_options_and_topics_without_running_anything() {
         let shown = repl.expect(READY);
         assert!(shown.contains(completed), "{typed}: {shown:?}");
     }
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -141,7 +134,7 @@ fn a_failed_lookup_keeps_the_names_and_takes_little_simulated_time() {
     repl.expect("orders");
     repl.press_control('u');
     assert!(repl.run("time::monotonic() - start < 2").contains("true"));
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -158,13 +151,13 @@ fn sh10_tab_starts_no_agency_and_sends_no_request_without_a_path() {
     repl.press("agency::current().get(\"Pl\t");
     repl.press_control('u');
     assert!(repl.run(":target").contains("not started yet"));
-    leave(repl);
+    repl.leave();
 }
 
 #[cfg(feature = "emulator")]
 #[test]
 fn tab_connects_to_existing_targets() {
-    let agency = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = embedded(1, 0, 0);
     let url = agency.agent_urls().unwrap().remove(0);
     let mut repl = Repl::start_with(&["--endpoint", &url]);
 
@@ -175,7 +168,7 @@ fn tab_connects_to_existing_targets() {
     wait_until("the leader in the prompt", || {
         repl.run("").contains(&format!("agencysh(rhai) {address}@_system t"))
     });
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -193,7 +186,7 @@ fn an_unresponsive_target_delays_tab_only_briefly() {
         assert!(shown.contains("42") && !shown.contains("error"), "{shown}");
         assert!(begin.elapsed() < Duration::from_secs(10), "{:?}", begin.elapsed());
         assert!(repl.run(":target").contains("no response"));
-        leave(repl);
+        repl.leave();
     }
 }
 
@@ -216,7 +209,7 @@ fn parameters_are_shown_after_the_cursor() {
     repl.expect(" height)");
     repl.press(" 250)\r");
     repl.expect("1000\r\n");
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -251,7 +244,7 @@ fn t4_no_color_and_dumb_terminals_disable_colors() {
             .starts_with('m')
     });
     assert_eq!(colors.count(), 0, "{shown:?}");
-    leave(repl);
+    repl.leave();
 
     let mut dumb = Repl::spawn(Folder::new(), |command| {
         command.env("TERM", "dumb").env_remove("NO_COLOR");
@@ -281,7 +274,7 @@ fn the_prompt_shows_leader_and_term() {
     wait_until("no leader in the prompt", || {
         repl.run("").contains("agencysh(rhai) embedded@_system no leader> ")
     });
-    leave(repl);
+    repl.leave();
 }
 
 #[test]
@@ -291,11 +284,8 @@ fn the_prompt_can_be_configured() {
         command.args(["--server.password", ""]);
         command.env("AGENCYSH_PROMPT", "%u@%E/%d %e 100%% %x [%a] ");
     });
-    assert!(
-        repl.run("1")
-            .contains("eve@127.0.0.1:1/_system tcp://127.0.0.1:1 100% %x [")
-    );
-    leave(repl);
+    assert_contains(&repl.run("1"), "eve@127.0.0.1:1/_system tcp://127.0.0.1:1 100% %x [");
+    repl.leave();
 }
 
 #[test]

@@ -4,12 +4,9 @@
 
 use std::path::Path;
 
-use crate::repl::{READY, Repl};
+use crate::repl::{HAS_READ, READY, Repl};
 use crate::snapshot;
 use crate::support::Folder;
-
-/// Sent to the terminal when the REPL has read a line: bracketed paste off.
-const HAS_READ: &str = "\u{1b}[?2004l\r\n";
 
 const CTRL_C: &str = "<Ctrl-C>";
 
@@ -176,8 +173,7 @@ fn with_output(page: &str) -> (String, bool) {
         was_slow |= needs_quick_response(&entry) && steady(output.trim_end()) != steady(old.join("\n").trim_end());
     }
 
-    repl.enter("exit");
-    repl.ended();
+    repl.leave();
     (updated, was_slow)
 }
 

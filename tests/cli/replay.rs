@@ -1,6 +1,6 @@
 //! `replay`: output and exit codes.
 
-use crate::support::{Folder, agencysh, assert_contains};
+use crate::support::{Folder, agencysh, assert_exit};
 
 /// A log with three entries and the resulting tree.
 const DUMP: &str = r#"{
@@ -52,8 +52,7 @@ fn unusable_dumps_exit_with_2() {
         ("gap.json", gap.as_bytes()),
     ] {
         let result = agencysh(&["replay", &folder.file(name, content)]);
-        assert_eq!(result.code, Some(2), "{name}: {}", result.stderr);
-        assert_contains(&result.stderr, name);
+        assert_exit(&result, 2, name);
     }
 
     assert_eq!(agencysh(&["replay", "/no/such/dump"]).code, Some(2));

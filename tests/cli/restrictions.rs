@@ -1,7 +1,8 @@
 //! Options that restrict scripts.
 
 use crate::support::{
-    Folder, ProgramOutput, agencysh, agencysh_in, assert_contains, output_of, program, test, with_enough_time,
+    Folder, ProgramOutput, agencysh, agencysh_in, assert_contains, assert_exit, output_of, program, test,
+    with_enough_time,
 };
 
 #[test]
@@ -39,8 +40,7 @@ fn permission_errors_name_the_option() {
         ),
     ] {
         let result = agencysh(&[args, &["--endpoint", "none", "-e", code]].concat());
-        assert_eq!(result.code, Some(1), "{code}: {}", result.stderr);
-        assert_contains(&result.stderr, &format!("error[{kind}]"));
+        assert_exit(&result, 1, &format!("error[{kind}]"));
         assert_contains(&result.stderr, option);
     }
 }
@@ -68,8 +68,7 @@ fn every_test_report_names_the_option() {
 fn a_read_only_run_writes_nothing() {
     let write = "agency::current().set(\"Test/x\", 1)";
     let result = agencysh(&["--embedded=1", "--read-only", "-e", write]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "error[permission.agency_writes]");
+    assert_exit(&result, 1, "error[permission.agency_writes]");
 }
 
 #[test]
@@ -83,8 +82,7 @@ fn a_call_that_ignores_the_deadline_ends_with_the_process() {
         |limit| agencysh(&["--endpoint", "none", "--deadline", limit, "-e", &code]),
         |result| result.stderr.contains("has not returned"),
     );
-    assert_eq!(result.code, Some(124), "{}", result.stderr);
-    assert_contains(&result.stderr, "has not returned within 3 s");
+    assert_exit(&result, 124, "has not returned within 3 s");
 }
 
 #[test]
@@ -96,8 +94,7 @@ fn invalid_values_are_usage_errors() {
         (["--max-call-depth", "1000"], "--max-call-depth"),
     ] {
         let result = agencysh(&[&args[..], &["--endpoint", "none", "-e", "1"]].concat());
-        assert_eq!(result.code, Some(2), "{args:?}: {}", result.stderr);
-        assert!(result.stderr.contains(text), "{args:?}: {}", result.stderr);
+        assert_exit(&result, 2, text);
     }
 }
 
@@ -123,8 +120,7 @@ fn exceeded_limits_exit_with_1() {
         (["--max-call-depth", "5"], "fn f() { f() } f()", "script.stack_overflow"),
     ] {
         let result = agencysh(&[&args[..], &["--endpoint", "none", "-e", code]].concat());
-        assert_eq!(result.code, Some(1), "{code}: {}", result.stderr);
-        assert_contains(&result.stderr, &format!("error[{kind}]"));
+        assert_exit(&result, 1, &format!("error[{kind}]"));
     }
 }
 

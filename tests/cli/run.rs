@@ -3,7 +3,7 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::support::{Folder, agencysh, assert_contains, output_of, program};
+use crate::support::{Folder, agencysh, assert_contains, assert_exit, assert_prints, output_of, program};
 use crate::terminal::Terminal;
 
 #[test]
@@ -77,7 +77,7 @@ fn an_integer_is_the_exit_code_on_request() {
 fn the_value_of_a_script_file_is_not_its_exit_code() {
     let folder = Folder::new();
     let result = agencysh(&[&folder.file("a.rhai", "40 + 2")]);
-    assert_eq!((result.stdout.as_str(), result.code), ("", Some(0)));
+    assert_prints(&result, "");
 }
 
 #[test]
@@ -107,8 +107,7 @@ fn a_deadline_ends_a_script_that_catches_everything() {
          loop { try { a.get(\"x\"); } catch {} }",
     ] {
         let result = agencysh(&["--deadline", "0.3", "eval", code]);
-        assert_eq!(result.code, Some(124), "{code}: {}", result.stderr);
-        assert_contains(&result.stderr, "deadline.reached");
+        assert_exit(&result, 124, "deadline.reached");
     }
 }
 
@@ -118,8 +117,7 @@ fn sh6_recursion_of_200_levels_works_and_infinite_recursion_is_an_error() {
     assert_eq!(agencysh(&["eval", deep]).stdout, "200\n");
 
     let result = agencysh(&["eval", "fn down(n) { 1 + down(n + 1) } down(0)"]);
-    assert_eq!(result.code, Some(1));
-    assert_contains(&result.stderr, "script.stack_overflow");
+    assert_exit(&result, 1, "script.stack_overflow");
 
     // The script has the maximum nesting of the parser and reaches the maximum call depth.
     let nested = format!("fn f(n) {{ {}f(n + 1){} }} f(0)", "(1 + ".repeat(60), ")".repeat(60));
@@ -185,8 +183,7 @@ fn l10_log_lines_are_written_only_to_the_given_outputs() {
 
     for bad in ["nowhere", "file:///no/such/folder/log"] {
         let result = agencysh(&["--log-output", bad, "eval", code]);
-        assert_eq!(result.code, Some(2));
-        assert_contains(&result.stderr, "--log-output");
+        assert_exit(&result, 2, "--log-output");
     }
 }
 
@@ -215,7 +212,7 @@ fn l13_log_lines_are_colored_on_a_terminal_only() {
         assert!(shown.contains("bad") && !shown.contains('\u{1b}'), "{shown}");
     }
 
-    let filed = std::fs::read_to_string(folder.path().join("log")).unwrap();
+    let filed = folder.read("log");
     assert!(filed.contains("bad") && !filed.contains('\u{1b}'), "{filed}");
     assert!(!agencysh(&["eval", code]).stderr.contains('\u{1b}'));
 }
@@ -306,12 +303,7 @@ fn sh10_the_target_gets_no_request_unless_the_script_sends_one() {
     listener.set_nonblocking(true).unwrap();
     let endpoint = format!("tcp://{}", listener.local_addr().unwrap());
     let result = agencysh(&["--endpoint", &endpoint, "-e", "print(1 + 1)"]);
-    assert_eq!(
-        (result.code, result.stdout.as_str()),
-        (Some(0), "2\n"),
-        "{}",
-        result.stderr
-    );
+    assert_prints(&result, "2\n");
 
     let error = listener.accept().unwrap_err();
     assert_eq!(error.kind(), std::io::ErrorKind::WouldBlock, "a client connected");

@@ -4,7 +4,7 @@ use agencysh::Role;
 use agencysh_cluster::Cluster;
 use serde_json::{Value, json};
 
-use crate::support::{Folder, ProgramOutput, agencysh, embedded, output_of, program};
+use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, assert_exit, embedded, output_of, program};
 use crate::wait::{wait_for, wait_until};
 
 /// Servers in this process; the commands run as child processes.
@@ -380,10 +380,7 @@ fn a_target_from_the_environment_is_named_and_not_used_by_tests() {
     let test = r#"fn cluster() { #{ agents: 1 } } fn test_it() { agency::current().set("Shop", 1); }"#;
     let file = folder.file("a_test.rhai", test);
     let result = run(&["test", &file]);
-    assert!(
-        result.code == Some(0) && result.stderr.contains("ignore AGENCYSH_ENDPOINT"),
-        "{result:?}"
-    );
+    assert_exit(&result, 0, "ignore AGENCYSH_ENDPOINT");
     assert_output(&run(&["--server.password", "x", "test", &file]), 2, "", "--embedded");
     assert_output(&servers.run(&["get", "Shop"]), 1, "", "key not found");
 }
@@ -538,11 +535,7 @@ fn status_shows_leader_and_unreachable_agents() {
         let has_leader = text.stdout.contains(&format!("leader       {leader}, term "));
         (text.code == Some(0) && has_leader).then_some((leader, text))
     });
-    assert!(
-        text.stdout
-            .contains("DB-servers   1 of 1 GOOD\ncoordinators 1 of 1 GOOD"),
-        "{text:?}"
-    );
+    assert_contains(&text.stdout, "DB-servers   1 of 1 GOOD\ncoordinators 1 of 1 GOOD");
 
     let agents = servers.0.servers_with(Role::Agent).unwrap();
     let ids: Vec<String> = agents.into_iter().filter_map(|agent| agent.id).collect();
@@ -595,8 +588,7 @@ fn status_shows_leader_and_unreachable_agents() {
 fn servers_and_jobs_are_listed() {
     let servers = Servers::start(1, 2, 1);
     let table = servers.run(&["servers"]);
-    assert_eq!(table.code, Some(0));
-    assert!(table.stderr.contains("SHARDS: as leader + as follower"), "{table:?}");
+    assert_exit(&table, 0, "SHARDS: as leader + as follower");
 
     let rows = servers.json(&["servers", "--role", "dbserver"]);
     let [first, second] = rows.as_array().unwrap().as_slice() else {

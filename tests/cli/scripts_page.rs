@@ -1,6 +1,6 @@
 //! Runs the examples in `docs/explanation/scripts.md` and `docs/guides/logs_and_jobs.md`.
 
-use crate::support::{Folder, agencysh, agencysh_in};
+use crate::support::{Folder, agencysh, agencysh_in, assert_prints};
 
 const SCRIPTS: &str = include_str!("../../docs/explanation/scripts.md");
 
@@ -15,12 +15,7 @@ fn blocks(page: &'static str, language: &str) -> Vec<&'static str> {
 fn the_first_script_prints_the_output_in_its_comments() {
     let folder = Folder::new();
     let result = agencysh(&["run", &folder.file("first.rhai", blocks(SCRIPTS, "rhai")[0])]);
-    assert_eq!(
-        (result.stdout.as_str(), result.code),
-        ("s1\ntrue\n1\n", Some(0)),
-        "{}",
-        result.stderr
-    );
+    assert_prints(&result, "s1\ntrue\n1\n");
 }
 
 #[test]

@@ -146,6 +146,5 @@ fn load_and_save_stay_inside_the_root() {
         repl.run(&format!(":save {}", folder.path_of("b.rhai")));
         assert_eq!(folder.path().join("b.rhai").exists(), is_allowed);
     }
-    repl.enter("exit");
-    repl.ended();
+    repl.leave();
 }

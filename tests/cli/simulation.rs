@@ -319,10 +319,7 @@ fn a_retry_does_not_hide_the_seed_that_fails() {
     folder.file("a_test.rhai", format!("{AGENT}{script}"));
 
     let result = test(&folder, &["--no-dump", "--seed", "1", "--seeds", "5", "--retries", "1"]);
-    assert!(
-        result.stdout.contains("0 of 5 seeds failed, 4 passed, 1 flaky"),
-        "{result:?}"
-    );
+    assert_contains(&result.stdout, "0 of 5 seeds failed, 4 passed, 1 flaky");
 }
 
 #[test]

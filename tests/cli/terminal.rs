@@ -2,17 +2,19 @@
 
 use std::fs::File;
 use std::io::{ErrorKind, Read, Write};
-use std::process::{Child, Command};
+use std::process::Command;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::time::{Duration, Instant};
 
 use nix::pty::openpty;
 
+use crate::support::Background;
+
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running program whose standard streams are a terminal.
 pub(crate) struct Terminal {
-    child: Child,
+    child: Background,
     input: File,
     output: Receiver<Vec<u8>>,
     /// Output that no `expect` has taken yet.
@@ -35,7 +37,7 @@ impl Terminal {
             .stdin(pty.slave.try_clone().unwrap())
             .stdout(pty.slave.try_clone().unwrap())
             .stderr(pty.slave);
-        let child = command.spawn().unwrap();
+        let child = Background(command.spawn().unwrap());
         // The command holds the slave side, which has to close for the output to end.
         drop(command);
 
@@ -87,7 +89,7 @@ impl Terminal {
     pub(crate) fn wait(&mut self) -> (String, Option<i32>) {
         let deadline = Instant::now() + TIMEOUT;
         while self.receive(deadline) {}
-        (self.pending(), self.child.wait().unwrap().code())
+        (self.pending(), self.child.0.wait().unwrap().code())
     }
 
     /// Receives more output; false at its end.
@@ -122,13 +124,5 @@ fn forward_output(mut master: File, sender: &Sender<Vec<u8>>) {
                 }
             }
         }
-    }
-}
-
-impl Drop for Terminal {
-    fn drop(&mut self) {
-        // The child has ended unless the test has failed.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }

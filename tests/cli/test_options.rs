@@ -1,6 +1,6 @@
 //! `test`: the selection of tests, `--list`, `--fail-fast`, `--keep`, the progress, and the commands that repeat tests.
 
-use crate::support::{AGENT, Folder, ProgramOutput, agencysh, agencysh_in, test};
+use crate::support::{AGENT, Folder, ProgramOutput, agencysh, agencysh_in, assert_exit, assert_prints, test};
 use crate::terminal::Terminal;
 
 fn two_files() -> Folder {
@@ -76,7 +76,7 @@ fn a_wrong_name_is_an_error_that_says_what_to_type() {
         (&["leader"], 2, "`--filter leader`"),
     ] {
         let result = test(&folder, args);
-        assert!(result.code == Some(code) && result.stderr.contains(part), "{result:?}");
+        assert_exit(&result, code, part);
     }
 }
 
@@ -90,16 +90,13 @@ fn the_list_has_added_tests_too_and_runs_none() {
 
     let result = test(&folder, &["--list", "b_test.rhai", "sub"]);
     let expected = "b_test.rhai::test_own\nb_test.rhai::test_added\nsub/leader_test.rhai::test_one\n";
-    assert_eq!((result.code, result.stdout.as_str()), (Some(0), expected), "{result:?}");
+    assert_prints(&result, expected);
     assert!(!folder.path().join("ran").exists() && !folder.path().join("out").exists());
 
     assert_eq!(test(&folder, &["--list", "--filter", "nothing"]).code, Some(7));
     folder.file("c_test.rhai", "fn test_c() { let }");
     let broken = test(&folder, &["--list"]);
-    assert!(
-        broken.code == Some(1) && broken.stderr.contains("c_test.rhai:1"),
-        "{broken:?}"
-    );
+    assert_exit(&broken, 1, "c_test.rhai:1");
 }
 
 #[test]

@@ -14,10 +14,6 @@ fn folder_with(script: &str) -> Folder {
     folder
 }
 
-fn read(folder: &Folder, name: &str) -> String {
-    std::fs::read_to_string(folder.path().join(name)).unwrap()
-}
-
 #[test]
 fn an_unsupported_test_is_no_success_in_any_report_unless_it_is_allowed() {
     let folder = folder_with(
@@ -53,13 +49,13 @@ fn an_unsupported_test_is_no_success_in_any_report_unless_it_is_allowed() {
         ],
     );
     for (name, rejected, _) in reports {
-        assert_contains(&read(&folder, name), rejected);
+        assert_contains(&folder.read(name), rejected);
     }
 
     folder.file("agencysh.toml", "allow-unsupported = true");
     assert_eq!(test(&folder, &args).code, Some(0));
     for (name, _, allowed) in reports {
-        assert_contains(&read(&folder, name), allowed);
+        assert_contains(&folder.read(name), allowed);
     }
 }
 
@@ -115,7 +111,7 @@ fn reports_say_success_only_with_exit_code_0() {
     let verdict = "UNITTEST_RESULT_EXECUTIVE_SUMMARY.json";
     for selection in [["--filter", "nothing"], ["a_test.rhai::test_a", "a_test.rhai::test_b"]] {
         let result = test(&folder, &[selection, ["--legacy-reports=.", "--report=jsonl"]].concat());
-        assert_eq!((result.code, read(&folder, verdict).as_str()), (Some(7), "false"));
+        assert_eq!((result.code, folder.read(verdict).as_str()), (Some(7), "false"));
         assert_contains(result.stdout.lines().last().unwrap(), "\"success\":false");
     }
 
@@ -299,6 +295,6 @@ fn reports_are_valid_for_any_text() {
     let result = test(&folder, &["--no-dump", "--report=junit=junit"]);
     assert_contains(&result.stdout, "1 failed, 1 skipped");
 
-    let junit = read(&folder, "junit");
+    let junit = folder.read("junit");
     assert!(!junit.contains(['\u{ffff}', '\x01']), "{junit}");
 }

@@ -3,10 +3,9 @@
 use std::io::Read;
 use std::process::{Command, Stdio};
 
-use agencysh_cluster::LaunchOptions;
 use nix::sys::signal::{Signal, kill};
 
-use super::support::{AGENT, Folder, agencysh, assert_contains, pid_of, test, with_enough_time};
+use super::support::{AGENT, Folder, agencysh, assert_contains, embedded, pid_of, test, with_enough_time};
 use super::wait::wait_until;
 
 fn lines<'a>(text: &'a str, beginning: &str) -> Vec<&'a str> {
@@ -69,7 +68,7 @@ fn test_a() {
     let result = test(&folder, &["--no-dump", "--report", "jsonl=lines"]);
     assert_eq!(result.code, Some(1));
 
-    let text = std::fs::read_to_string(folder.path().join("lines")).unwrap();
+    let text = folder.read("lines");
     let ended: Vec<serde_json::Value> = text
         .lines()
         .map(|line| serde_json::from_str(line).unwrap())
@@ -281,7 +280,7 @@ fn z4_each_failure_has_its_own_dump_and_nothing_is_overwritten() {
     assert_eq!(json(&folder, "legacy/UNITTEST_RESULT_EXECUTIVE_SUMMARY.json"), false);
     assert_eq!(json(&folder, "legacy/UNITTEST_RESULT_CRASHED.json"), false);
 
-    let xml = std::fs::read_to_string(folder.path().join("j.xml")).unwrap();
+    let xml = folder.read("j.xml");
     assert!(
         xml.contains("tests=\"3\" skipped=\"0\" failures=\"2\" errors=\"0\""),
         "{xml}"
@@ -392,13 +391,7 @@ fn m88_leftovers_of_a_file_are_reported_and_are_failures_on_shared_servers() {
 
     let result = test(&folder, &["--strict", "--no-dump"]);
     assert_eq!(result.code, Some(1));
-    assert!(
-        result
-            .stdout
-            .contains("left behind: the replicated log shop/7 (since test_b)"),
-        "{}",
-        result.stdout
-    );
+    assert_contains(&result.stdout, "left behind: the replicated log shop/7 (since test_b)");
     assert_contains(&result.stdout, "2 tests: 2 passed, 2 failed outside of tests");
 
     let result = test(
@@ -473,7 +466,7 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
 #[test]
 fn existing_servers_are_shared_and_must_be_sufficient() {
     let folder = Folder::new();
-    let agency = agencysh_cluster::Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = embedded(1, 0, 0);
     let endpoint = agency.agent_urls().unwrap().remove(0);
     folder.file(
         "a_test.rhai",

@@ -1,13 +1,16 @@
 //! TLS: key files of agents, CA files of clients, and error messages.
 
-use std::process::{Child, Command};
+use std::process::Command;
 
 use nix::sys::signal::{Signal, kill};
 use serde_json::Value;
 
 use crate::repl::Repl;
 use crate::running_cluster::RunningCluster;
-use crate::support::{Folder, ProgramOutput, agencysh, assert_contains, output_of, pid_of, program};
+use crate::support::{
+    Background, Folder, ProgramOutput, agencysh, assert_contains, assert_exit, assert_prints, output_of, pid_of,
+    program,
+};
 use crate::wait::wait_until;
 
 /// A self-signed certificate for this machine and its key, as PEM.
@@ -41,19 +44,7 @@ fn arangod_reports_an_invalid_key_file() {
 
     let args = ["arangod", "--agency.activate", "--server.endpoint", "ssl://127.0.0.1:0"];
     let result = agencysh(&args);
-    assert_eq!(result.code, Some(2), "{}", result.stderr);
-    assert_contains(&result.stderr, "needs --ssl.keyfile");
-}
-
-/// An agent that is killed at the end of the test.
-struct Agent(Child);
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        // The process may have exited already.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+    assert_exit(&result, 2, "needs --ssl.keyfile");
 }
 
 #[test]
@@ -70,7 +61,7 @@ fn arangod_warns_if_the_advertised_endpoint_differs_in_tls() {
         .arg("--log.file")
         .arg(&log)
         .spawn();
-    let mut agent = Agent(agent.unwrap());
+    let mut agent = Background(agent.unwrap());
 
     let text = || std::fs::read_to_string(&log).unwrap_or_default();
     wait_until("the agent is ready", || text().contains(" serves at https://"));
@@ -117,8 +108,7 @@ const READ: &str = "print(agency::current().get(\"x\"))";
 
 #[track_caller]
 fn assert_tls_error(result: &ProgramOutput, kind: &str, hint: &str) {
-    assert_eq!(result.code, Some(4), "{}", result.stderr);
-    assert_contains(&result.stderr, &format!("error[{kind}]"));
+    assert_exit(result, 4, &format!("error[{kind}]"));
     assert_contains(&result.stderr, hint);
 }
 
@@ -187,12 +177,7 @@ fn clients_trust_the_given_ca_or_any_certificate() {
         request(("AGENCYSH_CA_FILE", &ca_file)),
         request(("AGENCYSH_INSECURE", "true")),
     ] {
-        assert_eq!(
-            (result.code, result.stdout.as_str()),
-            (Some(0), "1\n"),
-            "{}",
-            result.stderr
-        );
+        assert_prints(&result, "1\n");
     }
 
     let mut repl = Repl::start_with(&["--endpoint", &secure.endpoint(), "--ca-file", &ca_file]);
@@ -216,8 +201,7 @@ fn an_untrusted_certificate_is_rejected_with_a_hint() {
     let shown = repl.run(READ);
     assert!(shown.contains("http.tls") && shown.contains("--ca-file"), "{shown}");
 
-    repl.enter("exit");
-    repl.ended();
+    repl.leave();
 }
 
 #[test]

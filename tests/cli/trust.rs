@@ -8,7 +8,7 @@ use agencysh_test_support::tls::start_tls_with;
 
 use crate::running_cluster::RunningCluster;
 use crate::server::{MockServer, json, redirect};
-use crate::support::{Folder, agencysh, assert_contains, output_of, program};
+use crate::support::{Folder, agencysh, assert_contains, assert_exit, output_of, program};
 
 /// Expressions that send a request to `url`, which is also the target of the run.
 const TO_THE_TARGET: &[&str] = &[
@@ -332,10 +332,7 @@ fn a_target_beside_a_dump_is_refused() {
     for command in ["status", "get Plan --dump", "ui --html /dev/null"] {
         let line = format!("--endpoint 127.0.0.1:1 {command} {dump}");
         let result = agencysh(&line.split(' ').collect::<Vec<_>>());
-        assert!(
-            result.code == Some(2) && result.stderr.contains("--endpoint"),
-            "{line}: {result:?}"
-        );
+        assert_exit(&result, 2, "--endpoint");
     }
 }
 

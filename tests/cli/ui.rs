@@ -3,11 +3,10 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
-use agencysh_cluster::{Cluster, LaunchOptions};
 use serde_json::json;
 
 use crate::page::{RunningPage, dump};
-use crate::support::{Folder, agencysh};
+use crate::support::{Folder, agencysh, embedded};
 
 #[test]
 fn the_server_responds_only_to_this_machine_and_allows_only_its_own_scripts() {
@@ -54,7 +53,7 @@ fn other_machines_need_the_token_in_the_address() {
 
 #[test]
 fn changes_of_a_running_agency_are_sent_to_the_page() {
-    let agency = Cluster::launch(LaunchOptions::embedded(1, 0, 0)).unwrap();
+    let agency = embedded(1, 0, 0);
     let endpoint = agency.agent_urls().unwrap().remove(0);
     let page = RunningPage::start(&["--endpoint", &endpoint]);
 

@@ -1,17 +1,17 @@
 //! `--watch` of `run` and `test`.
 
 use std::fs::File;
-use std::process::{Child, Command};
+use std::process::Command;
 
 use nix::sys::signal::{Signal, kill};
 
-use super::support::{Folder, agencysh, pid_of};
+use super::support::{Background, Folder, agencysh, assert_exit, pid_of};
 use super::wait::wait_for;
 
 /// The program with `--watch`, in a folder with its output in the files `stdout` and `stderr`.
 struct Watch<'a> {
     folder: &'a Folder,
-    program: Child,
+    program: Background,
 }
 
 impl<'a> Watch<'a> {
@@ -24,11 +24,10 @@ impl<'a> Watch<'a> {
             .stderr(file("stderr"))
             .spawn()
             .unwrap();
-        Self { folder, program }
-    }
-
-    fn read(&self, name: &str) -> String {
-        std::fs::read_to_string(self.folder.path().join(name)).unwrap()
+        Self {
+            folder,
+            program: Background(program),
+        }
     }
 
     /// Writes a file atomically, because the program would run once more if it saw the file empty.
@@ -40,23 +39,15 @@ impl<'a> Watch<'a> {
     /// Waits for the end of this run, and returns stderr so far.
     fn wait_for_run(&self, number: usize) -> String {
         wait_for(&format!("end of run {number}"), || {
-            let errors = self.read("stderr");
+            let errors = self.folder.read("stderr");
             (errors.matches("waiting for changes").count() == number).then_some(errors)
         })
     }
 
     /// Presses Ctrl-C and returns the exit code.
     fn interrupt(&mut self) -> Option<i32> {
-        kill(pid_of(&self.program), Signal::SIGINT).unwrap();
-        self.program.wait().unwrap().code()
-    }
-}
-
-impl Drop for Watch<'_> {
-    fn drop(&mut self) {
-        // The program has ended unless the test has failed.
-        let _ = self.program.kill();
-        let _ = self.program.wait();
+        kill(pid_of(&self.program.0), Signal::SIGINT).unwrap();
+        self.program.0.wait().unwrap().code()
     }
 }
 
@@ -84,7 +75,10 @@ fn a_script_runs_again_after_a_change_of_its_module() {
     assert_eq!(watch.interrupt(), Some(130));
 
     // The agency has stayed up.
-    assert_eq!(watch.read("stdout"), "one 1 [ \"--watch\" ]\nthree 2 [ \"--watch\" ]\n");
+    assert_eq!(
+        folder.read("stdout"),
+        "one 1 [ \"--watch\" ]\nthree 2 [ \"--watch\" ]\n"
+    );
 }
 
 fn ends_with_repeated_line(text: &str) -> bool {
@@ -114,9 +108,9 @@ fn test_files_run_again_when_they_are_affected() {
 
     // The cluster is used again, unless the agency responds too slowly to be compared.
     let mut runs = 2;
-    while !ends_with_repeated_line(&watch.read("agents")) {
+    while !ends_with_repeated_line(&folder.read("agents")) {
         runs += 1;
-        assert!(runs < 10, "{}", watch.read("agents"));
+        assert!(runs < 10, "{}", folder.read("agents"));
         watch.save("helper.rhai", format!("fn value() {{ {} }}", "2".repeat(runs)));
         watch.wait_for_run(runs);
     }
@@ -125,7 +119,7 @@ fn test_files_run_again_when_they_are_affected() {
     watch.wait_for_run(runs + 1);
     assert_eq!(watch.interrupt(), Some(130));
 
-    let out = watch.read("stdout");
+    let out = folder.read("stdout");
     let ended = ["a_test.rhai::test_a", "b_test.rhai::test_b", "new/c_test.rhai::test_c"]
         .map(|name| out.matches(&format!("ok      {name}")).count());
     assert_eq!(ended, [runs, 1, 1], "{out}");
@@ -142,8 +136,7 @@ fn options_that_contradict_watch_are_rejected() {
         ),
     ] {
         let result = agencysh(args);
-        assert_eq!(result.code, Some(2), "{result:?}");
-        assert!(result.stderr.contains(problem), "{result:?}");
+        assert_exit(&result, 2, problem);
     }
 }
 
@@ -160,11 +153,11 @@ fn a_suite_in_javascript_runs_again_after_a_change_of_its_module_or_project() {
     );
     let mut watch = Watch::start(&folder, &["test", "--watch", "--no-dump"]);
     watch.wait_for_run(1);
-    assert!(!watch.read("stdout").contains("FAILED"));
+    assert!(!folder.read("stdout").contains("FAILED"));
 
     watch.save("helper.js", "exports.one = () => 22;\n");
     assert!(watch.wait_for_run(2).contains("changed: helper.js\n"));
-    assert!(watch.read("stdout").contains("FAILED"));
+    assert!(folder.read("stdout").contains("FAILED"));
 
     watch.save("agencysh.toml", "[cluster]\nagents = 1 # enough");
     assert!(watch.wait_for_run(3).contains("changed: agencysh.toml\n"));

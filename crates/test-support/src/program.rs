@@ -81,6 +81,12 @@ impl Folder {
         path.to_string_lossy().into_owned()
     }
 
+    /// Returns the text of a file.
+    #[track_caller]
+    pub fn read(&self, name: &str) -> String {
+        std::fs::read_to_string(self.path().join(name)).unwrap()
+    }
+
     /// Writes a file that can be executed, and returns its path.
     pub fn executable(&self, name: &str, script: &str) -> String {
         let path = self.file(name, script);
