@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 /// Timeout for every wait of a test; longer than anything takes on a busy machine.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
+const MIN_PAUSE: Duration = Duration::from_millis(5);
+const MAX_PAUSE: Duration = Duration::from_millis(250);
 
 /// From this timeout on, [`with_doubled_timeout`] makes no further attempt.
 const MAX_DOUBLED_TIMEOUT: Duration = Duration::from_secs(8);
@@ -17,11 +18,14 @@ const MAX_DOUBLED_TIMEOUT: Duration = Duration::from_secs(8);
 pub fn wait_for<T>(condition: &str, mut poll: impl FnMut() -> Option<T>) -> T {
     let begin = Instant::now();
     loop {
+        let attempt = Instant::now();
         if let Some(value) = poll() {
             return value;
         }
         assert!(begin.elapsed() < TIMEOUT, "timeout after {TIMEOUT:?}: {condition}");
-        std::thread::sleep(POLL_INTERVAL);
+
+        // An expensive attempt, such as one that starts a program, must not keep a processor busy.
+        std::thread::sleep((attempt.elapsed() * 4).clamp(MIN_PAUSE, MAX_PAUSE));
     }
 }
 
