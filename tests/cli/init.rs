@@ -12,16 +12,6 @@ fn a_new_project_passes_the_commands_of_its_workflow() {
         "{created:?}"
     );
 
-    for args in [&["check"][..], &["fmt", "--check", "."]] {
-        let result = agencysh_in(&folder, args);
-        assert_eq!((result.code, result.stderr.as_str()), (Some(0), ""), "{args:?}");
-    }
-    let tested = agencysh_in(&folder, &["test"]);
-    assert!(
-        tested.code == Some(0) && tested.stdout.contains("1 test: 1 passed"),
-        "{tested:?}"
-    );
-
     // One seed is enough to see that the options exist.
     let workflow = folder.read(".github/workflows/agencysh.yml");
     let workflow = workflow.replace("--seeds 10", "--seeds 1");

@@ -436,7 +436,7 @@ fn a_crashed_server_is_reported_with_the_end_of_its_log() {
     let script = "
         fn cluster() {
             #{
-                agents: 3, dbservers: 2, backend: \"processes\",
+                agents: 1, dbservers: 2, backend: \"processes\",
                 supervision_grace_period: 3.0, supervision_ok_threshold: 1.5,
             }
         }
