@@ -1,5 +1,6 @@
 //! The cases in `tests/port`; the README there describes them.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -75,9 +76,9 @@ fn first_difference(expected: &str, actual: &str) -> Option<String> {
     ))
 }
 
-#[test]
-fn translations_equal_their_snapshots() {
-    let (copy, mut failures) = translated_copy();
+/// Describes the translations in the copy that differ from their snapshots.
+fn snapshot_mismatches(copy: &Folder) -> Vec<String> {
+    let mut failures = Vec::new();
 
     let files = files_below(Path::new(CASES));
     for script in files.iter().filter(|file| has_extension(file, "rhai")) {
@@ -88,24 +89,31 @@ fn translations_equal_their_snapshots() {
         failures.extend(problem.map(|problem| format!("{}: {problem}", script.display())));
     }
 
-    assert!(failures.is_empty(), "{}", failures.join("\n"));
+    failures
 }
 
 #[test]
-fn translations_print_what_the_originals_print() {
+fn translations_equal_their_snapshots_and_print_what_the_originals_print() {
     let (copy, mut failures) = translated_copy();
-    let cluster = RunningCluster::start(&["--agents", "3", "--dbservers", "3", "--coordinators", "1"]);
+    failures.extend(snapshot_mismatches(&copy));
 
     // The files in subfolders are modules and data.
     let mut cases = files_below(copy.path());
     cases.retain(|file| has_extension(file, "js") && file.components().count() == 1);
     assert!(cases.len() > 80, "{cases:?}");
 
+    // The cases that need the cluster come last, so that it does not run in vain during the others.
+    let needs_cluster = |case: &PathBuf| copy.read(case.to_str().unwrap()).contains("// needs: ");
+    let mut cases = Vec::from_iter(cases);
+    cases.sort_by_cached_key(needs_cluster);
+    let cluster =
+        LazyCell::new(|| RunningCluster::start(&["--agents", "3", "--dbservers", "3", "--coordinators", "1"]));
+
     for case in cases {
         let read = |extension| fs::read_to_string(copy.path().join(case.with_extension(extension)));
         let script = case.with_extension("rhai");
         let mut args = vec!["run"];
-        if read("js").unwrap().lines().any(|line| line.starts_with("// needs: ")) {
+        if needs_cluster(&case) {
             args.extend(["--topology", cluster.file()]);
         }
         args.push(script.to_str().unwrap());
