@@ -3,7 +3,20 @@
 use agencysh_natives::arangosh_names;
 use agencysh_natives::reference::{find, reference};
 
+use crate::repl::Repl;
+use crate::repl_arangosh::check;
 use crate::support::{Folder, agencysh, assert_contains, assert_exit, assert_prints};
+
+/// Checks a part of the page of each name. One session shows them all, as each process would build the reference again.
+#[track_caller]
+fn assert_pages(pages: &[(&str, &str)]) {
+    let mut repl = Repl::at_home(Folder::new(), |command| {
+        command.env("PAGER", "cat");
+    });
+    for &(name, part) in pages {
+        check(&mut repl, &[(format!(":doc {name}").as_str(), part)]);
+    }
+}
 
 #[test]
 fn a_method_is_found_under_both_of_its_names() {
@@ -16,7 +29,7 @@ fn a_method_is_found_under_both_of_its_names() {
 
 #[test]
 fn the_standard_library_is_found_under_the_names_that_scripts_use() {
-    for (name, part) in [
+    assert_pages(&[
         ("log.bump_term", "log.bump_term("),
         ("job.state()", "job.state("),
         ("jobs", "jobs::all("),
@@ -24,9 +37,7 @@ fn the_standard_library_is_found_under_the_names_that_scripts_use() {
         ("server", "server.kill("),
         ("server", "server.reboot_id("),
         ("Shard", "The properties of a shard: cluster, "),
-    ] {
-        assert_contains(&agencysh(&["doc", name]).stdout, part);
-    }
+    ]);
 }
 
 #[test]
@@ -190,19 +201,12 @@ fn completions_contain_commands_and_options() {
 
 #[test]
 fn functions_of_the_language_are_documented() {
-    for (name, signature) in [
+    assert_pages(&[
         ("split", "string.split(delimiter: string) -> array"),
         ("sort", "array.sort() -> ()"),
         ("language::trim", "string.trim() -> ()"),
         ("replace", "string.replace("),
         ("breakpoint", "breakpoint() -> ()"),
         ("type_of", "type_of(value: any) -> string"),
-    ] {
-        let result = agencysh(&["doc", name]);
-        assert!(
-            result.code == Some(0) && result.stdout.contains(signature),
-            "{}",
-            result.stdout
-        );
-    }
+    ]);
 }

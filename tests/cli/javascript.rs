@@ -207,9 +207,9 @@ fn recursive_inner_functions_are_freed() {
            return function again(n) { return n ? again(n - 1) : ping(2); };
          }
          const megabyte = 'x'.repeat(1000000);
-         for (let i = 0; i < 600; i++) { round(megabyte + i)(1); }",
+         for (let i = 0; i < 150; i++) { round(megabyte + i)(1); }",
     );
-    let result = agencysh_in(&folder, &["--endpoint", "none", "--max-memory", "200000000", "main.js"]);
+    let result = agencysh_in(&folder, &["--endpoint", "none", "--max-memory", "50000000", "main.js"]);
     assert_eq!(result.code, Some(0), "{}", result.stderr);
 }
 

@@ -45,7 +45,7 @@ fn ported(source: &str) -> Folder {
 #[track_caller]
 fn tested(folder: &Folder, options: &[&str]) -> Vec<String> {
     let path = folder.path().display().to_string();
-    let mut arguments = vec!["test", "--no-dump", "--output-directory", &path, &path];
+    let mut arguments = vec!["test", "--simulated=1", "--no-dump", "--output-directory", &path, &path];
     arguments.extend(options);
     let output = agencysh(&arguments);
     let verdicts = output.stdout.lines().filter_map(|line| {

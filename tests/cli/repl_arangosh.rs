@@ -5,7 +5,7 @@ use crate::support::{Folder, assert_contains};
 
 /// Enters each line, and checks that its output contains a text.
 #[track_caller]
-fn check(repl: &mut Repl, lines: &[(&str, &str)]) {
+pub(crate) fn check(repl: &mut Repl, lines: &[(&str, &str)]) {
     for (line, expected) in lines {
         let shown = repl.run(line);
         let output = shown.rsplit_once(HAS_READ).map_or(&*shown, |(_, output)| output);

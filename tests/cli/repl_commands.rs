@@ -487,7 +487,7 @@ fn lines_are_indented_by_their_open_brackets() {
 fn the_variables_of_arangosh_are_declared_on_first_use() {
     let folder = Folder::new();
     let saved = folder.path().join("saved.rhai");
-    let mut repl = Repl::start_with(&["--embedded=1,1,1"]);
+    let mut repl = Repl::start_with(&["--simulated=1,1,1"]);
     assert!(!repl.run(":vars").contains("db:"));
 
     assert!(repl.run("db._databases()").contains("_system"));

@@ -90,14 +90,17 @@ impl Setup {
         let witness = MockServer::start(move |_| json(200, &(requests.swap(0, Ordering::SeqCst) > 0).to_string()));
 
         let mut script = String::from(
-            r#"import "arangosh/internal" as internal;
-            import "arangosh/request" as request;
-            import "arangosh/arango" as connection;
-            let url = env::args()[0];
+            r#"let url = env::args()[0];
             let ca = env::args()[1];
             let agent = #{ name: "agent1", instanceRole: "agent", url: url, endpoint: url, upAndRunning: true };
             let snapshot = #{ instanceCount: 1, arangods: [agent] };"#,
         );
+        // Loading these modules takes longer than the requests.
+        if expressions.iter().any(|expression| OF_ARANGOSH.contains(expression)) {
+            script += r#"import "arangosh/internal" as internal;
+                import "arangosh/request" as request;
+                import "arangosh/arango" as connection;"#;
+        }
         for expression in expressions {
             script += &format!(
                 "try {{ {expression}; }} catch {{}} print(http::get(`{}`).body);\n",
