@@ -46,6 +46,9 @@ impl Host {
         source: &str,
         session: &SessionNames,
     ) -> Result<TranslatedEntry, HostError> {
+        let _running = self.lock_run()?;
+        self.reset_limits(self.timeout);
+
         let text = Text {
             name,
             source,

@@ -127,9 +127,16 @@ impl Host {
         self.run(Script::file(path.as_ref()))
     }
 
+    /// Returns the Rhai code of a script file outside of a run. Translating it has the limits of one.
+    pub(crate) fn script_text(&self, path: &Path) -> Result<String, HostError> {
+        let _running = self.lock_run()?;
+        self.reset_limits(self.timeout);
+        self.read_code(path)
+    }
+
     /// Returns the Rhai code of a script file: its text, or the translation of its JavaScript.
     #[expect(clippy::disallowed_methods, reason = "the host names the script")]
-    pub(crate) fn script_text(&self, path: &Path) -> Result<String, HostError> {
+    fn read_code(&self, path: &Path) -> Result<String, HostError> {
         let permitted = self.context.check_script_path(path);
         permitted.map_err(ScriptError::from)?;
 
@@ -409,14 +416,6 @@ impl Host {
         let kind = script.kind;
         let file = (kind == ScriptKind::File).then_some(script.name.as_path());
         let name = &*script.name.to_string_lossy();
-        let text = &match script.text {
-            Some(text) if kind == ScriptKind::JavaScript => {
-                let translated = self.interpreter.resolver.translate(name, &text, &Form::Entry);
-                translated.map_err(ScriptError::from)?.text.clone()
-            }
-            Some(text) => text,
-            None => self.script_text(&script.name)?,
-        };
 
         let _running = self.lock_run()?;
         self.context.set_invocation(Invocation {
@@ -424,6 +423,15 @@ impl Host {
             arguments: script.arguments.unwrap_or_else(|| self.builder.arguments.clone()),
         });
         self.start_run(file, script.timeout.or(self.timeout));
+
+        let text = &match script.text {
+            Some(text) if kind == ScriptKind::JavaScript => {
+                let translated = self.interpreter.resolver.translate(name, &text, &Form::Entry);
+                translated.map_err(ScriptError::from)?.text.clone()
+            }
+            Some(text) => text,
+            None => self.read_code(&script.name)?,
+        };
 
         let ast = match self.compile(name, text)? {
             Ok(ast) => ast,

@@ -1,5 +1,7 @@
 //! Inputs and outputs of runs: arguments, seeds, sinks, deadlines.
 
+use std::time::Duration;
+
 use agencysh::{Host, LaunchOptions, Script};
 use serde_json::json;
 
@@ -114,4 +116,20 @@ fn the_javascript_of_the_page_on_embedding_runs_without_permissions() {
     let host = builder.output(move |text| sink.push(text)).build().unwrap();
     host.run_file(&script).unwrap();
     assert_eq!(printed.all().concat(), "2 followers\n");
+}
+
+#[test]
+fn the_translation_of_the_main_file_is_part_of_its_run() {
+    let folder = tempfile::tempdir().unwrap();
+    let [long, short] = ["long.js", "short.js"].map(|name| folder.path().join(name));
+    // A translation that is not stopped ends with a syntax error.
+    std::fs::write(&long, "a = [1, 2].length;\n".repeat(10_000) + ")").unwrap();
+    std::fs::write(&short, "var a = [1, 2].length;\n".repeat(100)).unwrap();
+
+    let host = Host::builder().build().unwrap();
+    let stop = || host.run(Script::file(&long).deadline(Duration::from_nanos(1)));
+    assert!(stop().unwrap_err().is_deadline());
+    host.run_file(&short).unwrap();
+    assert!(stop().unwrap_err().is_deadline());
+    assert!(host.check_file(&short).unwrap().is_empty());
 }
