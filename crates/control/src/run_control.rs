@@ -242,7 +242,7 @@ struct ControlInner {
     backoff: Mutex<Backoff>,
     /// Whether the state has a reason to end the run; read without a lock.
     stopped: AtomicBool,
-    /// Operations of the script and of its queries in this run.
+    /// Operations of the script in this run.
     operations: AtomicU64,
     max_operations: OnceLock<u64>,
     real_limit: OnceLock<Instant>,
@@ -665,6 +665,7 @@ impl RunControl {
                 // The simulation checks this control, which takes the lock.
                 drop(state);
                 simulation.sleep(wait.min(MAX_WAIT), self);
+                self.run_wait_hook();
                 state = lock(&self.inner.state);
                 continue;
             }
