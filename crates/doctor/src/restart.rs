@@ -202,12 +202,12 @@ impl Downtime<'_> {
     }
 
     fn coordinator_obstacle(&self) -> Option<Obstacle> {
-        let has_other = self
-            .snapshot
-            .tree
+        let tree = &self.snapshot.tree;
+        let is_cut_off = |id: &str| tree.liveness().unreachable.values().any(|from| from.contains(id));
+        let has_other = tree
             .planned_servers(Role::Coordinator)
-            .any(|other| self.is_up(other.id));
-        let explanation = "no running coordinator would be left: clients could not connect".to_owned();
+            .any(|other| self.is_up(other.id) && !is_cut_off(other.id));
+        let explanation = "no working coordinator would be left: clients could not use the cluster".to_owned();
         (!has_other).then(|| Obstacle {
             path: "Plan/Coordinators".to_owned(),
             explanation,

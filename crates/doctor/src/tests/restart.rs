@@ -127,7 +127,20 @@ fn the_servers_of_a_machine_and_those_that_do_not_respond_are_down_together() {
         can_restart(&healthy, &["AGNT-1", "AGNT-2"]),
         "1 of 3 agents would be left",
     );
-    assert_no(can_restart(&healthy, &["CRDN-1"]), "no running coordinator");
+    assert_no(can_restart(&healthy, &["CRDN-1"]), "no working coordinator");
+}
+
+#[test]
+fn a_coordinator_that_cannot_reach_a_leader_replaces_no_other() {
+    let second = json!({"Plan/Coordinators/CRDN-2": "none", "Supervision/Health/CRDN-2": {"Status": "GOOD"}});
+    let mut snapshot = cluster(second);
+    assert_eq!(can_restart(&snapshot, &["CRDN-1"]), Verdict::Yes);
+
+    snapshot.tree = snapshot.tree.with_liveness(LivenessReport {
+        unreachable: [("PRMR-A".to_owned(), ["CRDN-2".to_owned()].into())].into(),
+        ..LivenessReport::default()
+    });
+    assert_no(can_restart(&snapshot, &["CRDN-1"]), "no working coordinator");
 }
 
 #[test]
