@@ -35,6 +35,7 @@ pub use create::{
 };
 pub use discover::discover_agents;
 pub use error::DumpError;
+pub use filter::zone::is_secret_path;
 pub use manifest::{AgentRecord, ErrorRecord, FileRecord, Manifest};
 pub use options::{AgentProcessState, DumpDestination, DumpFormat, DumpOptions, DumpTarget};
 pub use read::{Dump, DumpLogEntry, LoggedOperation, dump_log_entries};

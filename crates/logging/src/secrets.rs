@@ -79,6 +79,7 @@ static SOURCE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         &format!(r#"(?<name>[[:word:]-]+)["']?\]? *[:=] *{LITERAL}"#),
         &format!(r#"(?<name>--[[:word:].-]+)["'], *{LITERAL}"#),
         r#"(?<name>--[[:word:].-]+)=([^\s"'`=]+)"#,
+        r#"(?<name>--[[:word:]]+\.[[:word:]-]+) ([[:word:]][^\s"'`]*)(?:["'`]| -)"#,
         &format!(r"reconnect(?:Retry)?\((?:{ARGUMENT}){{3}}{LITERAL}"),
         &format!(r"(?:create_user|isValid|users\W{{1,3}}(?:save|update|replace))\({ARGUMENT}{LITERAL}"),
         // The module of users may have any name. A collection gets an object here, or the id of a vertex.
@@ -102,10 +103,12 @@ pub fn register(credential: &str) {
 
 /// Returns whether a member, header or option has one of the [`SECRET_NAMES`].
 ///
-/// Case, `-` and `_` do not matter, and neither does the section of an option such as `server.jwt-secret`.
+/// Case, `-` and `_` do not matter, and neither does the section of an option such as `server.jwt-secret`. The key
+/// of a transaction, such as `/app/password`, has the name of its last segment.
 pub fn is_secret_name(name: &str) -> bool {
     let own = match name.split_once('.') {
         Some((section, own)) if section.starts_with("--") || ["database", "server"].contains(&section) => own,
+        _ if name.starts_with('/') => name.rsplit('/').next().unwrap_or(name),
         _ => name,
     };
     let letters = own.bytes().filter(|byte| !b"-_".contains(byte));
@@ -273,6 +276,7 @@ mod tests {
             r#"m["password"] = "HIDE"; let secretary = "Ada"; password == """#,
             r#"#{ a: "b", jwt_secret: "HIDE", jwt_secret_file: "/keys/jwt" }"#,
             r#"["--a", "--server.password", "HIDE", "--server.jwt-secret=HIDE"]"#,
+            "run('arangosh --server.password HIDE --server.username ada')",
             "reconnect(url(), 'd', 'u', 'HIDE')",
             "require('@arangodb/users').replace('u', 'HIDE'); text.replace('a', 'b')",
             "accounts.save('u', 'HIDE'); edges.save('v/1', 'v/2', {})",
@@ -282,7 +286,13 @@ mod tests {
 
     #[test]
     fn m13_only_whole_names_are_secret() {
-        for name in ["JWT", "Authorization", "--server.jwt-secret", "secret_access_key"] {
+        for name in [
+            "JWT",
+            "Authorization",
+            "--server.jwt-secret",
+            "secret_access_key",
+            "/app/token",
+        ] {
             assert!(is_secret_name(name), "{name}");
         }
         for name in [

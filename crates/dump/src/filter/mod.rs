@@ -5,7 +5,7 @@
 
 #[cfg(test)]
 mod tests;
-mod zone;
+pub(crate) mod zone;
 
 use std::borrow::Cow;
 use std::io::{self, Write};

@@ -38,6 +38,11 @@ pub(super) enum Zone {
     Secret,
 }
 
+/// Returns whether the strings and numbers at a path of the agency's tree are secrets.
+pub fn is_secret_path(path: &str) -> bool {
+    Zone::Foreign.of_member(path).is_secret()
+}
+
 impl Zone {
     /// Returns the zone of a member. In the log, its key may be a whole path.
     pub(super) fn of_member(self, key: &str) -> Self {
@@ -63,7 +68,8 @@ impl Zone {
                 _ => Self::Account,
             },
             Self::Target if name == "HotBackup" => Self::Backup,
-            Self::Backup if name == "config" => Self::Secret,
+            Self::Backup if name == "config" || is_secret_name(name) => Self::Secret,
+            Self::Backup if name == "remote" => Self::Foreign,
             Self::Emulator if name == "Users" => Self::Account,
             Self::Backup => self,
             Self::Target => Self::Cluster,

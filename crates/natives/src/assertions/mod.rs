@@ -74,7 +74,10 @@ pub(crate) fn register_assert(module: &mut Module) {
                 let Some(failure) = claims::condition(ctx, run, values[0]) else {
                     return Ok(());
                 };
-                let message = values.get(1).map(ToString::to_string);
+                let message = values.get(1).map(|message| match message.as_immutable_string_ref() {
+                    Ok(text) => text.to_string(),
+                    Err(_) => agencysh_runtime::printing::masked(message),
+                });
                 Err(failure.into_error("is_true", message.as_deref()))
             })
         });

@@ -55,7 +55,10 @@ fn full_text(path: &str, value: Option<&Value>) -> String {
         return NO_VALUE.to_owned();
     };
 
-    mask_json(path.rsplit('/').next().unwrap_or_default(), &mut value, MASK);
+    if agencysh_dump::is_secret_path(path) {
+        value = MASK.into();
+    }
+    mask_json("", &mut value, MASK);
     value.to_string()
 }
 
@@ -87,4 +90,16 @@ pub(super) fn listed(items: impl ExactSizeIterator<Item = String>, separator: &s
     let omitted = items.len().saturating_sub(MAX_LISTED);
     let rest = (omitted > 0).then(|| format!("and {omitted} more"));
     items.take(MAX_LISTED).chain(rest).collect::<Vec<_>>().join(separator)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_below_a_secret_name_are_masked_unless_it_is_a_name_in_the_cluster() {
+        let text = |path| full_text(path, Some(&Value::from("walnut")));
+        assert_eq!(text("/app/token/value"), r#""SECRET""#);
+        assert_eq!(text("/arango/Plan/Databases/token/name"), r#""walnut""#);
+    }
 }
