@@ -92,7 +92,7 @@ try {
     throw js::error("no code");
 } catch (e) {
     let e = js::caught(e);
-    print(js::property(e, "code") == 404, js::property(e, "code") != 404);
+    print(js::identical(js::property(e, "code"), 404), !js::identical(js::property(e, "code"), 404));
 }
 
 print(js::stringify([#{ a: js::object(#{ z: 1, x: 2, y: 3 }), b: [js::object(#{ d: 1, c: 2 })] }]));

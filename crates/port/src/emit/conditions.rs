@@ -69,7 +69,9 @@ impl<'a> Emitter<'a> {
         let (left_type, right_type) = (self.types.expr(left.source), self.types.expr(right.source));
         let may_be_functions = left_type.may_be(Kinds::FUNCTION) && right_type.may_be(Kinds::FUNCTION);
         let may_be_numbers = left_type.may_be(Kinds::NUMBER) && right_type.may_be(Kinds::NUMBER);
-        let may_have_float = self.types.may_be_float(left.source) || self.types.may_be_float(right.source);
+        let may_have_float = [left.source, right.source]
+            .iter()
+            .any(|side| self.types.expr(side).may_be(Kinds::FLOAT));
 
         if may_be_functions || may_be_numbers && may_have_float {
             js("identical", [left.value, right.value])

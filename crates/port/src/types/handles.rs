@@ -24,7 +24,8 @@ impl Types<'_> {
         let Kind::Handle(module) = self.kind_of(object, MAX_VARIABLES)? else {
             return None;
         };
-        (!self.is_member_written(name) && !is_inherited(name)).then_some(module)
+        let mut written = self.scopes.written_members.iter().filter_map(|member| member.member());
+        (written.all(|(_, written)| written != name) && !is_inherited(name)).then_some(module)
     }
 
     fn kind_of(&self, expr: &Expr, variables: usize) -> Option<Kind> {

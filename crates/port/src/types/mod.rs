@@ -1,12 +1,11 @@
 //! Type inference within a file. Nothing is known about members of objects and about values from other files.
 //!
 //! `kinds` defines the types, `results` gives the types of calls and well-known names, and this file infers the rest.
-//! `handles` and `status_codes` follow the values that come from arangosh's API.
+//! `handles` follows the values that come from arangosh's API.
 
 mod handles;
 mod kinds;
 mod results;
-mod status_codes;
 
 use crate::numbers;
 use crate::operator::{BinaryOp, UnaryOp};
