@@ -18,6 +18,18 @@ fn a_list_of_lodash_is_shared_without_any_other_function_of_js() {
 }
 
 #[test]
+fn a_function_can_replace_a_member_of_the_module_that_it_gets() {
+    let source = "const internal = require('internal');\n\
+                  function stub(module) { module.time = () => 5; }\n\
+                  stub(internal);\n\
+                  print(internal.time());\n";
+    let folder = ported(source);
+    for file in ["suite.js", "suite.rhai"] {
+        assert_eq!(agencysh_in(&folder, &["run", file]).stdout, "5\n", "{file}");
+    }
+}
+
+#[test]
 fn only_names_that_javascript_lacks_are_to_be_declared() {
     let folder = Folder::new();
     folder.file("names.js", "Reflect.has({}, 'a');\nfoo(1);\n");

@@ -8,7 +8,7 @@ use agencysh_runtime::script::lookup::ShellModule;
 
 use crate::interface::{Member, Module};
 use crate::requires::Required;
-use crate::scopes::{BindingId, BindingKind, Scopes, Source};
+use crate::scopes::{BindingId, BindingKind, Parent, Scopes, Source};
 use crate::syntax::{Expr, ExprKind};
 
 /// Maximum length of a chain of aliases. The limit breaks cycles such as `var a = b, b = a`.
@@ -155,6 +155,11 @@ fn builtin_member(path: &str, name: &str) -> Option<Path> {
     (!is_value && !is_inherited(name) && name != "name").then_some(Path::Missing(Missing::Builtin(member)))
 }
 
+/// Calls of jsunity and mocha always stay visible, because the test runner recognizes a suite by them.
+fn is_replaceable(module: &Module) -> bool {
+    !["jsunity", "mocha"].contains(&module.name())
+}
+
 impl Scopes<'_> {
     /// Resolves an expression to a path. The only call that it may contain is `require`.
     pub(crate) fn path(&self, expr: &Expr) -> Option<Path> {
@@ -202,7 +207,10 @@ impl Scopes<'_> {
             return self.global_path(name);
         }
         let member = object.member(name)?;
-        (!self.assigned_members.contains(&member)).then_some(member)
+        let is_assigned = [&member, object]
+            .iter()
+            .any(|path| self.assigned_members.contains(path));
+        (!is_assigned || !matches!(member, Path::Member(..))).then_some(member)
     }
 
     /// Returns the path of an undeclared name, unless its value is only known at run time.
@@ -215,19 +223,28 @@ impl Scopes<'_> {
     }
 
     /// Returns whether the members of a module are read from its object, where other code may have replaced them.
-    /// Calls of jsunity and mocha always stay visible, because the test runner recognizes a suite by them.
     pub(crate) fn is_bound_late(&self, module: &Module) -> bool {
-        self.binds_late && !["jsunity", "mocha"].contains(&module.name())
+        self.binds_late && is_replaceable(module)
     }
 
-    /// The members of modules that this file assigns to.
+    /// The members of modules that this file assigns to, and the modules that it lets other code change.
     pub(crate) fn own_assigned_members(&self) -> Vec<Path> {
         let written = self.written_members.iter().filter_map(|target| target.member());
         let members = written.filter_map(|(object, name)| match self.path(object)? {
             module @ Path::Module(_) => module.member(name),
             _ => None,
         });
-        members.filter(|member| matches!(member, Path::Member(..))).collect()
+        members.chain(self.escaping_modules()).collect()
+    }
+
+    /// The modules that are used as values, as in `stub(internal)` or `internal[name] = f`.
+    fn escaping_modules(&self) -> impl Iterator<Item = Path> {
+        let names = self.bindings.iter().flat_map(|binding| &binding.references);
+        let uses = names.filter_map(|usage| usage.expr).chain(self.all_calls());
+        uses.filter(|expr| matches!(self.parent(expr), Parent::Expr(_) | Parent::Result(_)))
+            .filter(|expr| self.member_of(expr).is_none() && self.call_of(expr).is_none())
+            .filter_map(|expr| self.path(expr))
+            .filter(|path| matches!(path, Path::Module(module) if is_replaceable(module)))
     }
 
     /// The global variables that this file assigns to, by their name or as `global.NAME`.

@@ -6,10 +6,23 @@ import "./lib/paths" as paths;
 
 let root = paths::root;
 let Path = paths::Path;
+let increase = js::property(js::require("./lib/counters"), "increase");
 
-js::print_line(counters::increase("moves"), counters::increase("moves", 5), counters::increase("jobs"));
-js::print_line(counters::value("moves"), counters::names(), js::invoke(counters::changes));
-js::print_line(js::identical(js::require("./lib/counters"), js::require("./lib/counters")), counters::LIMIT, () == ());
+js::print_line(
+    js::require("./lib/counters").increase("moves"),
+    js::require("./lib/counters").increase("moves", 5),
+    js::invoke(increase, "jobs")
+);
+js::print_line(
+    js::require("./lib/counters").value("moves"),
+    js::require("./lib/counters").names(),
+    js::require("./lib/counters").changes()
+);
+js::print_line(
+    js::identical(js::require("./lib/counters"), js::require("./lib/counters")),
+    js::property(js::require("./lib/counters"), "LIMIT"),
+    js::property(js::require("./lib/counters"), "counters") == ()
+);
 
 let plan = root.below("Plan");
 js::print_line(plan.toString(), js::text(plan.below("Version")), root.toString());
@@ -21,7 +34,7 @@ private fn later() {
     helper.increase("late")
 }
 
-js::print_line(js::add(later(), later()), js::invoke(counters::changes));
+js::print_line(js::add(later(), later()), js::require("./lib/counters").changes());
 
 let data = js::parse(fs::read(fs::join(js::list([js::script_dir(), "data", "dump.json"]))));
 print(js::keys(js::property(data, "arango")).sort().join(" "));
