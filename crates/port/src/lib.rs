@@ -50,6 +50,7 @@ use agencysh_control::{RunControl, Stop};
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
 use agencysh_runtime::script::translation::{Form, FunctionOrigin};
 pub use entry::{global_entry, is_valid, split_entries};
+pub use parser::has_open_end;
 
 /// A line of a file, counted from 1.
 pub type Line = usize;

@@ -30,6 +30,17 @@ pub(crate) fn parse(source: &str) -> Result<Program, SyntaxError> {
 
 /// Like [`parse`], but reuses the unchanged parts of an `edited` tree, and also returns the new one.
 pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Program, Tree), SyntaxError> {
+    let tree = tree_of(source, edited)?;
+    let root = tree.root_node();
+    let mut comments = Vec::new();
+    check(root, source, &mut comments)?;
+
+    let reader = Reader { source };
+    let body = reader.statements(root);
+    Ok((Program { body, comments }, tree))
+}
+
+fn tree_of(source: &str, edited: Option<&Tree>) -> Result<Tree, SyntaxError> {
     let mut parser = tree_sitter::Parser::new();
     if parser.set_language(&tree_sitter_javascript::LANGUAGE.into()).is_err() {
         return Err(SyntaxError { offset: 0 });
@@ -47,14 +58,35 @@ pub(crate) fn parse_again(source: &str, edited: Option<&Tree>) -> Result<(Progra
     let Some(tree) = parser.parse_with_options(&mut read, edited, Some(options)) else {
         cancel::unwind()
     };
+    Ok(tree)
+}
 
-    let root = tree.root_node();
-    let mut comments = Vec::new();
-    check(root, source, &mut comments)?;
+/// Returns whether a text ends inside brackets or a template, so that it continues on the next line.
+pub fn has_open_end(source: &str) -> bool {
+    // Without this line, the words of an unfinished comment would count as tokens.
+    let Ok(tree) = tree_of(&format!("{source}\n/**/"), None) else {
+        return false;
+    };
 
-    let reader = Reader { source };
-    let body = reader.statements(root);
-    Ok((Program { body, comments }, tree))
+    let (mut depth, mut is_in_string) = (0, false);
+    let mut is_in_template = false;
+    let mut pending = vec![tree.root_node()];
+    while let Some(node) = pending.pop() {
+        match node.kind() {
+            _ if node.is_missing() => {}
+            "(" | "[" | "{" | "${" => depth += 1,
+            ")" | "]" | "}" => depth -= 1,
+            "`" => is_in_template ^= true,
+            "\"" | "'" => is_in_string ^= true,
+            _ if node.has_error() => pending.extend(node.children(&mut node.walk())),
+            _ => {}
+        }
+    }
+
+    if is_in_string {
+        return source.trim_end().ends_with('\\');
+    }
+    depth > 0 || is_in_template
 }
 
 /// Collects the comments, and checks for syntax errors and excessive nesting. Does not recurse.

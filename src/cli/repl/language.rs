@@ -68,18 +68,7 @@ pub(super) fn is_incomplete(session: &ReplSession, text: &str) -> bool {
     let is_valid_with = |next_line: &str| agencysh_port::is_valid(&format!("{text}\n{next_line}"));
     (!may_be_rhai || session.parse_error(text).is_some())
         && !is_valid_with("")
-        && (has_open_end(text) || ENDINGS.into_iter().any(is_valid_with))
-}
-
-/// Returns whether a text ends inside brackets or a template string.
-fn has_open_end(text: &str) -> bool {
-    let tokens = tokenize(text);
-    if let Some(string) = tokens.iter().find(|token| !token.is_closed) {
-        return string.text(text).starts_with(['`', '}']);
-    }
-
-    let count = |kind| tokens.iter().filter(|token| token.kind == kind).count();
-    count(TokenKind::Open) > count(TokenKind::Close)
+        && (agencysh_port::has_open_end(text) || ENDINGS.into_iter().any(is_valid_with))
 }
 
 fn objection(session: &ReplSession, text: &str) -> Option<Objection> {
@@ -181,6 +170,11 @@ mod tests {
             "for (var j = 0; j < 2; j++)",
             "function f()",
             "var a; /* x",
+            "if (false) { var s = t.replace(/\"/g, '')",
+            "if (false) { var r = /}/\n",
+            "if (false) { var a; /* it's }\n",
+            "if (false) { var s = 'a\\\n",
+            "if (false) { var s = `it's ${1} }\n",
         ] {
             assert!(is_incomplete(&session, open), "{open}");
         }

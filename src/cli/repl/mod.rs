@@ -132,13 +132,20 @@ fn read_piped_entry(session: &ReplSession) -> Option<String> {
     // Reading from a pipe may block forever.
     interrupt::exit_on_next();
     let mut entry = String::new();
+    let mut is_open = false;
     for line in std::io::stdin().lock().split(b'\n').map_while(Result::ok) {
         let line = String::from_utf8_lossy(&line);
         entry.extend([&line, "\n"]);
 
-        // Parsing a long list again after each of its lines would take quadratic time.
-        let is_continued = line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//");
-        if !is_continued && !language::is_incomplete(session, &entry) {
+        // Parsing a long list or function again after each of its lines would take quadratic time.
+        if is_open && agencysh_port::is_valid(&line)
+            || line.trim_end().ends_with([',', '(', '[', '{']) && !line.contains("//")
+        {
+            continue;
+        }
+
+        is_open = session.speaks_javascript && agencysh_port::has_open_end(&entry);
+        if !is_open && !language::is_incomplete(session, &entry) {
             break;
         }
     }

@@ -354,7 +354,8 @@ impl<'o> EntryRunner<'o> {
 
     /// Runs JavaScript. A session in Rhai shows the translation first, and runs nothing if a part has none.
     fn run_javascript(&mut self, code: &str, show: impl Fn(&mut Self, &Dynamic)) -> ControlFlow<()> {
-        if self.session.borrow().speaks_javascript {
+        // The translation below reports a syntax error without the code that runs an entry.
+        if self.session.borrow().speaks_javascript && agencysh_port::is_valid(code) {
             let name = self.session.borrow().next_input_name().replace("input", "JavaScript");
             return self.run_rhai(&agencysh_port::global_entry(&name, code), show);
         }
