@@ -27,11 +27,13 @@ enum Frame {
     For(Iteration, Dynamic),
     /// `yield*`
     Delegate(Iteration),
+    /// The iterator of a built-in value. It keeps its remaining elements when a loop is left.
+    Elements(Iteration),
 }
 
 /// Creates a generator that yields the elements of an iterable value.
 pub(crate) fn over(ctx: &Call, value: &Dynamic) -> Result {
-    Ok(create(Frame::Delegate(Iteration::begin(ctx, value)?)))
+    Ok(create(Frame::Elements(Iteration::begin(ctx, value)?)))
 }
 
 fn create(start: Frame) -> Dynamic {
@@ -59,7 +61,7 @@ pub(crate) fn call(ctx: &Call, object: &JsObject, name: &str, args: &[Dynamic]) 
     };
     if !matches!(next, Ok(Next::Element(_))) {
         // As in JavaScript, the first error wins.
-        while let Some(frame) = frames.pop() {
+        while let Some(frame) = frames.pop_if(|frame| !matches!(frame, Frame::Elements(_))) {
             let closed = frame.close(ctx);
             next = next.and_then(|next| closed.map(|()| next));
         }
@@ -80,7 +82,7 @@ impl Frame {
     fn close(&self, ctx: &Call) -> Result<()> {
         match self {
             Self::For(iteration, _) | Self::Delegate(iteration) => iteration.close(ctx),
-            Self::Rest(_) | Self::Loop(_) => Ok(()),
+            Self::Rest(_) | Self::Loop(_) | Self::Elements(_) => Ok(()),
         }
     }
 
@@ -98,7 +100,7 @@ fn resume(ctx: &Call, frames: &mut Vec<Frame>, mut sent: Dynamic) -> Result<Next
                 Next::Element(element) => (body.clone(), element),
                 Next::Done(_) => continue,
             },
-            Frame::Delegate(iteration) => match iteration.next(ctx, &[sent.take()])? {
+            Frame::Delegate(iteration) | Frame::Elements(iteration) => match iteration.next(ctx, &[sent.take()])? {
                 Next::Done(result) => {
                     sent = result;
                     continue;

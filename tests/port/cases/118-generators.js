@@ -58,3 +58,8 @@ try { [...itself]; } catch (error) { show(error.name, itself.next().done); }
 function* steps() { print("first"); yield 1; print("second"); throw new Error("broken"); }
 try { for (const step of steps()) {} } catch (error) { show(error.message); }
 try { Array.from(steps(), show); } catch (error) { show(error.message); }
+
+// A built-in iterator keeps the elements that a pattern has not taken.
+const digits = [1, 2, 3][Symbol.iterator]();
+const [firstDigit] = digits;
+print(firstDigit, [...digits].join());

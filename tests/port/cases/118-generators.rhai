@@ -182,3 +182,8 @@ try {
     let error = js::caught(error);
     js::invoke(show, js::property(error, "message"));
 }
+
+// A built-in iterator keeps the elements that a pattern has not taken.
+let digits = js::apply_method(js::list([1, 2, 3]), "[Symbol.iterator]", []);
+let firstDigit = js::iterate(digits, 1)[0];
+js::print_line(firstDigit, js::chain(digits).join());
