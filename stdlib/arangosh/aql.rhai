@@ -14,7 +14,7 @@
 /// A collection or a view becomes `@@valueN`. A result of `aql` or `literal` is inserted as text, and undefined is left
 /// out. Any other value becomes `@valueN`; identical values share one parameter.
 fn aql(strings, rest) {
-    let template = js::object(#{ strings: strings, values: rest });
+    let template = js::object(#{ strings: strings, args: rest });
     let built = js::object(#{ query: "", bindVars: #{} });
     append_template(built, js::map_of(), template);
 
@@ -49,8 +49,8 @@ fn join(values, separator) {
 /// `names` maps the values that are bound already to their parameters.
 private fn append_template(built, names, template) {
     built.query += template.strings[0];
-    for position in 0..template.values.len {
-        append_value(built, names, template.values[position]);
+    for position in 0..template.args.len {
+        append_value(built, names, template.args[position]);
         built.query += template.strings[position + 1];
     }
 }

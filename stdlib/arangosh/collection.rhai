@@ -536,7 +536,7 @@ fn _PRINT(context) {
 
 private fn index_on(collection, rest, description) {
     let options = options_or(js::last(rest), #{});
-    let fields = js::filter(rest, |field| js::is_string(field));
+    let fields = js::filter(rest, |field| js::is_string(field) || js::is_list(field));
     js::apply_method(collection, "ensureIndex", [js::assign(js::object(), options, description, #{ fields: fields })])
 }
 
