@@ -285,7 +285,8 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
 
     let rewritten = argv::rewrite(argv.to_vec(), &program)
         .map_err(|problem| program.error(clap::error::ErrorKind::InvalidValue, problem))?;
-    let command = SelectedCommand::find(&program, &rewritten);
+    let command = SelectedCommand::find(&program, &rewritten)
+        .map_err(|problem| program.error(clap::error::ErrorKind::ArgumentConflict, problem))?;
     if wants_help || command.is_incomplete {
         program = help::add_pages(program);
     }

@@ -96,7 +96,9 @@ impl GlobalOptions {
 
     /// Adds what clap does not derive: `--json`, the precedence of options, and the defaults of arangosh.
     pub(super) fn complete(&mut self, matches: &ArgMatches, rewritten: &RewrittenArgs) {
-        if self.json {
+        // The later one of `--json` and `--format` counts.
+        let is_typed = matches.value_source("format") == Some(clap::parser::ValueSource::CommandLine);
+        if self.json && !(is_typed && matches.index_of("format") > matches.index_of("json")) {
             self.format = OutputFormat::Json;
         }
         self.module_path.extend(rewritten.module_folders());

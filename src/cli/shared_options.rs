@@ -4,6 +4,7 @@
 //! command, and are then moved behind it. Environment variables and configuration files serve many commands, so a
 //! command skips the settings that do not concern it.
 
+use std::collections::VecDeque;
 use std::ffi::OsString;
 
 use clap::builder::{CommandExt, Resettable};
@@ -218,64 +219,82 @@ pub(super) struct SelectedCommand {
 
 impl SelectedCommand {
     /// Finds the command in a command line.
-    pub(super) fn find(program: &Command, rewritten: &RewrittenArgs) -> Self {
-        let mut rest = rewritten.args.iter().cloned().peekable();
-        let mut args = Vec::from_iter(rest.next());
+    ///
+    /// # Errors
+    /// A repeatable option stands on both sides of the command.
+    pub(super) fn find(program: &Command, rewritten: &RewrittenArgs) -> Result<Self, String> {
+        let mut rest = VecDeque::from(rewritten.args.clone());
+        let mut args = Vec::from_iter(rest.pop_front());
         let (mut command, mut shared) = (program, NONE);
         let mut path = Vec::new();
-        let mut options: Vec<(&Arg, Vec<OsString>)> = Vec::new();
+        // Each shared option comes with its words, and with the number of commands before it.
+        let mut options: Vec<(&Arg, Vec<OsString>, usize)> = Vec::new();
 
-        while let Some(word) = rest.peek().map(|word| word.to_string_lossy().into_owned()) {
+        while let Some(word) = rest.front().map(|word| word.to_string_lossy().into_owned()) {
             let (name, _) = split_option(&word);
             let named = |command| Command::get_arguments(command).find(|option| is_named(option, name));
+            let count = if takes_value(&word, program) { 2 } else { 1 };
             if let Some(inner) = command.find_subcommand(&word) {
                 (command, shared) = (inner, shared.of_subcommand(inner));
                 path.push(inner.get_name().to_owned());
-                rest.next();
+                rest.pop_front();
+            } else if !command.has_subcommands() || rest.len() < count {
+                break;
+            } else if let Some(value) = word.strip_prefix("-o").filter(|_| path.is_empty()) {
+                // The command may have another `-o`.
+                let separator = if value.is_empty() || value.starts_with('=') {
+                    ""
+                } else {
+                    "="
+                };
+                rest[0] = format!("--format{separator}{value}").into();
             } else if let Some(option) = named(program).filter(|_| path.is_empty() || named(command).is_none()) {
-                let count = if takes_value(&word, program) { 2 } else { 1 };
-                let mut words: Vec<OsString> = rest.by_ref().take(count).collect();
-                if name == "-o" {
-                    // The command may have another `-o`.
-                    words[0] = word.replacen("-o", "--format", 1).into();
-                }
-                options.push((option, words));
+                options.push((option, rest.drain(..count).collect(), path.len()));
             } else if path.is_empty() && word.starts_with('-') && word != "--" {
-                args.extend(rest.next());
+                args.extend(rest.pop_front());
             } else {
                 break;
             }
         }
 
-        let rest: Vec<OsString> = rest.collect();
+        let rest = Vec::from(rest);
+        let own = &rest[..rest.len().saturating_sub(rewritten.script_tail)];
+        let own = own.split(|word| word == "--").next().unwrap_or_default();
+        let is_help = own.iter().any(|word| word == "--help" || word == "-h")
+            || command.has_subcommands() && own.first().is_some_and(|word| word == "help");
         let is_incomplete = command.is_subcommand_required_set();
         // `arangod` refuses all options before its name with a message of its own.
-        let has_options = !is_incomplete && path != ["arangod"];
-        let mut moved = Vec::new();
-        for (option, words) in options {
-            // A command that takes no endpoint does what `--endpoint none` asks for.
-            let value = words.last().map(|word| word.to_string_lossy()).unwrap_or_default();
-            let is_no_endpoint = option.get_id() == "endpoint" && (value == "none" || value.ends_with("=none"));
-            let is_skipped = !shared.takes(option) && (rewritten.is_configured(option) || is_no_endpoint);
-            // An option before the command is a default for the same one behind it.
-            let is_replaced = shared.takes(option)
-                && !matches!(option.get_action(), clap::ArgAction::Append)
-                && contains_option(&rest[..rest.len().saturating_sub(rewritten.script_tail)], option);
+        let has_options = !is_incomplete && !is_help && path != ["arangod"];
 
-            if has_options && !is_skipped && !is_replaced {
-                moved.extend(words)
-            } else {
-                args.extend(words)
+        let mut moved = Vec::new();
+        for (option, words, depth) in &options {
+            let is_repeated = *depth < path.len() && contains_option(own, option)
+                || options.iter().any(|(other, _, later)| other == option && later > depth);
+            let is_list = matches!(option.get_action(), clap::ArgAction::Append);
+            if is_repeated && is_list && has_options && !rewritten.is_configured(option) {
+                let name = option.get_long().unwrap_or_default();
+                return Err(format!(
+                    "--{name} stands both before and after the command; give all its values in one place"
+                ));
             }
+
+            // An option before the command is a default for the same one behind it.
+            let stays = if shared.takes(option) {
+                is_repeated
+            } else {
+                rewritten.is_configured(option)
+            };
+            let place = if has_options && !stays { &mut moved } else { &mut args };
+            place.extend_from_slice(words);
         }
 
         args.extend(path.iter().map(OsString::from).chain(moved).chain(rest));
-        Self {
+        Ok(Self {
             path,
             shared,
             is_incomplete,
             args,
-        }
+        })
     }
 
     /// Adds its shared options to this command of the program.
@@ -295,7 +314,24 @@ impl SelectedCommand {
             .get_arguments()
             .map(|option| option.clone().global(true))
             .collect();
-        descend(program, &self.path, &|command| self.shared.add_to(command, &options))
+
+        // A command that takes no endpoint does what `--endpoint none` asks for.
+        let endpoint = options.iter().find(|option| option.get_id() == "endpoint");
+        let no_endpoint = endpoint.filter(|option| !self.shared.takes(option) && self.gives_only(option, "none"));
+        descend(program, &self.path, &|command| {
+            self.shared.add_to(command, &options).args(no_endpoint)
+        })
+    }
+
+    /// Returns whether the command line has an option, and with no other value than this one.
+    fn gives_only(&self, option: &Arg, value: &str) -> bool {
+        let words = self.args.iter().filter_map(|word| word.to_str());
+        let words = Vec::from_iter(words.flat_map(|word| word.splitn(2, '=')));
+        let mut given = words
+            .windows(2)
+            .filter(|pair| pair[0].starts_with('-') && is_named(option, pair[0]))
+            .peekable();
+        given.peek().is_some() && given.all(|pair| pair[1] == value)
     }
 
     /// Explains an error about a shared option that the command does not take. clap would call it unknown.
@@ -348,22 +384,18 @@ mod tests {
                 "a --endpoint x shard --insecure move s1",
                 "a shard move --endpoint x --insecure s1",
             ),
-            (
-                "a --endpoint x status --endpoint y",
-                "a status --endpoint x --endpoint y",
-            ),
-            (
-                "a --deadline 1 eval --exit-code --deadline 2 x",
-                "a --deadline 1 eval --exit-code --deadline 2 x",
-            ),
+            ("a --seed 1 eval --seed 2 x", "a --seed 1 eval --seed 2 x"),
+            ("a --seed 1 eval x -- --seed 2", "a eval --seed 1 x -- --seed 2"),
+            ("a shard --endpoint", "a shard --endpoint"),
+            ("a --seed 1 fmt --help", "a --seed 1 fmt --help"),
+            ("a -ojson fmt", "a fmt --format=json"),
             ("a -o json dump -o x", "a dump --format json -o x"),
             ("a --endpoint status eval 1", "a eval --endpoint status 1"),
-            ("a doc --endpoint none fs", "a --endpoint none doc fs"),
             ("a --seed 1 x.rhai y --seed 2", "a run --seed 1 x.rhai y --seed 2"),
         ] {
             let program = base_command();
             let rewritten = argv::rewrite(line.split(' ').map(OsString::from).collect(), &program).unwrap();
-            let args = SelectedCommand::find(&program, &rewritten).args;
+            let args = SelectedCommand::find(&program, &rewritten).unwrap().args;
             assert_eq!(args.join(" ".as_ref()), expected);
         }
     }

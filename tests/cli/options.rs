@@ -76,6 +76,8 @@ fn an_option_without_an_effect_is_refused() {
         ("test --json", "use --report"),
         ("test --embedded --backend simulated", "another backend"),
         ("dump --no-net", "cannot obey --no-net"),
+        ("--endpoint h:1 status --endpoint h:2", "before and after"),
+        ("shard --endpoint h:1 move s1 a b --endpoint h:2", "before and after"),
         ("--embedded --jwt-secret-file s eval 1", "servers of --embedded"),
         (
             "--embedded --jwt-secret-file s --javascript.execute a.js",

@@ -51,7 +51,7 @@ fn parse(words: &[String], program: &Command) -> String {
         return "arangod".to_owned();
     }
 
-    let command = SelectedCommand::find(program, &argv::rewrite(args, program).unwrap());
+    let command = SelectedCommand::find(program, &argv::rewrite(args, program).unwrap()).unwrap();
     let matches = command.add_options(program.clone()).try_get_matches_from(&command.args);
     matches.unwrap_or_else(|error| panic!("{words:?}: {error}"));
     command.path.join(" ")
