@@ -98,9 +98,24 @@ impl Cluster {
         )?))
     }
 
-    /// Returns the client of its agency.
+    /// Returns a client of its agency, with an interrupt handle of its own.
     pub fn agency(&self) -> Result<AgencyClient, HostError> {
-        Ok(AgencyClient(self.0.agency()?))
+        Ok(AgencyClient(
+            self.0.agency()?.with_control(self.0.control().independent()),
+        ))
+    }
+
+    /// Lets time pass on the clock of the cluster, which takes no real time in a simulation.
+    ///
+    /// ```
+    /// let cluster = agencysh::Cluster::launch(agencysh::LaunchOptions::simulated(1, 0, 0))?;
+    /// let agency = cluster.agency()?.with_deadline(std::time::Duration::from_secs(5));
+    /// cluster.sleep(std::time::Duration::from_secs(6))?;
+    /// assert!(agency.leader().unwrap_err().is_deadline());
+    /// # Ok::<(), agencysh::HostError>(())
+    /// ```
+    pub fn sleep(&self, duration: Duration) -> Result<(), HostError> {
+        Ok(self.0.control().sleep(duration)?)
     }
 
     /// Returns its agents, DB-servers and coordinators, each in the order in which they were started.

@@ -99,7 +99,7 @@ impl TestRun {
         failures.map(error_of).collect()
     }
 
-    /// Returns all details, in the form that `agencysh test --json` prints.
+    /// Returns all details, as an object whose `files` each have a list of `tests`.
     pub fn to_json(&self) -> Value {
         self.0.to_json()
     }

@@ -417,7 +417,6 @@ impl HostBuilder {
             exit,
             run_lock: RunLock::default(),
             last_script: std::sync::Mutex::default(),
-            client: std::sync::OnceLock::new(),
             interrupt_handle: self.cancel.register(interrupt_handle),
             cancel: self.cancel,
             owner: OwnerProcess::default(),

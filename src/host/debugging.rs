@@ -80,7 +80,6 @@ impl Host {
                 exit: exit.clone(),
                 run_lock: Default::default(),
                 last_script: Default::default(),
-                client: Default::default(),
                 interrupt_handle: Arc::new(InterruptHandle::new(context.control.clone())),
                 cancel: Default::default(),
                 owner: Default::default(),

@@ -50,7 +50,7 @@ impl Host {
         (*self.interrupt_handle).clone()
     }
 
-    /// Client of the host's agency for use without a script; always the same one. Starts the servers if needed, within
+    /// Returns a client of the host's agency for use without a script. Starts the servers if needed, within
     /// the time limit of [`HostBuilder::deadline`](super::HostBuilder::deadline).
     ///
     /// Neither the deadline and the interrupts of the host nor the permissions of its scripts apply to the client.
@@ -59,9 +59,6 @@ impl Host {
     /// The host has no agency, or its servers do not start. Running agents are not contacted yet.
     pub fn agency(&self) -> Result<AgencyClient, HostError> {
         self.owner.check()?;
-        if let Some(client) = self.client.get() {
-            return Ok(AgencyClient(client.clone()));
-        }
 
         let target = self.context.extension::<AgencyTarget>();
         let shared = match target.existing_client() {
@@ -75,7 +72,7 @@ impl Host {
         };
 
         let own = shared.with_control(self.context.control.independent());
-        Ok(AgencyClient(self.client.get_or_init(|| own).clone()))
+        Ok(AgencyClient(own))
     }
 
     /// Cluster of the target. Its servers are started on first use.

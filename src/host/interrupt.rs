@@ -23,7 +23,7 @@ impl InterruptHandle {
         }
     }
 
-    /// Interrupts the current run or test run: waits end within 20 ms, computations after some steps. Scripts can catch
+    /// Interrupts the current run or test run: waits end at once, computations after some steps. Scripts can catch
     /// the interrupt only after `time::interrupt_sets_deadline(true)`. It has no effect on runs that start later. Added
     /// functions end when they [check](crate::NativeContext::check) their run.
     ///

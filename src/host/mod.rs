@@ -40,10 +40,9 @@ mod target_settings;
 pub(crate) mod testing;
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use agencysh_client::AgencyClient;
 use agencysh_control::{RunGuard, RunLock};
 use agencysh_os::{OwnerProcess, lock};
 
@@ -126,8 +125,6 @@ pub struct Host {
     run_lock: RunLock,
     /// The functions of the last script, for [`Host::call`].
     last_script: Mutex<Option<Arc<rhai::AST>>>,
-    /// Client for [`Host::agency`].
-    client: OnceLock<AgencyClient>,
     interrupt_handle: Arc<InterruptHandle>,
     /// Cancels the test run that this host belongs to.
     cancel: TestRunCancelHandle,

@@ -14,7 +14,6 @@ use super::script::TimeoutTrace;
 
 /// The `name` of an error map.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ErrorName {
     /// An error with an ArangoDB error number.
     ArangoError,
@@ -127,6 +126,11 @@ impl NativeError {
         let causes: rhai::Array = causes.map(Dynamic::from).collect();
         self.0.foreign = Some(ForeignError(source.into()));
         self.with_context("causes", causes)
+    }
+
+    pub(crate) fn with_foreign(mut self, foreign: Option<ForeignError>) -> Self {
+        self.0.foreign = foreign;
+        self
     }
 
     pub(crate) fn foreign(&self) -> Option<ForeignError> {

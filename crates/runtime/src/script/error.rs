@@ -77,7 +77,6 @@ const SOURCE_ERROR_KINDS: &[&str] = &[
 ///
 /// Its [`source`](std::error::Error::source) is the underlying error, such as the system's for `fs.failed`.
 #[derive(Debug, Clone, PartialEq, Default)]
-#[non_exhaustive]
 pub struct ScriptError {
     /// Stable dotted kind, such as `agency.no_leader` or `script.unknown_variable`.
     pub kind: String,
@@ -289,7 +288,7 @@ impl From<ScriptError> for NativeError {
 
         let causes = (!causes.is_empty()).then(|| ("causes".to_owned(), json!(causes)));
         let context = error.context.into_iter().chain(causes);
-        context.fold(native, |native, (key, value)| {
+        context.fold(native.with_foreign(error.foreign), |native, (key, value)| {
             native.with_context(&key, crate::from_json(value))
         })
     }
