@@ -12,8 +12,8 @@ use crate::workspace;
 const MAX_COLUMNS: usize = 120;
 
 /// The files that people write. Lock files, data and recorded outputs have other extensions.
-const EXTENSIONS: [&str; 13] = [
-    "c", "css", "go", "h", "in", "js", "md", "mjs", "py", "pyi", "rhai", "rs", "toml",
+const EXTENSIONS: [&str; 12] = [
+    "c", "css", "h", "in", "js", "md", "mjs", "py", "pyi", "rhai", "rs", "toml",
 ];
 
 /// The Rhai files in this directory are snapshots of the translator's output.

@@ -107,9 +107,9 @@ fn request<'a>(call: &'a Expr, lookup: &Lookup<'_>, scopes: &Scopes<'a>) -> Opti
     };
 
     // A script may try a module that is optional.
-    let is_tried = scopes.tried.iter().any(|block| block.contains(call.span.start));
+    let is_in_try = scopes.tried.iter().any(|block| block.contains(call.span.start));
     let target = match target {
-        Target::Missing(name) if is_tried && !comes_with_arangosh(&name) => Target::AtRunTime(Vec::new()),
+        Target::Missing(name) if is_in_try && !comes_with_arangosh(&name) => Target::AtRunTime(Vec::new()),
         target => target,
     };
     Some(Request { call, is_load, target })

@@ -1,6 +1,6 @@
 //! Script values that refer to their data instead of containing it.
 //!
-//! A library above this crate defines the data, and the methods that scripts call. Printing, JSON, queries and the
+//! A library above this crate defines the data, and the methods that scripts call. Printing, JSON and the
 //! arguments of built-in functions only need the content.
 
 use std::any::Any;

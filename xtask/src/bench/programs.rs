@@ -72,10 +72,9 @@ pub(super) fn javascript(bench: &Bench) -> Result<Vec<Row>> {
     ] {
         let script = format!("xtask/benches/javascript/{name}.js");
         let own = cmd!(sh, "{program} run --endpoint none {script}").envs(inputs.clone());
-        let node = bench
-            .node
-            .installed()
-            .map(|node| cmd!(sh, "{node} --require ./benches/javascript/node_print.js {script}").envs(inputs.clone()));
+        let node = bench.node.installed().map(|node| {
+            cmd!(sh, "{node} --require ./xtask/benches/javascript/node_print.js {script}").envs(inputs.clone())
+        });
 
         if let Some(node) = &node {
             let (actual, expected) = (own.read()?, node.read()?);

@@ -219,8 +219,8 @@ impl<'a> Emitter<'a> {
                 self.unsupported(expr.span, &format!("the name {name}"), advice)
             }
             _ => {
-                let is_tried = self.at.is_in_try && !may_be_predefined(name);
-                if !is_known && !is_tried && !self.scopes.may_run_unseen_code {
+                let is_in_try = self.at.is_in_try && !may_be_predefined(name);
+                if !is_known && !is_in_try && !self.scopes.may_run_unseen_code {
                     self.out.undeclared_names.push(name.to_owned());
                     self.report(
                         expr.span,

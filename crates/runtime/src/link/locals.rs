@@ -89,11 +89,11 @@ impl FailedLocals {
         self.is_enabled.load(Ordering::Relaxed)
     }
 
-    /// Calls `evaluate`, and copies the variables if it fails. `is_tried` says that it is the block of a `try`.
+    /// Calls `evaluate`, and copies the variables if it fails. `is_try_block` says that it is the block of a `try`.
     pub(super) fn observe(
         &self,
         context: &mut EvalContext,
-        is_tried: bool,
+        is_try_block: bool,
         evaluate: impl FnOnce(&mut EvalContext) -> EngineResult<Dynamic>,
     ) -> EngineResult<Dynamic> {
         let earlier = lock(&self.errors).len();
@@ -101,7 +101,7 @@ impl FailedLocals {
 
         match &mut result {
             // `return`, `break` and `continue` are errors, too.
-            Err(error) if !(error.is_pseudo_error() || is_tried && error.is_catchable()) => {
+            Err(error) if !(error.is_pseudo_error() || is_try_block && error.is_catchable()) => {
                 self.add(identify(context, error), earlier, context.scope(), || {
                     Locals::of(context)
                 });
