@@ -12,7 +12,6 @@ use crate::State;
 
 /// Reason why an operation on a cluster fails.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ClusterError {
     /// No server has this name.

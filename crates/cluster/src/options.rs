@@ -168,7 +168,6 @@ impl Default for LaunchOptions {
 
 /// Errors in the options.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum LaunchError {
     /// The number of agents is even or too large.

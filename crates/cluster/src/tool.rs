@@ -51,7 +51,6 @@ pub struct ToolCall {
 
 /// Reason why a client tool does not start.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ToolError {
     /// No client tool has this name.

@@ -71,7 +71,6 @@ impl RecordedEntry {
 
 /// Why an element of a recorded log is not a valid log entry.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum EntryProblem {
     /// The element has the wrong type.

@@ -8,7 +8,6 @@ use agencysh_store::LenientParseError;
 
 /// A dump that cannot be written or read.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum DumpError {
     /// The dump has no such agent.

@@ -19,7 +19,6 @@ const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Reason why a server inside this process does not start.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum StartError {
     /// Its port cannot be bound.

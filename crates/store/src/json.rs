@@ -56,7 +56,6 @@ pub fn deserialize<'de, S: DeserializeSeed<'de>>(text: &'de [u8], seed: S) -> se
 
 /// An error from [`parse_lenient`], or from a cancellable operation on the values that it returns.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum LenientParseError {
     /// Invalid JSON.
     #[error(transparent)]

@@ -30,7 +30,6 @@ pub(crate) const LEFT_BEHIND_KIND: &str = "test.left_behind";
 
 /// Invalid names of checks to skip.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum CheckNameError {
     /// The function `unchecked` of a test file has returned something other than names.
     #[error("unchecked() must return an array of names")]

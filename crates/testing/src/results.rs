@@ -39,7 +39,6 @@ impl Verdict {
 
 /// Part of a file or test in which something failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Phase {
     /// Reading and compiling the file, and its statements outside of functions.
     Load,
@@ -461,7 +460,6 @@ impl TestRun {
 
 /// Progress of a test run.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum Event<'a> {
     /// All files have been read.
     RunBegan {

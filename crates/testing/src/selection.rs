@@ -66,7 +66,6 @@ pub struct TestShard {
 
 /// A string that is not a valid [`TestShard`].
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ParseShardError {
     /// The text does not have two numbers.

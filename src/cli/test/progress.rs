@@ -44,7 +44,6 @@ impl Progress {
                     self.running.remove(position);
                 }
             }
-            _ => {}
         }
     }
 

@@ -31,7 +31,6 @@ pub struct JwtKey {
 
 /// An unusable PEM key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum KeyError {
     /// No key, or one of an unsupported type.
     #[error("expected unencrypted keys in PEM: EC keys on P-256 or RSA keys, private or public")]

@@ -17,7 +17,6 @@ pub struct JwtSecret {
 
 /// An unusable secret.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum JwtSecretError {
     /// The file cannot be read.

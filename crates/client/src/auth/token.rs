@@ -38,7 +38,6 @@ impl Claims {
 
 /// An invalid token, or one that cannot be signed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum TokenError {
     /// Malformed, or wrong algorithm, type or signature.

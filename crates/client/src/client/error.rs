@@ -12,7 +12,6 @@ use crate::http::HttpError;
 ///
 /// A failed precondition is not an error but an [`Outcome`](super::Outcome).
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ClientError {
     /// The client has no endpoints.

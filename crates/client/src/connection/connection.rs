@@ -226,7 +226,6 @@ pub fn with_database(database: &str, path: &str) -> String {
 ///
 /// A response with an error status is not an error, except during that check.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ConnectionError {
     /// No response.

@@ -52,7 +52,6 @@ impl std::hash::Hash for HttpVersion {
 
 /// An invalid endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum EndpointError {
     /// Unknown scheme.

@@ -21,7 +21,6 @@ pub enum HttpPhase {
 ///
 /// [`HttpError::may_have_arrived`] returns whether the server may have executed it.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum HttpError {
     /// Invalid URL.

@@ -64,7 +64,6 @@ pub(crate) fn file_error(path: &Path) -> impl FnOnce(std::io::Error) -> ProcessC
 
 /// Errors of clusters of processes.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ProcessClusterError {
     /// A file or directory of the cluster cannot be read or written.

@@ -16,7 +16,6 @@ pub struct ServerRename {
 
 /// Errors of [`rename_servers`] and its arguments.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum RenameError {
     /// Not two server ids separated by `=`.

@@ -51,7 +51,6 @@ impl std::error::Error for ReplayError {
 
 /// Errors of reading and replaying dumps.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ReplayProblem {
     /// The file cannot be read.

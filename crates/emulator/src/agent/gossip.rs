@@ -34,7 +34,6 @@ const MAX_MESSAGE_BYTES: usize = 1 << 20;
 
 /// Reason why the pool cannot be completed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum GossipError {
     /// There are more agents than the configured agency size.

@@ -69,7 +69,6 @@ const MIN_INITIALIZATION_DELAY: Duration = Duration::from_millis(500);
 
 /// Reason why an agent cannot be started.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum AgentError {
     /// The address of the listener is unknown.

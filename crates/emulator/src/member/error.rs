@@ -10,7 +10,6 @@ use crate::directory_lock::LockError;
 
 /// Errors of a member.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum MemberError {
     /// The address of the listener is unknown.

@@ -19,7 +19,6 @@ pub use agent::AgentProcess;
 
 /// Reason why a server does not start, or ends with an error.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ServerProcessError {
     /// The tokio runtime cannot be created.

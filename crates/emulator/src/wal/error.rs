@@ -7,7 +7,6 @@ use crate::directory_lock::LockError;
 
 /// Reason why a server cannot use its data directory. The messages name the file and a remedy.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum DataDirectoryError {
     /// Another server uses the directory, or it cannot be locked.

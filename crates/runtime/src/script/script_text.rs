@@ -9,7 +9,6 @@ const MAX_SCRIPT_BYTES: u64 = 64 << 20;
 
 /// Error reading a script file.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum ScriptFileError {
     #[error("script '{}' not found", .path.display())]

@@ -30,7 +30,6 @@ pub struct Store {
 
 /// A transaction whose operations were not applied.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum OperationError {
     /// An operator is unknown, lacks an argument or does not apply to the node.

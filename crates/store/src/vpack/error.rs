@@ -7,7 +7,6 @@ use crate::json::MAX_VALUES;
 
 /// Invalid VelocyPack; all offsets are in bytes.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the messages name the fields")]
 pub enum VpackError {
     /// An invalid value; `head` is its first byte, or `None` at the end of the input.

@@ -66,7 +66,6 @@ impl fmt::Display for SourceLine {
 
 /// The subject of a [`TimelineEntry`]. Servers have their own names, such as `dbserver1`.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub enum EntryKind {
     /// The test has started to change a server or the network.
     Change(ClusterChange),

@@ -76,7 +76,6 @@ pub(crate) struct ListenerConfig {
 
 /// The source of a server's requests.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Listener {
     /// A socket.
     Tcp(TcpListener),
