@@ -382,6 +382,12 @@ fn the_installation_supplies_what_our_modules_lack() {
     for script in ["a.js", "b.js"] {
         assert_contains(&run(&[script]).stderr, "--javascript.startup-directory");
     }
+
+    folder.file("one_file/client/modules/@arangodb/index.js", module);
+    assert_contains(
+        &run(&["--javascript.startup-directory=one_file", "a.js"]).stdout,
+        "7 function",
+    );
 }
 
 /// The program under the name arangosh, with `folder` as its home and its working directory.

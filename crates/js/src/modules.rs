@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use agencysh_macros::natives;
 use agencysh_runtime::link::{self, Export, File, LinkedFunction};
 use agencysh_runtime::lock;
-use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, ShellModule, installed_name};
+use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, ShellModule, installed_names};
 use agencysh_runtime::script::resolver::{self, Required};
 use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, Engine, ImmutableString, Token};
@@ -111,7 +111,7 @@ impl ArangoshModule {
         }
 
         // The real arangosh may have this method, so a `catch` must not mistake its absence for a script error.
-        let advice = match installed_name(&self.path) {
+        let advice = match installed_names(&self.path).next() {
             Some(_) => INSTALLATION_ADVICE.to_owned(),
             None => format!("`agencysh doc {}` lists its methods", self.path),
         };
@@ -143,7 +143,7 @@ pub(crate) fn undeclared_property(ctx: &Call, object: &JsObject, name: &str) -> 
 /// Reads a member that our module lacks from ArangoDB's file of the same name, which is loaded only now.
 fn installed_member(ctx: &Call, module: &ArangoshModule, name: &str) -> Result {
     let is_asked_by_us = name == "_PRINT" || name == "toJSON" || INHERITED_METHODS.contains(&name);
-    let file = installed_name(&module.path).filter(|file| !is_asked_by_us && resolver::is_installed(ctx, file));
+    let file = installed_names(&module.path).find(|file| !is_asked_by_us && resolver::is_installed(ctx, file));
     let Some(file) = file else {
         return Ok(Dynamic::UNIT);
     };

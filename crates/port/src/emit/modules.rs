@@ -6,7 +6,7 @@
 
 use agencysh_js::gaps::{may_have_member, may_have_more_parameters};
 use agencysh_js::{Builtin, builtin};
-use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, comes_with_arangosh, installed_name};
+use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, comes_with_arangosh, installed_names};
 
 use super::Emitter;
 use super::calls::{MAX_ARGUMENTS, needs_list};
@@ -161,7 +161,7 @@ impl<'a> Emitter<'a> {
 
     /// Returns whether our module lacks a member, but the installation may supply it, or arangosh lacks it too.
     pub(super) fn is_found_when_run(&self, module: &Module, name: &str) -> bool {
-        let is_installed = self.scopes.has_installation && installed_name(&module.path).is_some();
+        let is_installed = self.scopes.has_installation && installed_names(&module.path).next().is_some();
         module.member(name).is_none()
             && module.interface.is_library
             && (is_installed || !may_have_member(&module.path, name))
@@ -176,7 +176,7 @@ impl<'a> Emitter<'a> {
 
     pub(super) fn missing_member(&mut self, span: Span, module: &Module, name: &str) -> rhai::Expr {
         let construct = format!("{}.{name}", module.name());
-        if installed_name(&module.path).is_some() {
+        if installed_names(&module.path).next().is_some() {
             return self.not_installed(span, &construct);
         }
 

@@ -19,12 +19,13 @@ const FALLBACKS: [&str; 4] = [
 /// The directories of ArangoDB's tree that have the source of the shell's native modules, such as `internal`.
 const BOOTSTRAP_FOLDERS: [&str; 2] = ["client/bootstrap/modules", "common/bootstrap/modules"];
 
-/// Our modules that have only the core of ArangoDB's module, with the file that has the rest.
-const PARTIAL_MODULES: [(&str, &str); 8] = [
+/// Our modules that have only the core of ArangoDB's module. The first of their files that is installed has the rest.
+const PARTIAL_MODULES: [(&str, &str); 9] = [
     ("analyzers", "@arangodb/analyzers"),
     ("aql/queries", "@arangodb/aql/queries"),
-    // The file of `@arangodb` itself only adds ArangoDB's own `db` and its classes.
+    // The file of `@arangodb` adds only its own `db` to `common`, and needs `Proxy` for that.
     ("arangodb", "@arangodb/common"),
+    ("arangodb", "@arangodb"),
     ("arangosh", "@arangodb/arangosh"),
     ("crypto", "@arangodb/crypto"),
     ("smart_graph", "@arangodb/smart-graph"),
@@ -36,12 +37,12 @@ const PARTIAL_MODULES: [(&str, &str); 8] = [
 pub const INSTALLATION_ADVICE: &str =
     "if it comes with ArangoDB, name the directory js of an installation with --javascript.startup-directory";
 
-/// Returns the name of ArangoDB's module that supplies what our module with this path lacks.
-pub fn installed_name(path: &str) -> Option<&'static str> {
-    let own = path.strip_prefix("arangosh/")?;
+/// Returns the names of ArangoDB's modules that may supply what our module with this path lacks.
+pub fn installed_names(path: &str) -> impl Iterator<Item = &'static str> {
+    let own = path.strip_prefix("arangosh/");
     PARTIAL_MODULES
-        .iter()
-        .find_map(|(known, name)| (*known == own).then_some(*name))
+        .into_iter()
+        .filter_map(move |(known, name)| (own == Some(known)).then_some(name))
 }
 
 /// Access to source files.
