@@ -25,18 +25,22 @@ const PATTERNS = [
   ['joi or qs', /./, /require\(['"](joi|qs)['"]\)/],
 ];
 
-/** Returns the directories of the tests for the name of each suite. */
+/** Returns the runner of each suite, which may have tests of its own, and the files and directories of its tests. */
 function suitePaths() {
   const paths = {};
-  for (const file of fs.list('js/client/modules/@arangodb/testsuites').filter((name) => name.endsWith('.js'))) {
-    require(`@arangodb/testsuites/${file}`).setup({}, {}, {}, [], paths);
+  for (const runner of testFiles('js/client/modules/@arangodb/testsuites')) {
+    const [suites, tests] = [{}, {}];
+    require(runner.replace('js/client/modules/', '')).setup(suites, {}, {}, [], tests);
+    for (const suite of Object.keys(suites)) {
+      paths[suite] = [runner, ...tests[suite] ?? []];
+    }
   }
   return paths;
 }
 
-function testFiles(folder) {
-  const names = fs.isDirectory(folder) ? fs.list(folder) : [];
-  return names.filter((name) => name.endsWith('.js')).map((name) => fs.join(folder, name));
+function testFiles(path) {
+  const files = fs.isDirectory(path) ? fs.list(path).map((name) => fs.join(path, name)) : [path];
+  return files.filter((file) => file.endsWith('.js') && fs.isFile(file));
 }
 
 /** Returns the obstacles in the files themselves, as pairs of file and name. */
@@ -71,7 +75,8 @@ for (const [name, job] of yaml.load(fs.read(definitions)).flatMap(Object.entries
   const suites = (job?.suites ?? [name]).map((suite) => typeof suite === 'string' ? suite : Object.keys(suite)[0]);
   const otherDeployment = { single: /-cluster/, cluster: /-noncluster/ }[type];
 
-  const found = suites.flatMap((suite) => paths[suite] ?? []).flatMap((folder) => obstaclesOf(folder));
+  // Some suites register only in maintainer mode.
+  const found = suites.flatMap((suite) => paths[suite] ?? [`tests/js/client/${suite}`]).flatMap((folder) => obstaclesOf(folder));
   const names = _.uniq(found.filter(([file]) => !otherDeployment?.test(file)).map(([, name]) => shortName(name)));
   const listed = names.sort().slice(0, 3).join(', ') + (names.length > 3 ? ', …' : '');
   print(`| \`${name}\` | ${type} | ${listed || (RUN.includes(name) ? 'run' : 'no known obstacle')} |`);
