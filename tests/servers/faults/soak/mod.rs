@@ -37,8 +37,8 @@ const COMPARE_REPLICAS: &str = r#"
     }
 "#;
 
-/// Seeds that `cargo test` tries.
-const DEFAULT_ROUNDS: u64 = 5;
+/// Seeds that `cargo test` tries. `.ci/run` tries three more.
+const DEFAULT_ROUNDS: u64 = 2;
 
 /// Runs one seed. Returns the final state of the first agent, or the violations with the faults that led to them.
 fn run(seed: u64) -> Result<Value, String> {
