@@ -91,6 +91,16 @@ fn _path() { _properties().path }
 /// `db::_isSystem() -> boolean`
 fn _isSystem() { _properties().isSystem }
 
+/// Prints the names of the methods of `db`.
+///
+/// `db::_help() -> ()`
+fn _help() {
+    print("`agencysh doc arangosh/db` describes these methods:");
+    for name in js::keys(js::require("arangosh/db")) {
+        print(`  ${name}`);
+    }
+}
+
 /// Returns the version of the server, or an object with all details.
 ///
 /// `db::_version(details?: boolean) -> string | Object`

@@ -326,3 +326,9 @@ fn an_empty_or_repeated_deadline_is_refused() {
         assert_exit(&output, 2, problem);
     }
 }
+
+#[test]
+fn the_help_of_db_lists_its_methods() {
+    let output = agencysh(&["--simulated=1", "--javascript.execute-string", "db._help()"]);
+    assert!(output.stdout.contains("  _createDatabase\n"), "{}", output.stderr);
+}

@@ -17,7 +17,7 @@ const MEMBERS: [(&str, &str); 12] = [
     ),
     (
         "db",
-        "_collectionurl _dbProperties _documenturl _help _indexurl _queryProperties _replicatedlogurl _viewurl",
+        "_collectionurl _dbProperties _documenturl _indexurl _queryProperties _replicatedlogurl _viewurl",
     ),
     ("fs", "readDecrypt"),
     (
