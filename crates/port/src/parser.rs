@@ -83,7 +83,8 @@ pub fn has_open_end(source: &str) -> bool {
         }
     }
 
-    if is_in_string {
+    // The text of an unfinished template may have been taken for tokens.
+    if is_in_string && !is_in_template {
         return source.trim_end().ends_with('\\');
     }
     depth > 0 || is_in_template

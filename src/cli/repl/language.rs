@@ -9,7 +9,17 @@ use super::tokens::{KEYWORDS, TokenKind, tokenize};
 use crate::host::{HostError, ReplSession, TranslatedEntry};
 
 /// The lines that can complete a statement of JavaScript in which no bracket is open.
-const ENDINGS: [&str; 8] = ["x", "{}", "*/", ": x", "x : x", "catch {}", "while (x)", "x; while (x)"];
+const ENDINGS: [&str; 9] = [
+    "x",
+    "{}",
+    "*/",
+    "`",
+    ": x",
+    "x : x",
+    "catch {}",
+    "while (x)",
+    "x; while (x)",
+];
 
 /// The language of an entry.
 #[derive(Debug, PartialEq, Eq)]
@@ -170,6 +180,7 @@ mod tests {
             "for (var j = 0; j < 2; j++)",
             "function f()",
             "var a; /* x",
+            "if (false) { var s = `a\nit's\n",
             "if (false) { var s = t.replace(/\"/g, '')",
             "if (false) { var r = /}/\n",
             "if (false) { var a; /* it's }\n",
