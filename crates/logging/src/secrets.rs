@@ -108,7 +108,7 @@ pub fn register(credential: &str) {
 pub fn is_secret_name(name: &str) -> bool {
     let own = match name.split_once('.') {
         Some((section, own)) if section.starts_with("--") || ["database", "server"].contains(&section) => own,
-        _ if name.starts_with('/') => name.rsplit('/').next().unwrap_or(name),
+        _ if !name.starts_with('-') => name.rsplit('/').next().unwrap_or(name),
         _ => name,
     };
     let letters = own.bytes().filter(|byte| !b"-_".contains(byte));
@@ -291,7 +291,7 @@ mod tests {
             "Authorization",
             "--server.jwt-secret",
             "secret_access_key",
-            "/app/token",
+            "app/token",
         ] {
             assert!(is_secret_name(name), "{name}");
         }
