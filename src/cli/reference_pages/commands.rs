@@ -60,7 +60,11 @@ fn add_command(page: &mut Page, program: &Command, command: &Command, path: &str
     } else {
         command.clone()
     };
-    let usage = parser.render_usage().to_string();
+    parser.build();
+
+    // Every command takes some shared options, for which one of them stands in the usage line.
+    let color = program.get_arguments().find(|option| option.get_id() == "color");
+    let usage = parser.clone().args(color).render_usage().to_string();
     page.code("text", &unindented(usage.trim_start_matches("Usage:")));
 
     for (heading, arguments) in by_heading(parser.get_arguments()) {
