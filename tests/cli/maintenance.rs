@@ -391,8 +391,11 @@ fn a_follower_that_has_missed_a_write_is_found_and_replaced() {
     let code = r#"let orders = db::collection("orders");
         orders.shards()[0].leader().fail_at("replicateOperations::skip");
         orders.insert(#{})"#;
-    let written = output_of(program().args(["--endpoint", &cluster.url("coordinator1"), "eval", code]));
-    assert_eq!(written.code, Some(0), "{written:?}");
+    let lose_write = || {
+        let written = output_of(program().args(["--endpoint", &cluster.url("coordinator1"), "eval", code]));
+        assert_eq!(written.code, Some(0), "{written:?}");
+    };
+    lose_write();
 
     let found = cluster.run(compare);
     assert!(found.code == Some(5) && found.stdout.contains(&resync), "{found:?}");
@@ -401,6 +404,12 @@ fn a_follower_that_has_missed_a_write_is_found_and_replaced() {
         assert!(preview.contains(part), "{preview}");
     }
     assert!(cluster.run(compare).stdout.contains("equal"));
+
+    // In maintenance mode no new follower is added, so there is nothing to compare.
+    cluster.wait_until_healthy();
+    lose_write();
+    cluster.done("maintenance on --yes");
+    assert_exit(&cluster.run(&format!("{resync} --yes")), 1, "no new follower");
 }
 
 #[test]

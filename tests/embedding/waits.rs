@@ -52,4 +52,11 @@ fn a_hook_can_end_a_waiting_client() {
         .wait_until("Never", TIMEOUT * 10, |value| value.is_some())
         .unwrap_err();
     assert!(error.is_interrupted(), "{error}");
+
+    // Each client has its own interrupt.
+    let cluster = host.cluster().unwrap();
+    cluster.agency().unwrap().interrupt_handle().interrupt();
+    for other in [host.agency(), cluster.agency()] {
+        assert_eq!(other.unwrap().get("Never").unwrap(), None);
+    }
 }

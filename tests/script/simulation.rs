@@ -181,28 +181,16 @@ fn the_deadline_of_a_run_ends_a_script_that_hangs_in_real_time() {
 }
 
 #[test]
-fn an_interrupt_ends_an_endless_sleep_without_servers() {
-    let host = builder(1).build().unwrap();
-    let cluster = agencysh_cluster::Cluster::from(host.cluster().unwrap());
-    let clock = cluster.control().environment();
-    let start = clock.now();
+fn an_interrupt_ends_an_endless_sleep() {
+    // This runs without servers, and with servers that always have something to do.
+    for prepare in ["", "agency::current().leader();"] {
+        let host = interrupted_after_output(builder(1));
+        let error = host.eval(&format!("{prepare} print(1); sleep(1.0 / 0.0)")).unwrap_err();
+        assert_eq!(error.stop(), Some(&Stop::Interrupted));
 
-    std::thread::scope(|scope| {
-        let run = scope.spawn(|| host.eval("sleep(1.0 / 0.0)"));
-        crate::wait::wait_until("the sleep", || clock.since(start) > Duration::from_secs(60));
-        host.interrupt_handle().interrupt();
-        assert_eq!(run.join().unwrap().unwrap_err().stop(), Some(&Stop::Interrupted));
-    });
-}
-
-#[test]
-fn an_interrupt_ends_an_endless_sleep_while_servers_always_have_something_to_do() {
-    let host = interrupted_after_output(builder(1));
-    let script = "agency::current().leader(); print(1); sleep(1.0 / 0.0)";
-    assert_eq!(host.eval(script).unwrap_err().stop(), Some(&Stop::Interrupted));
-
-    let agents = host.eval("agency::current().agents().len()").unwrap();
-    assert_eq!(agents.to_json().unwrap(), 3);
+        let agents = host.eval("agency::current().agents().len()").unwrap();
+        assert_eq!(agents.to_json().unwrap(), 3);
+    }
 }
 
 #[test]

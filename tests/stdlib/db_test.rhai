@@ -161,6 +161,7 @@ fn test_the_tag_aql() {
     orders.insert(#{ n: 8 });
     same(shell::_query(built).toArray(), [7]);
     same(arangodb::query(["RETURN ", ""], [js::NULL]).toArray(), [()]);
+    same(js::invoke(aql::aql(["", ""], [7])._source).args, [7]);
     same(aql::aql(["", ""], [js::object(#{ isArangoCollection: true, name: || "c" })]).bindVars, #{ "@value0": "c" });
     assert::equal(aql::literal(aql::literal("x")).toAQL(), "x");
     assert::equal(aql::join([]).query, "");

@@ -69,3 +69,11 @@ def test_a_deadline_is_in_virtual_time() -> None:
         cluster.sleep(2)
         with pytest.raises(agencysh.DeadlineExceeded):
             agency.get("x")
+
+
+def test_a_fault_takes_handles_in_nested_lists() -> None:
+    with agencysh.Cluster(backend="simulated", seed=1) as cluster:
+        leader = cluster.leader()
+        cluster.partition([[leader]])
+        cluster.sleep(10)
+        assert cluster.leader() != leader

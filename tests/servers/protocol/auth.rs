@@ -60,6 +60,7 @@ fn au2_all_other_requests_get_401() {
     let (url, _) = &agency.members()[0];
     let read = format!("{url}/_api/agency/read");
     let good = json!({"iss": "arangodb", "server_id": "x"});
+    let expired = json!({"iss": "arangodb", "server_id": "x", "exp": 1});
     let user = json!({"iss": "arangodb", "server_id": "x", "preferred_username": "root"});
     let other_algorithm =
         jsonwebtoken::encode(&Header::new(Algorithm::HS512), &good, &EncodingKey::from_secret(ACTIVE));
@@ -78,6 +79,7 @@ fn au2_all_other_requests_get_401() {
         format!("bearer {}", other_algorithm.unwrap()),
         format!("bearer {}", untyped.unwrap()),
         format!("bearer {}", token_of(ACTIVE, &user)),
+        format!("bearer {}", token_of(ACTIVE, &expired)),
     ] {
         let response = send("POST", &read, &[("authorization", &authorization)], b"[[\"/\"]]");
         response.assert_error(401, 11);
