@@ -502,7 +502,7 @@ fn javascript_has_arangoshs_tolerance_and_numbers() {
         arango.POST('/_api/document/c', '{"_key": "a", "serial": 2305843009213693953}');
         const { serial } = db.c.document('a');
         print(serial, serial === 2305843009213693952, JSON.stringify([serial]), `${serial}`);
-        try { db._help(); } catch (error) { print('caught'); }"#;
+        try { db._viewurl(); } catch (error) { print('caught'); }"#;
     folder.file("a.js", script);
     let output = agencysh_in(&folder, &["run", "--simulated=1,1,1", "a.js"]);
     let serial = "2305843009213694000";
@@ -510,5 +510,5 @@ fn javascript_has_arangoshs_tolerance_and_numbers() {
         output.stdout,
         format!("true c undefined undefined\nTypeError\n{serial} true [{serial}] {serial}\n")
     );
-    assert_contains(&output.stderr, "db._help has no translation");
+    assert_contains(&output.stderr, "db._viewurl has no translation");
 }

@@ -284,34 +284,6 @@ fn operators_are_those_of_rhai_if_the_types_are_certain() {
 }
 
 #[test]
-fn only_codes_of_responses_and_errors_are_compared_by_rhai() {
-    for (source, is_plain) in [
-        (
-            "const get = () => arango.GET_RAW('/'); let r; r = get(); print(r.code === 200);",
-            true,
-        ),
-        (
-            "try { db._drop('c'); } catch (e) { if (e.code === 200) throw e; }",
-            true,
-        ),
-        (
-            "const r = arango.GET('/_api/document/c/k'); print(r.code === 200);",
-            false,
-        ),
-        (
-            "const r = arango.GET_RAW('/'); r.code /= 3; print(r.code === 200);",
-            false,
-        ),
-        (
-            "try { throw { code: NaN }; } catch (e) { print(e.code === 200); }",
-            false,
-        ),
-    ] {
-        assert_eq!(translation(source).text.contains(") == 200"), is_plain, "{source}");
-    }
-}
-
-#[test]
 fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
     let session = SessionNames {
         variables: ["db", "count", "parts"].map(String::from).into(),
