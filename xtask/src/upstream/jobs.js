@@ -76,7 +76,8 @@ for (const [name, job] of yaml.load(fs.read(definitions)).flatMap(Object.entries
   const otherDeployment = { single: /-cluster/, cluster: /-noncluster/ }[type];
 
   // Some suites register only in maintainer mode.
-  const found = suites.flatMap((suite) => paths[suite] ?? [`tests/js/client/${suite}`]).flatMap((folder) => obstaclesOf(folder));
+  const sources = suites.flatMap((suite) => paths[suite] ?? [`tests/js/client/${suite}`]);
+  const found = sources.flatMap((folder) => obstaclesOf(folder));
   const names = _.uniq(found.filter(([file]) => !otherDeployment?.test(file)).map(([, name]) => shortName(name)));
   const listed = names.sort().slice(0, 3).join(', ') + (names.length > 3 ? ', …' : '');
   print(`| \`${name}\` | ${type} | ${listed || (RUN.includes(name) ? 'run' : 'no known obstacle')} |`);

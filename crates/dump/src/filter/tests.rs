@@ -106,7 +106,8 @@ fn the_description_of_the_cluster_is_never_masked() {
     for text in [
         r#"{"arango":{"Plan":{"Databases":{"password":{"name":"inventory"}}},"Shop":{"password":"HIDE"}}}"#,
         r#"{"/arango/Current/Collections/Users":{"op":"set","new":{"hash":{"token":"inventory"}}}}"#,
-        r#"{"/arango":{"op":"set","new":{"Target":{"ToDo":{"secret":1},"HotBackup":{"config":["HIDE"],"jwt":"HIDE"}}}}}"#,
+        r#"{"/arango":{"op":"set","new":{"Target":{"ToDo":{"secret":1},"HotBackup":{"config":["HIDE"]}}}}}"#,
+        r#"{"/arango/Target/HotBackup":{"jwt":"HIDE"}}"#,
         r#"{"configuration":{"endpoint":"tcp://inventory:1"},"a":{"configuration":{"password":"HIDE"}}}"#,
         r#"{"app":{"Users":{"bob":{"password":"HIDE"}}}}"#,
         r#"{"/agencysh/Users/hash":{"op":"set","new":{"user":"inventory","hash":"HIDE"}}}"#,
