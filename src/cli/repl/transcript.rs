@@ -8,7 +8,7 @@ use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
 
 const FAILURE_WARNING: &str = "entries that failed are not saved, so the script lacks any effects that they had";
 
-/// What tells functions apart: the code up to the parameters, such as `fn int.twice`, and their number.
+/// The signature of a function: the code up to the parameters, such as `fn int.twice`, and their number.
 type Signature = (String, usize);
 
 /// The entries of a session.
