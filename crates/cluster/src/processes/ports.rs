@@ -98,6 +98,8 @@ fn reserve_free(range: Option<(u16, u16)>, count: usize) -> io::Result<Vec<PortR
 
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
+    use agencysh_test_support::wait::wait_for;
+
     use super::*;
 
     #[test]
@@ -114,7 +116,9 @@ mod tests {
         let narrow = Some((ports[0], ports[0] + 1));
         assert!(reserve_free(narrow, 1).is_err(), "it is reserved already");
         drop(reserved);
-        let again = reserve_free(narrow, 1).unwrap();
+
+        // A process that another test is starting holds a copy of the socket until its `exec`.
+        let again = wait_for("the released port", || reserve_free(narrow, 1).ok());
         assert_eq!(again[0].port(), ports[0]);
         assert_eq!(again[0].listen().unwrap().local_addr().unwrap().port(), ports[0]);
     }
