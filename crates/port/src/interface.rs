@@ -4,7 +4,7 @@
 //! the conventions for their properties and variadic functions.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use agencysh_js::gaps::may_have_more_parameters;
 use agencysh_js::member_name;
@@ -83,13 +83,17 @@ impl PartialEq for Module {
 impl Module {
     /// A module of the standard library, by its name below `arangosh/`.
     pub(crate) fn library(name: &str) -> Option<Self> {
-        static INTERFACES: LazyLock<BTreeMap<String, Arc<Interface>>> = LazyLock::new(library_interfaces);
+        // Most scripts need only a few modules, so each is read on first use.
+        static INTERFACES: LazyLock<BTreeMap<String, OnceLock<Arc<Interface>>>> = LazyLock::new(|| {
+            let paths = stdlib::module_names().into_iter();
+            paths.map(|path| (path, OnceLock::new())).collect()
+        });
 
         let path = format!("{LIBRARY}{}", name.strip_prefix(LIBRARY).unwrap_or(name));
-        Some(Self {
-            interface: Arc::clone(INTERFACES.get(&path)?),
-            path,
-        })
+        let text = stdlib::module_source(&path)?;
+        let read = || Arc::new(Interface::of_library(&path, text));
+        let interface = Arc::clone(INTERFACES.get(&path)?.get_or_init(read));
+        Some(Self { path, interface })
     }
 
     /// The last part of its path.
@@ -177,20 +181,6 @@ impl Interface {
             ..Self::default()
         }
     }
-}
-
-/// Reads all modules of arangosh; the keys are their paths.
-fn library_interfaces() -> BTreeMap<String, Arc<Interface>> {
-    let mut interfaces = BTreeMap::new();
-    for path in stdlib::module_names() {
-        if path.starts_with(LIBRARY)
-            && let Some(text) = stdlib::module_source(&path)
-        {
-            let interface = Interface::of_library(&path, text);
-            interfaces.insert(path, Arc::new(interface));
-        }
-    }
-    interfaces
 }
 
 /// `collection` in the signature `` `db::_create(name: string) -> collection` ``.
