@@ -279,7 +279,7 @@ pub fn run_command_line(argv: impl IntoIterator<Item = OsString>) -> u8 {
 
 /// Parses the command line and runs it. As usual with clap, the help and the version are errors, too.
 fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
-    let wants_help = argv.iter().any(|arg| arg == "--help" || arg == "-h" || arg == "help");
+    let wants_help = argv.iter().filter_map(|arg| arg.to_str()).any(may_ask_for_help);
     let is_mentioned = |name: &str| wants_help || argv.iter().any(|arg| arg == name);
     let mut program = script_commands::add(base_command(), is_mentioned);
 
@@ -336,6 +336,12 @@ fn parse_and_run(argv: &[OsString]) -> clap::error::Result<ExitCode> {
         output::note(&seed_note(name, seed, has_seed));
     }
     Ok(code)
+}
+
+/// Returns whether a word may make clap show a help page. `-h` can be combined with other short options, as in `-wh`.
+fn may_ask_for_help(word: &str) -> bool {
+    let has_short_options = word.starts_with('-') && !word.starts_with("--");
+    word == "help" || word == "--help" || has_short_options && word.contains('h')
 }
 
 /// Says how to repeat a failed command. `has_seed` is true if an option or the environment has set the seed.

@@ -69,12 +69,18 @@ fn the_help_of_each_inspecting_command_fits_a_screen() {
         let text = help(&[name, "--help"]);
 
         assert_fits(&text);
-        assert_eq!(help(&[name, "-h"]), text);
         assert!(
             text.contains("\nExamples:\n") && text.contains("`agencysh help options`"),
             "{text}"
         );
     }
+}
+
+#[test]
+fn the_short_option_shows_the_same_page_even_if_combined() {
+    let page = help(&["status", "--help"]);
+    assert_eq!(help(&["status", "-h"]), page);
+    assert_eq!(help(&["status", "-wh"]), page);
 }
 
 #[test]
