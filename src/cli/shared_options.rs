@@ -375,7 +375,7 @@ mod tests {
     use clap::CommandFactory;
 
     use super::*;
-    use crate::cli::{Cli, argv, base_command, restrictions};
+    use crate::cli::{Cli, argv, base_command, full_command, restrictions};
 
     #[test]
     fn options_are_moved_behind_the_command() {
@@ -405,6 +405,21 @@ mod tests {
         let program = Cli::command();
         let others = program.get_arguments().filter(|option| !EVAL.takes(option));
         assert_eq!(Vec::from_iter(others.filter_map(Arg::get_long)), ["no-init", "prompt"]);
+    }
+
+    #[test]
+    fn commands_declare_only_options_that_exist() {
+        let program = full_command();
+        let known = Vec::from_iter(program.get_arguments().filter_map(Arg::get_long));
+        let mut commands = vec![&program];
+        while let Some(command) = commands.pop() {
+            commands.extend(command.get_subcommands());
+            let shared = NONE.of_subcommand(command);
+            let sets = shared.rare.iter().copied().flatten().chain(shared.usual);
+            for name in sets.copied().flatten().chain(shared.unenforceable) {
+                assert!(known.contains(name), "`{command}` declares --{name}");
+            }
+        }
     }
 
     #[test]
