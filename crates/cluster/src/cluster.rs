@@ -482,7 +482,7 @@ impl Cluster {
 
         // The backend knows servers only by their own names.
         let mut named = Vec::new();
-        for server in fault.servers_mut() {
+        for server in crate::servers_in(&mut fault) {
             *server = self.find(server)?.name;
             if named.contains(server) {
                 return Err(ClusterError::InvalidArgument(format!("'{server}' is named twice")));

@@ -44,7 +44,7 @@ pub use error::ClusterError;
 pub use in_process::EmulatorSettings;
 #[cfg(feature = "emulator")]
 pub use options::{LaunchError, LaunchOptions, OnCrash, ServerOption};
-pub use server::{Action, Crash, Exit, Fault, Role, Server, State};
+pub use server::{Action, Crash, Exit, Fault, Role, Server, State, servers_in};
 #[cfg(feature = "emulator")]
 pub use snapshot::ClusterSnapshot;
 pub use tool::{ToolCall, ToolError, ToolProcess};

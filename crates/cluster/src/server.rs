@@ -268,15 +268,13 @@ pub enum Fault {
     Heal,
 }
 
-impl Fault {
-    /// The servers that it names.
-    pub fn servers_mut(&mut self) -> Vec<&mut String> {
-        match self {
-            Self::Partition(groups) => groups.iter_mut().flatten().collect(),
-            Self::Cut { from, to } => vec![from, to],
-            Self::Delay { server, .. } | Self::LoseResponses { server, .. } => vec![server],
-            Self::Heal => Vec::new(),
-        }
+/// Returns the servers that a fault names. This is not a method, because those belong to the public API of agencysh.
+pub fn servers_in(fault: &mut Fault) -> Vec<&mut String> {
+    match fault {
+        Fault::Partition(groups) => groups.iter_mut().flatten().collect(),
+        Fault::Cut { from, to } => vec![from, to],
+        Fault::Delay { server, .. } | Fault::LoseResponses { server, .. } => vec![server],
+        Fault::Heal => Vec::new(),
     }
 }
 

@@ -92,7 +92,7 @@ impl ServerNames {
     pub(super) fn in_change(&self, mut change: ClusterChange) -> ClusterChange {
         match &mut change {
             ClusterChange::Network(fault) => {
-                for server in fault.servers_mut() {
+                for server in agencysh_cluster::servers_in(fault) {
                     *server = self.name(server);
                 }
             }
