@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use agencysh::Role;
 use agencysh_client::http::{Endpoint, HttpClient, HttpOptions, Request};
-use agencysh_client::{AgencyClient, ClientError};
+use agencysh_client::{ClientError, ClientOptions};
 use agencysh_cluster::{Cluster, EmulatorSettings, LaunchOptions};
 use agencysh_control::RunControl;
 use agencysh_dump::source::{Source, SourceError};
@@ -257,7 +257,7 @@ fn a_coordinator_without_a_leader_is_not_asked_until_the_timeout() {
         "/_api/agency/config" => respond(404, &[], "{}"),
         _ => respond(503, &[], r#"{"message":"No leader"}"#),
     });
-    let options = AgencyClient::builder().endpoint(Endpoint::parse(&coordinator.url).unwrap());
+    let options = ClientOptions::default().endpoint(Endpoint::parse(&coordinator.url).unwrap());
     let client = options.build(RunControl::default()).unwrap();
 
     let error = Source::Live(client.clone()).snapshot().unwrap_err();
@@ -276,7 +276,7 @@ fn following_continues_the_history_at_every_kind_of_server() {
     let servers = [(&urls[0], false), (&urls[1], true), (&coordinator, false)];
     for (round, (url, has_gap)) in servers.into_iter().enumerate() {
         let port = forward(url);
-        let options = AgencyClient::builder().endpoint(Endpoint::parse(&port.url).unwrap());
+        let options = ClientOptions::default().endpoint(Endpoint::parse(&port.url).unwrap());
         let control = RunControl::after(Some(Duration::from_secs(60)));
         let source = Source::Live(options.build(control).unwrap());
 

@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Command, Stdio};
 
-use agencysh_client::AgencyClient;
+use agencysh_client::ClientOptions;
 use agencysh_client::http::Endpoint;
 use agencysh_control::RunControl;
 use nix::sys::signal::{Signal, kill};
@@ -40,7 +40,7 @@ fn pid(server: &Value) -> Pid {
 /// The value at an agency path, in a cluster without TLS or a secret.
 fn value(cluster: &RunningCluster, path: &str) -> Value {
     let endpoint = Endpoint::parse(cluster.agents()[0]["url"].as_str().unwrap()).unwrap();
-    let client = AgencyClient::builder().endpoint(endpoint).build(RunControl::default());
+    let client = ClientOptions::default().endpoint(endpoint).build(RunControl::default());
     client.unwrap().get(path).unwrap().unwrap_or_default()
 }
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use agencysh::Role;
-use agencysh_client::AgencyClient;
 use agencysh_client::http::Endpoint;
+use agencysh_client::{AgencyClient, ClientOptions};
 use agencysh_doctor::{Verdict, can_restart, overview};
 use agencysh_dump::source::Source;
 use agencysh_dump::{Dump, DumpDestination, DumpOptions, discover_agents, dump_agency};
@@ -292,7 +292,7 @@ fn a_coordinator_outlives_all_dbservers_and_the_leader_of_the_agency() {
     shop.kill_agency_leader();
 
     let coordinator = Endpoint::parse(&shop.cluster.control.frontend().unwrap().url).unwrap();
-    let options = AgencyClient::builder().endpoint(coordinator);
+    let options = ClientOptions::default().endpoint(coordinator);
     let client = options.build(shop.cluster.client.control().clone()).unwrap();
     shop.assert_status_at(&client, "nothing confirms the health of 3 servers");
 }

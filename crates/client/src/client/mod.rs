@@ -109,11 +109,6 @@ struct ClientInner {
 }
 
 impl AgencyClient {
-    /// Returns default options without endpoints.
-    pub fn builder() -> ClientOptions {
-        ClientOptions::default()
-    }
-
     /// Creates a client whose calls also end when `control` stops; connects on first use.
     ///
     /// # Errors
@@ -160,7 +155,7 @@ impl AgencyClient {
         let endpoint = Endpoint::parse("http://dump.invalid:8531").map_err(|error| ClientError::BadArgument {
             reason: error.to_string(),
         })?;
-        let client = Self::builder().endpoint(endpoint).build(control)?;
+        let client = ClientOptions::default().endpoint(endpoint).build(control)?;
         Ok(Self {
             recorded: Some(Arc::new(snapshot)),
             ..client
