@@ -294,7 +294,7 @@ impl FileResult {
     }
 
     /// Returns whether a test or anything else in the file has failed, even if a retry has passed.
-    pub fn has_failed_once(&self) -> bool {
+    fn has_failed_once(&self) -> bool {
         self.has_failed() || self.count(Verdict::Flaky) > 0
     }
 

@@ -47,11 +47,8 @@ use super::connection::TargetSummary;
 use super::{CommandResult, ExitCode, GlobalOptions, interrupt, output};
 use crate::host::ReplSession;
 
-/// Heading of the REPL's options in `--help`.
-pub(super) const HELP_HEADING: &str = "REPL";
-
 #[derive(Debug, Args)]
-#[command(next_help_heading = HELP_HEADING)]
+#[command(next_help_heading = "REPL")]
 pub(super) struct ReplArgs {
     /// Do not run ~/.agencyshrc, or ~/.arangosh.rc under the name arangosh
     #[arg(long)]
