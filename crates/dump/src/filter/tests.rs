@@ -66,6 +66,7 @@ fn the_licence_key_and_password_hashes_are_masked_in_trees_and_logs() {
         r#"{"\/arango\/.license\/license\/":{"op":"set","new":"HIDE"},"/arango/license":"seen"}"#,
         r#"{"agencysh":{"Users":{"a":{"hash":"HIDE","salt":"HIDE","user":"a"},"b":{"hash":"HIDE"}}}}"#,
         r#"{"/agencysh/Users/root":{"op":"set","new":{"salt":"HIDE","hash":"HIDE"}}}"#,
+        r#"{"authData":{"password":"HIDE"},"agencysh":{"Users":{"ann":{"extra":{"secret":"HIDE"}}}}}"#,
         r#"[{"authData":{"simple":{"hash":"HIDE","method":"sha256"}}},[[{"hash":"seen"}]]]"#,
         r#"{".license":1,"Databases":{"hash":{"id":"1"}},"license":"community"}"#,
     ] {

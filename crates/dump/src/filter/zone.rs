@@ -32,7 +32,7 @@ pub(super) enum Zone {
     Cluster,
     /// The licence, or users with their names.
     Account,
-    /// The key of the licence, or the hash of a password. If it has members, it is a user with such a name.
+    /// The key of the licence, a password or its hash. If it has members, it is a user with such a name.
     AccountSecret,
     /// The value of a secret name, with all that it contains.
     Secret,
@@ -65,6 +65,7 @@ impl Zone {
             Self::Prefix | Self::Target | Self::AccountSecret if OPERANDS.contains(&name) => self,
             Self::Account | Self::AccountSecret => match name {
                 "license" | "hash" | "salt" => Self::AccountSecret,
+                _ if is_secret_name(name) => Self::AccountSecret,
                 _ => Self::Account,
             },
             Self::Target if name == "HotBackup" => Self::Backup,
