@@ -118,6 +118,7 @@ fn test_the_loss_of_the_quorum() {
 
 /// Kills a DB-server, and judges the cluster after the failover. Returns the collections that fail.
 private fn lose(server, name, about) {
+    wait_until_no_restart_loop();
     let expected = truth::forecast(server);
     server.kill();
     server.wait_until_failed();
@@ -128,4 +129,13 @@ private fn lose(server, name, about) {
     failing
 }
 
-private fn judge_healthy(name, about) { assert::equal(truth::judge(name, #{ about: about, healthy: true }), []); }
+private fn judge_healthy(name, about) {
+    wait_until_no_restart_loop();
+    assert::equal(truth::judge(name, #{ about: about, healthy: true }), []);
+}
+
+/// Together, these tests may restart a server so often that the diagnosis reports it, for up to four minutes.
+private fn wait_until_no_restart_loop() {
+    let options = #{ label: "the end of server-restarting", timeout: 300, backoff: #{ initial: 5, max: 5 } };
+    wait::poll(|| shop::inspect(["doctor"]).all(|finding| finding.id != "server-restarting"), options);
+}
