@@ -31,7 +31,7 @@ fn test_a_mistake_in_the_last_step_prevents_the_first() {
     let server = cluster::current().find("dbserver1");
     let reboot_id = server.reboot_id();
 
-    for step in [
+    let mistakes = [
         "kill",
         #{ fault: "kil", server: "agent1" },
         #{ fault: "kill" },
@@ -40,8 +40,12 @@ fn test_a_mistake_in_the_last_step_prevents_the_first() {
         #{ fault: "kill", server: "agent1", seconds: -1 },
         #{ fault: "suspend", server: "dbserver1" },
         #{ fault: "move_shard", shard: "s1" },
-        #{ fault: "delay", server: "agent1" },
-    ] {
+    ];
+    if cluster::current().capabilities().faults {
+        mistakes.push(#{ fault: "delay", server: "agent1" });
+    }
+
+    for step in mistakes {
         let kind = if type_of(step) == "map" && step.server == "agent9" { "cluster.unknown_server" };
         let steps = [#{ fault: "kill", server: server, overlap: true }, step];
         let error = assert::throws(|| nemesis::run(steps), kind ?? "argument.invalid");
