@@ -67,6 +67,8 @@ fn the_licence_key_and_password_hashes_are_masked_in_trees_and_logs() {
         r#"{"agencysh":{"Users":{"a":{"hash":"HIDE","salt":"HIDE","user":"a"},"b":{"hash":"HIDE"}}}}"#,
         r#"{"/agencysh/Users/root":{"op":"set","new":{"salt":"HIDE","hash":"HIDE"}}}"#,
         r#"{"authData":{"password":"HIDE"},"agencysh":{"Users":{"ann":{"extra":{"secret":"HIDE"}}}}}"#,
+        r#"{"authData":{"secret":{"key":"HIDE"}},"/agencysh/Users/password":{"user":"password","hash":"HIDE"}}"#,
+        r#"{"/agencysh/Users":{"op":"set","new":{"ann":{"user":"ann","salt":"HIDE"}}}}"#,
         r#"[{"authData":{"simple":{"hash":"HIDE","method":"sha256"}}},[[{"hash":"seen"}]]]"#,
         r#"{".license":1,"Databases":{"hash":{"id":"1"}},"license":"community"}"#,
     ] {

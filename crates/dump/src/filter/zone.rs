@@ -30,10 +30,10 @@ pub(super) enum Zone {
     /// The description of the cluster. It has no secrets, but it has the names of databases, collections, indexes and
     /// attributes. These must stay even if they equal a secret name or a password, or the diagnosis would change.
     Cluster,
-    /// The licence, or users with their names.
+    /// `/agencysh/Users` itself. Its keys are the names of users, even if they look like secret names.
+    Users,
+    /// The licence, or a user. It is masked only by name, because the name of a user may equal a password.
     Account,
-    /// The key of the licence, a password or its hash. If it has members, it is a user with such a name.
-    AccountSecret,
     /// The value of a secret name, with all that it contains.
     Secret,
 }
@@ -51,7 +51,7 @@ impl Zone {
 
     /// Returns whether each string and number in this zone is a secret.
     pub(super) fn is_secret(self) -> bool {
-        matches!(self, Self::AccountSecret | Self::Secret)
+        self == Self::Secret
     }
 
     /// Returns whether the strings in this zone are searched for secrets.
@@ -62,16 +62,17 @@ impl Zone {
     fn child(self, name: &str) -> Self {
         match self {
             Self::Cluster | Self::Secret => self,
-            Self::Prefix | Self::Target | Self::AccountSecret if OPERANDS.contains(&name) => self,
-            Self::Account | Self::AccountSecret => match name {
-                "license" | "hash" | "salt" => Self::AccountSecret,
-                _ if is_secret_name(name) => Self::AccountSecret,
-                _ => Self::Account,
+            Self::Prefix | Self::Target if OPERANDS.contains(&name) => self,
+            Self::Users => Self::Account,
+            Self::Account => match name {
+                "license" | "hash" | "salt" => Self::Secret,
+                _ if is_secret_name(name) => Self::Secret,
+                _ => self,
             },
             Self::Target if name == "HotBackup" => Self::Backup,
             Self::Backup if name == "config" || is_secret_name(name) => Self::Secret,
             Self::Backup if name == "remote" => Self::Foreign,
-            Self::Emulator if name == "Users" => Self::Account,
+            Self::Emulator if name == "Users" => Self::Users,
             Self::Backup => self,
             Self::Target => Self::Cluster,
             Self::Prefix if CLUSTER_SECTIONS.contains(&name) => Self::Cluster,
