@@ -268,7 +268,7 @@ pub enum Fault {
     Heal,
 }
 
-/// Returns the servers that a fault names. This is not a method, because those belong to the public API of agencysh.
+/// Returns the servers that a fault names. This is a function, because the methods of [`Fault`] are public API.
 pub fn servers_in(fault: &mut Fault) -> Vec<&mut String> {
     match fault {
         Fault::Partition(groups) => groups.iter_mut().flatten().collect(),

@@ -62,7 +62,7 @@ fn add_command(page: &mut Page, program: &Command, command: &Command, path: &str
     };
     parser.build();
 
-    // Every command takes some shared options, for which one of them stands in the usage line.
+    // Every command takes some shared options. Adding one of them makes clap print `[OPTIONS]`.
     let color = program.get_arguments().find(|option| option.get_id() == "color");
     let usage = parser.clone().args(color).render_usage().to_string();
     page.code("text", &unindented(usage.trim_start_matches("Usage:")));
