@@ -88,6 +88,9 @@ static SOURCE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     ])
 });
 
+/// Each secret that [`SOURCE_FORMS`] finds follows one of these or of the [`SECRET_NAMES`], which are written alike.
+const CALL_SIGNS: [&str; 5] = ["isvalid", "reconnect", "save", "update", "user"];
+
 fn compile(patterns: &[&str]) -> Vec<Regex> {
     let compiled = patterns.iter().map(|pattern| Regex::new(pattern));
     compiled.collect::<Result<_, _>>().expect("the patterns are valid")
@@ -139,6 +142,12 @@ pub fn mask_with(text: &str, replacement: &str) -> String {
 
 /// Like [`mask`] for source code, in which a literal is also a secret if it is given to a secret name.
 pub fn mask_source(code: &str) -> String {
+    // Every error shows source code, and this quick test spares most of them the compilation of the patterns.
+    let letters = code.replace(['-', '_'], "").to_ascii_lowercase();
+    let mut signs = SECRET_NAMES.iter().chain(&CALL_SIGNS);
+    if !signs.any(|sign| letters.contains(sign)) {
+        return mask(code);
+    }
     mask(&mask_forms(&SOURCE_FORMS, code.to_owned(), MASK))
 }
 
