@@ -30,6 +30,7 @@ fn the_error_looks_as_shown() {
 
 #[cfg(feature = "emulator")]
 #[test]
+#[ignore = "run by .ci/run: replays a page"]
 fn the_guide_to_logs_and_jobs_runs() {
     let folder = Folder::new();
     let page = include_str!("../../docs/guides/logs_and_jobs.md");

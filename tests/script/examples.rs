@@ -258,6 +258,7 @@ fn head_of(module: &str) -> NativeDoc {
 }
 
 #[test]
+#[ignore = "run by .ci/run: replays the reference"]
 fn every_example_runs() {
     let url = start_fixture_server();
     let mut docs = all_docs();

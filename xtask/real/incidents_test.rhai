@@ -1,6 +1,6 @@
 //! Incidents. `status`, `shards` and `can-restart` have to name exactly the collections that fail.
 //!
-//! The tests of an *outcome* compare jobs, Plan and Current with a recording. `cargo test` runs them in a simulation.
+//! The tests of an *outcome* compare jobs, Plan and Current with a recording. `.ci/run` runs them in a simulation.
 
 import "outcome" as outcome;
 import "shop" as shop;

@@ -19,7 +19,7 @@ pub(crate) struct Options {
     /// Run only the tests, and the subjects of exchanges, with this word in their name
     #[arg(long, value_name = "WORD")]
     filter: Option<String>,
-    /// Save the exchanges, and the dumps and outcomes of the play, by default where `cargo test` reads them
+    /// Save the exchanges, and the dumps and outcomes of the play, by default where the tests read them
     #[arg(long, value_name = "DIR", value_parser = workspace::parse_path, requires = "arangod")]
     #[arg(num_args = 0..=1, require_equals = true)]
     record: Option<Option<PathBuf>>,
