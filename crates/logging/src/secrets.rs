@@ -289,6 +289,8 @@ mod tests {
             "reconnect(url(), 'd', 'u', 'HIDE')",
             "require('@arangodb/users').replace('u', 'HIDE'); text.replace('a', 'b')",
             "accounts.save('u', 'HIDE'); edges.save('v/1', 'v/2', {})",
+            "accounts.update('u', 'HIDE')",
+            "accounts.isValid('u', 'HIDE')",
         ];
         assert_hides(mask_source, &lines);
     }
