@@ -63,6 +63,7 @@ impl Zone {
         match self {
             Self::Cluster | Self::Secret => self,
             Self::Prefix | Self::Target if OPERANDS.contains(&name) => self,
+            // An operand counts as a user here, because a user may be called `new`. That can only mask too much.
             Self::Users => Self::Account,
             Self::Account => match name {
                 "license" | "hash" | "salt" => Self::Secret,
