@@ -14,9 +14,14 @@ const ITEM_KINDS: [&str; 6] = ["constant", "enum", "fn", "struct", "trait", "typ
 
 pub(crate) fn run() -> Result<()> {
     let sh = workspace::shell()?;
-    cmd!(sh, "cargo doc --locked --no-deps")
-        .env("RUSTDOCFLAGS", "-D warnings")
-        .run()?;
+    let document = cmd!(sh, "cargo doc --locked --no-deps").env("RUSTDOCFLAGS", "-D warnings");
+    document.run()?;
+
+    // Internal types are recognized by their links, but rustdoc links only to crates that it has already documented.
+    // Cargo documents them in any order, so the pages of the library are written once more.
+    let folder = workspace::target_dir().join("doc/agencysh");
+    sh.remove_path(&folder)?;
+    document.run()?;
 
     // The documentation would not show such a member. The macros only hide what they generate.
     let search = cmd!(
@@ -29,7 +34,7 @@ pub(crate) fn run() -> Result<()> {
         "make hidden items private, or move them to `unstable`:\n{hiding}"
     );
 
-    let mut pages = sh.read_dir(workspace::target_dir().join("doc/agencysh"))?;
+    let mut pages = sh.read_dir(folder)?;
     pages.sort();
     let mut api = String::new();
     for page in pages {
