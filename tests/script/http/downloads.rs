@@ -1,5 +1,6 @@
 //! H22: downloads are written completely or not at all (host-natives.md).
 
+use std::io::{Read, Write};
 use std::path::Path;
 
 use rhai::Map;
@@ -145,5 +146,48 @@ fn h22_large_bodies_are_identical_with_every_framing() {
             std::fs::read(directory.path().join(framing)).unwrap() == body,
             "{framing}"
         );
+    }
+}
+
+/// A server of HTTP/2 that responds with status 200, these further headers in HPACK, four bytes, and a reset.
+fn resetting_server(headers: &'static [u8]) -> String {
+    let frame = |kind: u8, flags: u8, stream: u8, payload: &[u8]| {
+        [&[0, 0, payload.len() as u8, kind, flags, 0, 0, 0, stream], payload].concat()
+    };
+    let url = super::hanging::listen(move |mut socket| {
+        socket.read_exact(&mut [0; 24]).unwrap();
+        socket.write_all(&frame(4, 0, 0, b"")).unwrap();
+
+        let mut head = [0; 9];
+        while socket.read_exact(&mut head).is_ok() {
+            let length = usize::from(u16::from_be_bytes([head[1], head[2]]));
+            socket.read_exact(&mut vec![0; length]).unwrap();
+            if head[3] == 1 {
+                let status = frame(1, 4, head[8], &[b"\x88", headers].concat());
+                let response = [status, frame(0, 0, head[8], b"part"), frame(3, 0, head[8], &[0; 4])];
+                socket.write_all(&response.concat()).unwrap();
+            }
+        }
+    });
+    url.replace("http:", "h2:")
+}
+
+#[test]
+fn h22_a_part_of_a_body_is_no_download_over_http2() {
+    for length in [&b"\x0f\x0d\x03100"[..], b""] {
+        let directory = tempfile::tempdir().unwrap();
+        let response = eval_response(&resetting_server(length), &download(directory.path(), "file", ""));
+        assert_eq!(response["code"].as_int(), Ok(500), "{response:?}");
+        assert!(file_names(directory.path()).is_empty());
+    }
+}
+
+#[test]
+fn a_response_without_a_body_is_not_decompressed() {
+    for (method, status) in [("HEAD", 200), ("GET", 304), ("GET", 204)] {
+        let head = format!("HTTP/1.1 {status} X\r\nContent-Encoding: gzip\r\nContent-Length: 25\r\n\r\n");
+        let server = MockServer::start(move |_| MockResponse::Raw(head.clone().into_bytes()));
+        let response = eval_response(&server.url, &format!("http::request(`{method}`, url)"));
+        assert_eq!(response["code"].as_int(), Ok(status), "{response:?}");
     }
 }

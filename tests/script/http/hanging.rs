@@ -15,7 +15,7 @@ use crate::stop_cause::StopCause;
 const SLOW: Duration = Duration::from_secs(10);
 
 /// Calls `serve` for each connection, on its own thread. Returns the URL.
-fn listen(serve: impl Fn(TcpStream) + Send + Clone + 'static) -> String {
+pub(super) fn listen(serve: impl Fn(TcpStream) + Send + Clone + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {

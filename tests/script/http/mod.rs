@@ -641,10 +641,8 @@ fn h17_gzip_and_deflate_are_decoded_in_files_too_and_a_user_agent_is_sent() {
         let path = directory.path().join("file");
         let response = eval_response(&server.url, &format!("http::download(url, `{}`)", path.display()));
         assert_eq!(std::fs::read(&path).unwrap(), b"packed");
-        if encoding == "deflate" {
-            let headers = response["headers"].as_map_ref().unwrap();
-            assert_eq!(text(&headers, "content-encoding"), encoding);
-        }
+        let headers = response["headers"].as_map_ref().unwrap();
+        assert_eq!(text(&headers, "content-encoding"), encoding);
         assert_eq!(run(&server.url, "http::get(url).body").to_string(), "packed");
 
         let _ = run(

@@ -25,7 +25,12 @@ use agencysh_logging::secrets;
 /// Longer timeouts could exceed the range of `Instant`.
 const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
 
-const USER_AGENT: &str = concat!("agencysh/", env!("CARGO_PKG_VERSION"));
+/// The headers that a request has unless its caller sets them, in both versions of the protocol.
+const DEFAULT_HEADERS: [(&str, &str); 3] = [
+    ("user-agent", concat!("agencysh/", env!("CARGO_PKG_VERSION"))),
+    ("accept", "*/*"),
+    ("accept-encoding", "gzip"),
+];
 
 /// Idle connections are closed after this time.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
@@ -59,7 +64,6 @@ impl HttpClient {
             .max_idle_age(MAX_IDLE_TIME)
             .max_idle_connections(MAX_IDLE_CONNECTIONS)
             .max_idle_connections_per_host(MAX_IDLE_CONNECTIONS_PER_HOST)
-            .user_agent(USER_AGENT)
             .build();
         let tls = options.tls.client_config()?;
         let http2 = http2::Pool::new(tls.clone(), MAX_IDLE_CONNECTIONS).into();
@@ -166,8 +170,7 @@ impl HttpClient {
             unsupported::from_headers(response.headers()).for_each(|entry| unsupported::add(control, entry));
             let status = response.status().as_u16();
             if !matches!(status, 301 | 302 | 307) || request.max_redirects == 0 {
-                let (url, limit) = (request.url, request.max_body_bytes);
-                return receive(response, endpoint, url, sink(status), limit);
+                return receive(response, &request, endpoint, sink(status));
             }
 
             let mut location = redirect_target(&request.url, response.headers())?;
@@ -175,7 +178,7 @@ impl HttpClient {
                 location.replace_range(.."http".len(), "h2");
             }
             // The body is read to its end, so that the connection can be reused.
-            receive(response, endpoint.clone(), String::new(), None, request.max_body_bytes)?;
+            receive(response, &request, endpoint.clone(), None)?;
             if followed == request.max_redirects {
                 return Err(HttpError::TooManyRedirects {
                     limit: followed,
@@ -265,6 +268,9 @@ impl HttpClient {
             let value = HeaderValue::try_from(authorization(auth));
             headers.insert(header::AUTHORIZATION, value.map_err(|error| invalid(error.into()))?);
         }
+        for (name, value) in DEFAULT_HEADERS {
+            headers.entry(name).or_insert(HeaderValue::from_static(value));
+        }
         // The host in the URL only encodes the path of the socket.
         if matches!(endpoint, Endpoint::Unix { .. }) {
             headers
@@ -280,8 +286,6 @@ impl HttpClient {
 
         let needs_body = matches!(request.method.as_str(), "POST" | "PUT" | "PATCH");
         let result = if endpoint.is_http2() {
-            let agent = HeaderValue::from_static(USER_AGENT);
-            message.headers_mut().entry(header::USER_AGENT).or_insert(agent);
             self.http2.send(endpoint, message.map(|()| request.body.clone()))
         } else if request.body.is_empty() && !needs_body {
             self.agent.run(message)
@@ -309,30 +313,34 @@ fn check_redirect(from: &Endpoint, to: &Endpoint, is_confidential: bool) -> Resu
     Ok(())
 }
 
-/// Receives a response and writes its decompressed body to `sink`.
+/// Receives a response and writes its decompressed body to `sink`. Both versions of the protocol end here.
 fn receive(
     response: http::Response<ureq::Body>,
+    request: &Request,
     endpoint: Endpoint,
-    url: String,
     sink: Option<&mut dyn Write>,
-    limit: u64,
 ) -> Result<Response> {
+    let (url, limit) = (request.url.clone(), request.max_body_bytes);
     let (parts, mut body) = response.into_parts();
-    if body.content_length().is_some_and(|length| length > limit) {
+    let length = announced_length(&request.method, &parts);
+    if length.is_some_and(|length| length > limit) {
         return Err(HttpError::TooLarge {
             endpoint: current_request::endpoint_name(),
             limit,
         });
     }
 
-    let encoding = parts.headers.get(header::CONTENT_ENCODING);
-    let mut reader: Box<dyn Read + '_> = Box::new(body.with_config().limit(limit).reader());
-    // For HTTP/1.1, ureq has already decoded gzip and removed the header.
-    if let Some(encoding @ (b"deflate" | b"gzip")) = encoding.map(HeaderValue::as_bytes) {
-        reader = decoder(encoding, reader).map_err(|error| translate(error.into(), &url))?;
-    }
+    let mut raw = CompleteBody {
+        body: body.with_config().limit(limit).reader(),
+        missing: length.unwrap_or(0),
+    };
+    let encoding = parts.headers.get(header::CONTENT_ENCODING).map(HeaderValue::as_bytes);
+    let mut decoded = decoder(encoding, &mut raw).map_err(|error| translate(error.into(), &url))?;
+    copy(&mut decoded, sink.unwrap_or(&mut std::io::sink()), limit, &url)?;
 
-    copy(&mut reader, sink.unwrap_or(&mut std::io::sink()), limit, &url)?;
+    // A decoder stops at the end of its data, where it has not yet seen whether the body ends as it should.
+    drop(decoded);
+    std::io::copy(&mut raw, &mut std::io::sink()).map_err(|error| translate(error.into(), &url))?;
 
     let headers = parts
         .headers
@@ -347,6 +355,41 @@ fn receive(
         url,
         endpoint,
     })
+}
+
+/// The length of the body according to the headers; `None` if only its end will tell (RFC 9112 §6.3).
+fn announced_length(method: &str, response: &http::response::Parts) -> Option<u64> {
+    // These responses have the headers of a body that is not sent.
+    if method == "HEAD" || matches!(response.status.as_u16(), 204 | 304) {
+        return Some(0);
+    }
+    if response.headers.contains_key(header::TRANSFER_ENCODING) {
+        return None;
+    }
+    response
+        .headers
+        .get(header::CONTENT_LENGTH)?
+        .to_str()
+        .ok()?
+        .parse()
+        .ok()
+}
+
+/// Fails if a body ends before its announced length.
+struct CompleteBody<R> {
+    body: R,
+    missing: u64,
+}
+
+impl<R: Read> Read for CompleteBody<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
+        let amount = self.body.read(buffer)?;
+        if amount == 0 && self.missing > 0 && !buffer.is_empty() {
+            return Err(std::io::ErrorKind::UnexpectedEof.into());
+        }
+        self.missing = self.missing.saturating_sub(amount as u64);
+        Ok(amount)
+    }
 }
 
 /// Copies a body in chunks.
@@ -433,7 +476,12 @@ fn redirect_target(url: &str, headers: &http::HeaderMap) -> Result<String> {
 }
 
 /// Decodes `gzip`, or `deflate`: with a zlib header, as in the standard, or without, as some servers send it.
-fn decoder<'r>(encoding: &[u8], mut compressed: impl Read + 'r) -> std::io::Result<Box<dyn Read + 'r>> {
+/// An empty body, and one in any other encoding, stays as it is.
+fn decoder<'r>(encoding: Option<&[u8]>, mut compressed: impl Read + 'r) -> std::io::Result<Box<dyn Read + 'r>> {
+    let Some(encoding @ (b"deflate" | b"gzip")) = encoding else {
+        return Ok(Box::new(compressed));
+    };
+
     let mut head = Vec::with_capacity(2);
     compressed.by_ref().take(2).read_to_end(&mut head)?;
 

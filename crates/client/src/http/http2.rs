@@ -59,6 +59,7 @@ impl Pool {
         let response = connection.driver.run(response)?;
         Ok(response.map(|body| {
             ureq::Body::builder().reader(BodyReader {
+                has_length: body.size_hint().exact().is_some(),
                 body,
                 chunk: Bytes::new(),
                 connection: Mutex::new(Some(connection)),
@@ -256,6 +257,7 @@ impl hyper::rt::Write for Shared {
 /// Reads the body of a response. At its end, the connection goes back to the pool.
 struct BodyReader {
     body: Incoming,
+    has_length: bool,
     chunk: Bytes,
     /// The mutex is there only because ureq requires `Sync`.
     connection: Mutex<Option<Connection>>,
@@ -269,6 +271,8 @@ impl Read for BodyReader {
             let frame = poll_fn(|context| Pin::new(&mut self.body).poll_frame(context).map(Option::transpose));
             match connection.driver.run(frame).map_err(ureq::Error::into_io)? {
                 Some(frame) => self.chunk = frame.into_data().unwrap_or_default(),
+                // hyper takes a reset without an error for an end. Only a length could show that nothing is missing.
+                None if !self.has_length && !self.body.is_end_stream() => return Err(ErrorKind::UnexpectedEof.into()),
                 None => held
                     .take()
                     .into_iter()
