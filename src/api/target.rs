@@ -95,6 +95,13 @@ impl RunningServers {
         Self(self.0.auth(ClientAuth::basic(name.into(), password.into())))
     }
 
+    /// Sets whether the client learns the other agents from the given ones, as it does by default. Without discovery,
+    /// a redirect to any other address is an error.
+    pub fn discovery(mut self, is_enabled: bool) -> Self {
+        self.0.discovery = is_enabled.into();
+        self
+    }
+
     /// Trusts the certificates in this PEM file.
     pub fn ca_file(mut self, file: impl Into<PathBuf>) -> Self {
         self.0.tls.ca_file = Some(file.into());

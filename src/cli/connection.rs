@@ -38,6 +38,9 @@ pub(super) struct ConnectionArgs {
     /// [env: AGENCYSH_ENDPOINT, separated by commas]
     #[arg(long, value_name = "URL", alias = "server.endpoint")]
     endpoint: Vec<String>,
+    /// Read and write only at the given endpoints, and do not learn the other agents from them
+    #[arg(long, env = "AGENCYSH_NO_DISCOVERY")]
+    no_discovery: bool,
     /// File that lists the servers, as `cluster up` writes it [env: AGENCYSH_TOPOLOGY]
     #[arg(long, value_name = "FILE")]
     topology: Option<PathBuf>,
@@ -530,6 +533,7 @@ impl ConnectionArgs {
             insecure: self.insecure,
             timeout: self.timeout.as_ref().map(Duration::as_secs_f64),
             connect_timeout: self.connect_timeout.as_ref().map(Duration::as_secs_f64),
+            discovery: Some(!self.no_discovery),
             ..servers
         };
 

@@ -27,6 +27,7 @@ pub(super) fn for_kind(kind: &str) -> Option<&'static str> {
 
         "agency.no_target" | "arango.no_connection" => "start the run with --endpoint or --embedded",
         "agency.unreachable" => "--embedded starts an agency of its own",
+        "agency.redirect_unknown" => "add that agent with --endpoint, or remove --no-discovery",
         "agency.unauthorized" => "--jwt-secret-file names the file with the secret",
         "http.tls" => "the options for the target are --ca-file and --insecure",
         "http.tls_client" => "--client-cert and --client-key name the certificate and its key",

@@ -50,6 +50,7 @@ const CLIENT: &[OptionSet] = &[
     OTHER_CREDENTIALS,
     TLS,
     TIMEOUTS,
+    &["no-discovery"],
     DEADLINE,
     LOG_LEVEL,
 ];
@@ -60,7 +61,7 @@ const SCRIPTS: &[OptionSet] = &[MODULES, &["database", "force-json", "no-warning
 /// The options that restrict a run or choose its target. A script must not receive one of them by mistake.
 const PROTECTIVE: &[&[OptionSet]] = &[
     &[RUNNING_SERVERS, OWN_SERVERS, SECRET, USER, OTHER_CREDENTIALS, TLS],
-    &[DEADLINE, &["arangod", "database"]],
+    &[DEADLINE, &["arangod", "database", "no-discovery"]],
     RESTRICTIONS,
 ];
 

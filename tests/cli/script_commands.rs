@@ -504,6 +504,36 @@ fn watch_prints_each_change() {
     );
 }
 
+#[test]
+fn watch_says_when_it_loses_and_regains_contact() {
+    let servers = Servers::start(1, 0, 0);
+    let mut child = std::process::Command::new(env!("CARGO_BIN_EXE_agencysh"))
+        .args(["watch", "Test/w", "--count", "2", "--deadline", "100"])
+        .args(servers.endpoints())
+        .stdout(std::process::Stdio::piped())
+        .stderr(std::process::Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut values = std::io::BufRead::lines(std::io::BufReader::new(child.stdout.take().unwrap()));
+    let mut notes = std::io::BufRead::lines(std::io::BufReader::new(child.stderr.take().unwrap()));
+    assert_eq!(values.next().unwrap().unwrap(), "null");
+
+    servers.0.kill("agent1").unwrap();
+    assert!(notes.next().unwrap().unwrap().contains("has lost contact"));
+    servers.0.restart("agent1").unwrap();
+    assert!(
+        notes
+            .next()
+            .unwrap()
+            .unwrap()
+            .contains("has contact with the agency again")
+    );
+
+    servers.run(&["set", "Test/w", "1"]);
+    assert_eq!(values.next().unwrap().unwrap(), "1");
+    assert!(child.wait().unwrap().success());
+}
+
 fn run_with_program(servers: &Servers, args: &[&str], server_program: &[&str]) -> ProgramOutput {
     output_of(
         program()

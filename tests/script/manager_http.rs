@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agencysh_client::auth::verify;
-use agencysh_client::{AgencyRequest, ClientAuth, JwtSecret};
+use agencysh_client::{AgencyRequest, ClientAuth, Discovery, JwtSecret};
 use serde_json::{Value, json as value};
 
 use crate::agents::{NO_LEADER, client, client_with, follower_of, leader_response};
@@ -27,7 +27,7 @@ fn m20_a_redirect_keeps_method_body_and_token_and_the_leader_is_remembered() {
     let secret = JwtSecret::new(b"s3cret").unwrap();
     let client = client_with(&[&follower.url, &leader.url], |options| {
         options.auth = ClientAuth::secret(secret.clone());
-        options.learn_leaders = false;
+        options.discovery = Discovery::Off;
     });
 
     client.set("x", value!(1)).unwrap();
@@ -56,7 +56,7 @@ fn m21_a_port_with_a_known_port_as_prefix_is_another_server() {
     let shorter = leader.url[..leader.url.len() - 1].to_owned();
     let redirecting = MockServer::start(move |request| redirect(307, &format!("{shorter}{}", request.target)));
     let client = client_with(&[&redirecting.url, &leader.url], |options| {
-        options.learn_leaders = false
+        options.discovery = Discovery::Off
     });
 
     assert_eq!(client.get("x").unwrap_err().kind(), "agency.redirect_unknown");
@@ -67,7 +67,7 @@ fn m21_a_port_with_a_known_port_as_prefix_is_another_server() {
 fn m23_an_unknown_leader_is_reported_by_url_and_a_missing_one_as_a_bad_response() {
     let unknown_leader = MockServer::start(leader_response);
     let follower = follower_of(&unknown_leader);
-    let client = client_with(&[&follower.url], |options| options.learn_leaders = false);
+    let client = client_with(&[&follower.url], |options| options.discovery = Discovery::Off);
     let error = client.set("x", value!(1)).unwrap_err();
     assert_eq!(error.kind(), "agency.redirect_unknown");
     let text = error.to_string();

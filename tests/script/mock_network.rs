@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 use agencysh::{Host, HostBuilder, Permissions};
 use agencysh_client::http::{Endpoint, HttpError, HttpPhase};
 use agencysh_client::simulation::SimulatedNetwork;
-use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_client::{AgencyClient, ClientOptions, Discovery};
 use agencysh_cluster::{Action, Backend, Capabilities, Cluster, ClusterError, Server, ServerAccess};
 use agencysh_control::{RunControl, Simulation};
 use rand::rngs::StdRng;
@@ -91,7 +91,7 @@ impl MockNetwork {
             timeout,
             // Most mock agents know neither terms nor each other.
             fence_writes: false,
-            learn_leaders: false,
+            discovery: Discovery::Off,
             ..ClientOptions::default()
         };
         AgencyClient::new(options, self.control()).unwrap()

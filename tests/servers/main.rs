@@ -7,6 +7,8 @@
 #![allow(clippy::disallowed_methods, reason = "tests prepare files and start programs")]
 #![allow(unreachable_pub, reason = "a test program has no public API")]
 
+#[cfg(feature = "emulator")]
+mod client_discovery;
 mod client_hostile;
 mod client_operations;
 mod client_retries;

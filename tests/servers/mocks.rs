@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use agencysh_client::http::{Endpoint, HttpError, HttpPhase};
 use agencysh_client::simulation::SimulatedNetwork;
-use agencysh_client::{AgencyClient, ClientError, ClientOptions};
+use agencysh_client::{AgencyClient, ClientError, ClientOptions, Discovery};
 use agencysh_control::{RunControl, Simulation};
 use ureq::http::{Request, Response};
 
@@ -109,8 +109,9 @@ impl Mocks {
     /// A client with the default timeouts.
     pub(crate) fn client(self: &Arc<Self>, urls: &[&str]) -> AgencyClient {
         let options = ClientOptions {
-            // Most mock agents know no terms.
+            // Most mock agents know neither terms nor each other.
             fence_writes: false,
+            discovery: Discovery::Redirects,
             ..ClientOptions::default()
         };
         self.client_with(urls, options)

@@ -125,6 +125,7 @@ class Shell(BaseShell):
         timeout: float | None = None,
         connect_timeout: float | None = None,
         backoff: Mapping[str, float | bool] | None = None,
+        discovery: bool | None = None,
         database: str | None = None,
         arguments: Sequence[str] | None = None,
         permissions: Literal["all", "none"] | Mapping[str, Any] | None = None,

@@ -272,7 +272,7 @@ impl Agency {
         timeout: Option<f64>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let (path, timeout) = (self.path(path), parse_timeout(timeout)?);
-        let wait = Wait::new(predicate.bind(py));
+        let wait = Wait::new(&path, predicate.bind(py));
 
         let result = self.run(py, |client| {
             client
@@ -350,14 +350,14 @@ struct Wait {
 }
 
 impl Wait {
-    fn new(predicate: &Bound<'_, PyAny>) -> Self {
+    fn new(path: &str, predicate: &Bound<'_, PyAny>) -> Self {
         let is_function = predicate.is_callable();
         let expected = if is_function {
             predicate.getattr("__name__").ok().map(|name| format!("{name}(value)"))
         } else if predicate.is_instance_of::<Absent>() {
             Some("no value".to_owned())
         } else {
-            Some(values::json(predicate).map_or_else(|_| predicate.to_string(), |value| json_excerpt(&value)))
+            Some(values::json(predicate).map_or_else(|_| predicate.to_string(), |value| json_excerpt(path, &value)))
         };
 
         Self {
@@ -406,7 +406,9 @@ impl Wait {
             .is_ok_and(|kind| kind.to_string().starts_with("deadline."));
 
         if is_deadline && let (Some(last), Some(expected)) = (&*self.last_value(), &self.expected) {
-            let last = last.as_ref().map_or_else(|| "absent".to_owned(), json_excerpt);
+            let last = last
+                .as_ref()
+                .map_or_else(|| "absent".to_owned(), |last| json_excerpt(path, last));
             // A failure to add this detail must not hide the exception itself.
             let _ = exception.setattr("causes", [format!("'{path}' is {last}, expected {expected}")]);
         }

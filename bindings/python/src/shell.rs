@@ -72,7 +72,7 @@ impl Shell {
         signature = (*_arguments, **_settings),
         text_signature = "(*, launch=None, endpoints=None, coordinator=None, topology=None, \
                           cluster=None, deadline=None, timeout=None, connect_timeout=None, backoff=None, \
-                          database=None, \
+                          discovery=None, database=None, \
                           arguments=None, permissions=None, limits=None, seed=None, log_levels=None, modules=None, \
                           module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None, \
                           username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, \
@@ -87,10 +87,10 @@ impl Shell {
 
     #[pyo3(signature = (
         *, launch=None, endpoints=None, coordinator=None, topology=None, cluster=None, deadline=None, timeout=None,
-        connect_timeout=None, backoff=None, database=None, arguments=None, permissions=None, limits=None, seed=None,
-        log_levels=None, modules=None, module_folders=None, jwt_secret=None, jwt_secret_file=None, jwt_token=None,
-        username=None, password=None, ca_file=None, insecure=None, temp_dir=None, pretty=None, color=None,
-        functions=None, output=None,
+        connect_timeout=None, backoff=None, discovery=None, database=None, arguments=None, permissions=None,
+        limits=None, seed=None, log_levels=None, modules=None, module_folders=None, jwt_secret=None,
+        jwt_secret_file=None, jwt_token=None, username=None, password=None, ca_file=None, insecure=None, temp_dir=None,
+        pretty=None, color=None, functions=None, output=None,
     ))]
     #[expect(clippy::too_many_arguments, reason = "keyword arguments in Python")]
     fn __init__<'py>(
@@ -105,6 +105,7 @@ impl Shell {
         timeout: Option<Bound<'py, PyAny>>,
         connect_timeout: Option<Bound<'py, PyAny>>,
         backoff: Option<Bound<'py, PyAny>>,
+        discovery: Option<Bound<'py, PyAny>>,
         database: Option<Bound<'py, PyAny>>,
         arguments: Option<Bound<'py, PyAny>>,
         permissions: Option<Bound<'py, PyAny>>,
@@ -143,6 +144,7 @@ impl Shell {
             timeout,
             connect_timeout,
             backoff,
+            discovery,
             database,
             arguments,
             permissions,

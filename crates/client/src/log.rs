@@ -20,6 +20,11 @@ pub(crate) fn agency(control: &RunControl, text: impl Fn() -> String) {
     write(control, LogTopic::AgencyComm, LogLevel::Debug, text);
 }
 
+/// Logs trouble of the agency client that its caller does not see as an error.
+pub(crate) fn warning(control: &RunControl, text: &str) {
+    write(control, LogTopic::AgencyComm, LogLevel::Warning, || text.to_owned());
+}
+
 /// Logs a step of an HTTP request, at the level `debug` or `trace`.
 pub(crate) fn http(control: &RunControl, level: LogLevel, text: impl Fn() -> String) {
     write(control, LogTopic::HttpClient, level, text);
@@ -38,6 +43,7 @@ fn write(control: &RunControl, topic: LogTopic, level: LogLevel, text: impl Fn()
             log.flush();
         }
         Some(_) => {}
+        None if level == LogLevel::Warning => tracing::warn!(topic = topic.name(), "{}", text()),
         None if level == LogLevel::Trace => tracing::trace!(topic = topic.name(), "{}", text()),
         None => tracing::debug!(topic = topic.name(), "{}", text()),
     }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use agencysh_client::http::{AllowedHosts, Endpoint, HttpClient, HttpOptions, Request, Response};
-use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_client::{AgencyClient, ClientOptions, Discovery};
 use agencysh_control::RunControl;
 use agencysh_model::{Role as MemberRole, Tree, is_host_or_pod, paths};
 use agencysh_os::{OwnerProcess, lock};
@@ -204,8 +204,15 @@ impl Cluster {
         let access = self.backend.access()?;
         let defaults = ClientOptions::default();
         let timeout = self.operation_timeout.unwrap_or(defaults.timeout);
+        // The agents in this process are all known, and are where they say.
+        let discovery = if self.backend.kind().is_in_process() {
+            Discovery::Redirects
+        } else {
+            Discovery::Full
+        };
         let options = ClientOptions {
             endpoints,
+            discovery,
             timeout,
             auth: access.auth,
             tls: access.tls,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use agencysh_client::http::{Endpoint, LostResponse};
 use agencysh_client::unsupported::UnsupportedRecord;
-use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_client::{AgencyClient, ClientOptions, Discovery};
 use agencysh_control::{RunControl, Stop};
 use agencysh_emulator::agent::{AgentConfig, HostLogs, Storage, new_agent_id};
 use agencysh_emulator::environment::{Address, Driver, EmulatedDisk, Environment, Simulation};
@@ -243,6 +243,7 @@ impl Running {
         let endpoints = urls.iter().map(|url| Endpoint::parse(url)).collect::<Result<_, _>>()?;
         let options = ClientOptions {
             endpoints,
+            discovery: Discovery::Redirects,
             ..ClientOptions::default()
         };
         let agency = AgencyClient::new(options, control.clone())?;

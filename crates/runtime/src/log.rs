@@ -144,7 +144,7 @@ pub fn log_queued_lines(run: &NativeContext) {
 pub const GENERAL_TOPIC: &str = "general";
 
 /// The log levels of a run.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct LogLevels {
     topics: Mutex<TopicLevels>,
     /// The levels that were set for topics which ArangoDB does not have.
@@ -152,20 +152,30 @@ pub struct LogLevels {
     queue: Arc<LogQueue>,
 }
 
+impl Default for LogLevels {
+    fn default() -> Self {
+        Self::with_own_queue(TopicLevels::default(), BTreeMap::new())
+    }
+}
+
 impl Clone for LogLevels {
     fn clone(&self) -> Self {
         let topics = lock(&self.topics).clone();
-        let queue = Arc::new(LogQueue::default());
-        queue.set_levels(&topics);
-        Self {
-            topics: Mutex::new(topics),
-            custom: Mutex::new(lock(&self.custom).clone()),
-            queue,
-        }
+        Self::with_own_queue(topics, lock(&self.custom).clone())
     }
 }
 
 impl LogLevels {
+    fn with_own_queue(topics: TopicLevels, custom: BTreeMap<String, LogLevel>) -> Self {
+        let queue = Arc::new(LogQueue::default());
+        queue.set_levels(&topics);
+        Self {
+            topics: Mutex::new(topics),
+            custom: Mutex::new(custom),
+            queue,
+        }
+    }
+
     /// Returns the level of a topic.
     ///
     /// # Errors

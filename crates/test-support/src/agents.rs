@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AgencyClient, ClientOptions};
+use agencysh_client::{AgencyClient, ClientOptions, Discovery};
 use agencysh_control::RunControl;
 
 use crate::server::{MockResponse, MockServer, ReceivedRequest, json, redirect};
@@ -30,8 +30,9 @@ pub fn client_with(urls: &[&str], configure: impl FnOnce(&mut ClientOptions)) ->
     let mut options = ClientOptions {
         endpoints: urls.iter().map(|url| Endpoint::parse(url).unwrap()).collect(),
         timeout: Duration::from_secs(20),
-        // Most mock agents do not report a term.
+        // Most mock agents know neither terms nor each other.
         fence_writes: false,
+        discovery: Discovery::Redirects,
         ..ClientOptions::default()
     };
     configure(&mut options);

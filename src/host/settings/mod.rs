@@ -80,6 +80,8 @@ pub(crate) struct HostSettings {
     pub(crate) timeout: Option<f64>,
     /// Time limit until an agent accepts a connection; 5 by default.
     pub(crate) connect_timeout: Option<f64>,
+    /// False if the client must not learn further agents from the given ones.
+    pub(crate) discovery: Option<bool>,
     /// The policy for pauses, with the options of `wait::set_backoff`.
     pub(crate) backoff: Map<String, Value>,
     /// Initial database of `arango`.
@@ -233,6 +235,7 @@ impl HostSettings {
             ("client_key", self.client_key.is_some()),
             ("insecure", self.insecure),
             ("connect_timeout", self.connect_timeout.is_some()),
+            ("discovery", self.discovery.is_some()),
         ]);
         if self.endpoints.is_none()
             && self.topology.is_none()
@@ -296,6 +299,7 @@ impl HostSettings {
             timeout: self.operation_timeout()?.unwrap_or(defaults.timeout),
             connect_timeout: connect.transpose()?.unwrap_or(defaults.connect_timeout),
             tls,
+            discovery: self.discovery.map_or(defaults.discovery, Into::into),
             ..defaults
         })
     }

@@ -78,7 +78,10 @@ impl ChangeSubscription {
             return Ok(true);
         };
 
-        let poll = finish(self.client.poll_within(limit, next, wait, WATCH_GRACE))?;
+        let poll = finish(
+            self.client
+                .poll_within(&self.client.budget_for(limit), next, wait, WATCH_GRACE),
+        )?;
         // An agent may report a higher commit index without the entries; the next poll asks for them again.
         if poll.first_index.is_some() {
             self.next = Some(poll.commit_index.saturating_add(1));

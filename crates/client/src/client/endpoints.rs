@@ -1,20 +1,34 @@
 //! Endpoints of the agents, the likely leader first.
 
 use std::collections::HashSet;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
 
 use agencysh_os::lock;
 
+use super::Agent;
 use crate::http::Endpoint;
 
-/// Maximum number of endpoints known only from redirects.
+/// Maximum number of endpoints that were not configured.
 const MAX_LEARNT_ENDPOINTS: usize = 16;
+
+/// After this time, the pool is read again before the next request.
+const MAX_POOL_AGE: Duration = Duration::from_secs(60);
 
 /// The endpoints of one agency; never empty.
 #[derive(Debug)]
 pub(super) struct Endpoints {
+    /// The configured endpoints, and those that `discovery` has verified.
     list: Mutex<Vec<Endpoint>>,
     configured: Vec<Endpoint>,
+    pool: Arc<Mutex<Pool>>,
+}
+
+/// The members of the agency, as an agent last listed them.
+#[derive(Debug, Default)]
+struct Pool {
+    members: Vec<Agent>,
+    read_at: Option<Instant>,
 }
 
 impl Endpoints {
@@ -24,6 +38,54 @@ impl Endpoints {
         Self {
             list: Mutex::new(configured.clone()),
             configured,
+            pool: Arc::default(),
+        }
+    }
+
+    /// Returns a copy that shares the pool, but has a likely leader of its own.
+    pub(super) fn fork(&self) -> Self {
+        Self {
+            list: Mutex::new(self.all()),
+            configured: self.configured.clone(),
+            pool: Arc::clone(&self.pool),
+        }
+    }
+
+    /// The members of the agency; none until an agent has listed them.
+    pub(super) fn pool(&self) -> Vec<Agent> {
+        lock(&self.pool).members.clone()
+    }
+
+    /// Records that a server has been asked for the pool. If it has listed no members, the earlier ones stay.
+    pub(super) fn set_pool(&self, members: Vec<Agent>, now: Instant) {
+        let mut pool = lock(&self.pool);
+        pool.read_at = Some(now);
+        if !members.is_empty() {
+            pool.members = members;
+        }
+    }
+
+    pub(super) fn expire_pool(&self) {
+        lock(&self.pool).read_at = None;
+    }
+
+    pub(super) fn is_pool_stale(&self, now: Instant) -> bool {
+        let read_at = lock(&self.pool).read_at;
+        read_at.is_none_or(|read_at| now.saturating_duration_since(read_at) >= MAX_POOL_AGE)
+    }
+
+    pub(super) fn contains(&self, endpoint: &Endpoint) -> bool {
+        lock(&self.list).contains(endpoint)
+    }
+
+    pub(super) fn is_configured(&self, endpoint: &Endpoint) -> bool {
+        self.configured.contains(endpoint)
+    }
+
+    /// Removes an endpoint unless it is configured. It has to be verified again before it is used.
+    pub(super) fn forget(&self, endpoint: &Endpoint) {
+        if !self.is_configured(endpoint) {
+            lock(&self.list).retain(|known| known != endpoint);
         }
     }
 

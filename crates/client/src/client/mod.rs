@@ -7,7 +7,7 @@
 //! * `retry`: sends a request with retries, using the timeout and backoff of one operation
 //! * `response`: classifies responses
 //! * `velocypack`: converts requests and responses, if the client speaks VelocyPack
-//! * `endpoints`: known agents, the likely leader first
+//! * `endpoints`: known agents, the likely leader first; `discovery`: learns and verifies further ones
 //! * `write`: transactions with client ids; `once`: applies each at most once, even after a lost response
 //! * `operations`: a method for each everyday operation
 //! * `deserialize`: reads of large values into the caller's type
@@ -27,6 +27,7 @@ mod asynchronous;
 mod blocking;
 mod changes;
 mod deserialize;
+mod discovery;
 mod endpoints;
 mod error;
 mod liveness;
@@ -64,7 +65,7 @@ use watch::{MAX_POLL_TIMEOUT, may_have_changed};
 pub use asynchronous::{AsyncAgencyClient, AsyncTransport, BoxFuture};
 pub use changes::ChangeSubscription;
 pub use error::ClientError;
-pub use options::{ClientAuth, ClientOptions};
+pub use options::{ClientAuth, ClientOptions, Discovery};
 pub use preview::Preview;
 pub use request::{AgencyRequest, is_read_only_request};
 pub(crate) use response::excerpt;
@@ -194,7 +195,7 @@ impl AgencyClient {
         }
     }
 
-    /// URLs of the configured endpoints and of those learnt from redirects, the likely leader first.
+    /// URLs of the configured endpoints and of those that discovery has verified, the likely leader first.
     pub fn endpoints(&self) -> Vec<String> {
         self.inner.endpoints.all().iter().map(Endpoint::url).collect()
     }
@@ -220,14 +221,14 @@ impl AgencyClient {
         Self {
             read_only: true,
             timeout: None,
-            ..self.with_options(options, self.inner.endpoints.all(), self.control().independent())
+            ..self.with_options(options, self.inner.endpoints.fork(), self.control().independent())
         }
     }
 
     /// The same client with another `RunControl`. It shares the connections.
     #[must_use]
     pub fn with_control(&self, control: RunControl) -> Self {
-        self.with_options(self.inner.options.clone(), self.inner.endpoints.all(), control)
+        self.with_options(self.inner.options.clone(), self.inner.endpoints.fork(), control)
     }
 
     /// A client of the agents that a coordinator has named, with this client's credentials and restrictions.
@@ -238,12 +239,15 @@ impl AgencyClient {
         if agents.is_empty() {
             return Err(ClientError::NoEndpoints);
         }
-        Ok(self.with_options(self.inner.options.clone(), agents, self.control().clone()))
+        Ok(self.with_options(
+            self.inner.options.clone(),
+            Endpoints::new(agents),
+            self.control().clone(),
+        ))
     }
 
     /// Shares the connections, but not the likely leader.
-    fn with_options(&self, options: ClientOptions, endpoints: Vec<Endpoint>, control: RunControl) -> Self {
-        let endpoints = Endpoints::new(endpoints);
+    fn with_options(&self, options: ClientOptions, endpoints: Endpoints, control: RunControl) -> Self {
         Self {
             inner: Arc::new(ClientInner {
                 options,

@@ -83,6 +83,23 @@ impl ClientAuth {
     }
 }
 
+/// How a client finds agents besides those that it was given.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Discovery {
+    /// It does not: a redirect to another address is an error.
+    Off,
+    /// It follows any redirect, as arangod's own client does. This is for clients in the network of the agents.
+    Redirects,
+    /// It reads the pool, and verifies each address before it uses it.
+    Full,
+}
+
+impl From<bool> for Discovery {
+    fn from(is_enabled: bool) -> Self {
+        if is_enabled { Self::Full } else { Self::Off }
+    }
+}
+
 /// Settings of an [`AgencyClient`].
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
@@ -96,8 +113,8 @@ pub struct ClientOptions {
     pub connect_timeout: Duration,
     /// Verification of `https` servers.
     pub tls: TlsOptions,
-    /// True if redirects may lead to agents outside `endpoints`.
-    pub learn_leaders: bool,
+    /// How the client finds agents outside `endpoints`.
+    pub discovery: Discovery,
     /// True if writes get a precondition on the agency's term, so that they can be sent again after a failover.
     /// Otherwise they are sent unchanged, and one that is lost has an unknown outcome.
     pub fence_writes: bool,
@@ -113,7 +130,7 @@ impl Default for ClientOptions {
             timeout: Duration::from_secs(30),
             connect_timeout: Duration::from_secs(5),
             tls: TlsOptions::default(),
-            learn_leaders: true,
+            discovery: Discovery::Full,
             fence_writes: true,
             hosts: None,
         }

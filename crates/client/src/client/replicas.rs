@@ -154,7 +154,7 @@ impl AgencyClient {
             return Err(unusable("it has no registered TCP endpoint"));
         };
         // The endpoint comes from the tree, which must not be able to send the credentials over plain HTTP.
-        if !endpoint.is_tls() && self.inner.options.endpoints.iter().any(Endpoint::is_tls) {
+        if self.is_downgrade(&endpoint) {
             return Err(unusable("its endpoint has no TLS, unlike the one that was given"));
         }
 

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::error::unknown_outcome;
 use super::write::{TRANSACT_PATH, WRITE_PATH};
-use super::{AgencyClient, ClientError, Result, Runtime, classify, velocypack};
+use super::{AgencyClient, ClientError, Discovery, Result, Runtime, classify, velocypack};
 use crate::http::{Endpoint, HttpError, Request, Response, recorded_path};
 use crate::log;
 use agencysh_control::Stop;
@@ -71,7 +71,7 @@ impl<'a> ApiCall<'a> {
     }
 
     /// Returns whether a follower would have redirected this call.
-    fn needs_leader(&self) -> bool {
+    pub(super) fn needs_leader(&self) -> bool {
         let name = self.target.strip_prefix("/_api/agency/");
         matches!(name, Some("read" | "write" | "transact" | "transient" | "inquire")) || self.poll_until.is_some()
     }
@@ -146,7 +146,8 @@ impl AgencyClient {
         // Redirects add endpoints, which must not raise the limit.
         let max_redirects = endpoints.all().len() + 2;
         let mut redirects = 0;
-        let mut redirected_by = None;
+        let mut redirect = None;
+        let mut failed = HashSet::new();
         let mut forwarded_followers = HashSet::new();
         let mut only_unreachable = true;
         let mut lacks_leader = false;
@@ -156,11 +157,12 @@ impl AgencyClient {
         let mut previous_error = None;
         loop {
             self.inner.control.check()?;
-            let endpoint = endpoints.current();
-            let follower: Option<Endpoint> = redirected_by.take();
+            let (follower, leader): (Option<Endpoint>, _) = redirect.take().unzip();
+            let endpoint = leader.unwrap_or_else(|| endpoints.current());
             let is_cut_short = budget.remaining() < self.attempt_timeout(call);
 
-            let mut error = match self.attempt(call, &endpoint, budget).await? {
+            let (endpoint, attempt) = self.attempt_with_discovery(call, endpoint, budget).await?;
+            let mut error = match attempt {
                 Attempt::Done(response) => {
                     if call.needs_leader() {
                         self.log_leader(&endpoint);
@@ -179,9 +181,7 @@ impl AgencyClient {
                     log::agency(self.control(), || {
                         format!("{} redirects {call} to {}", endpoint.url(), leader.url())
                     });
-                    self.follow(&endpoint, leader)?;
-
-                    redirected_by = Some(endpoint.clone());
+                    redirect = Some((endpoint.clone(), self.follow(&endpoint, leader)?));
                     redirects += 1;
                     if redirects <= max_redirects {
                         continue;
@@ -193,11 +193,11 @@ impl AgencyClient {
                     log::agency(self.control(), || {
                         format!("{} may have executed {call}: {}", endpoint.url(), error.summary())
                     });
-                    endpoints.rotate(&endpoint);
+                    self.leave(&endpoint, &error);
                     return Err(unknown_outcome(Vec::new(), self.give_up(error, budget)));
                 }
                 Attempt::MaybeExecuted(error) | Attempt::Retry(error) => {
-                    endpoints.rotate(&endpoint);
+                    self.leave(&endpoint, &error);
                     error
                 }
             };
@@ -245,7 +245,18 @@ impl AgencyClient {
                     error.summary()
                 )
             });
+            self.note_failure(&mut failed, endpoint, &error, budget).await?;
             previous_error = Some(error);
+        }
+    }
+
+    /// Turns from an endpoint that has failed to the next one.
+    fn leave(&self, endpoint: &Endpoint, error: &AttemptError) {
+        self.inner.endpoints.rotate(endpoint);
+
+        // If the agent has ended, the next server on its port may belong to another agency.
+        if matches!(error, AttemptError::Http(cause) if cause.kind() != "http.timeout") {
+            self.inner.endpoints.forget(endpoint);
         }
     }
 
@@ -262,24 +273,24 @@ impl AgencyClient {
         });
     }
 
-    /// Makes the leader named by `from` the current endpoint.
-    fn follow(&self, from: &Endpoint, location: Endpoint) -> Result<()> {
+    /// Returns where to send a request that `from` has redirected. An unknown address has yet to be verified.
+    fn follow(&self, from: &Endpoint, location: Endpoint) -> Result<Endpoint> {
         let endpoints = &self.inner.endpoints;
-        match endpoints.find(&location) {
-            Some(known) => endpoints.promote(known),
-            None if self.inner.options.learn_leaders => endpoints.promote(location),
-            None => {
-                // Another agent may name a known leader next time.
-                endpoints.rotate(from);
-                return Err(ClientError::RedirectUnknown {
-                    endpoint: from.url(),
-                    location: location.url(),
-                    known: self.endpoints().join(", "),
-                });
-            }
+        if let Some(known) = endpoints.find(&location) {
+            endpoints.promote(known.clone());
+            return Ok(known);
+        }
+        if self.inner.options.discovery != Discovery::Off {
+            return Ok(location);
         }
 
-        Ok(())
+        // Another agent may name a known leader next time.
+        endpoints.rotate(from);
+        Err(ClientError::RedirectUnknown {
+            endpoint: from.url(),
+            location: location.url(),
+            known: self.endpoints().join(", "),
+        })
     }
 
     /// Sends a request once to one agent.
@@ -295,7 +306,12 @@ impl AgencyClient {
     }
 
     /// Performs one HTTP exchange. Fails only if the run is stopped or there are no credentials to send.
-    async fn attempt(&self, call: &ApiCall<'_>, endpoint: &Endpoint, budget: &RetryBudget<'_>) -> Result<Attempt> {
+    pub(super) async fn attempt(
+        &self,
+        call: &ApiCall<'_>,
+        endpoint: &Endpoint,
+        budget: &RetryBudget<'_>,
+    ) -> Result<Attempt> {
         self.inner.owner.check()?;
         if self.recorded.is_some() {
             let reason = "this agency is a dump: its tree can be read, and nothing else".to_owned();
@@ -427,6 +443,7 @@ pub(super) struct RetryBudget<'a> {
     start: Instant,
     operation_timeout: Duration,
     retries: AtomicU32,
+    allows_retries: bool,
 }
 
 impl<'a> RetryBudget<'a> {
@@ -436,7 +453,14 @@ impl<'a> RetryBudget<'a> {
             start: runtime.now(),
             operation_timeout: runtime.request_timeout(operation_timeout),
             retries: AtomicU32::default(),
+            allows_retries: true,
         }
+    }
+
+    /// Makes the first failure final, for a caller that wants to know of it.
+    pub(super) fn without_retries(mut self) -> Self {
+        self.allows_retries = false;
+        self
     }
 
     /// Returns a budget with the remaining time of this one, but at least `minimum`.
@@ -457,6 +481,10 @@ impl<'a> RetryBudget<'a> {
     /// # Errors
     /// The run was stopped.
     pub(super) async fn backoff(&self) -> Result<bool, Stop> {
+        if !self.allows_retries {
+            return Ok(false);
+        }
+
         let retries = self.retries.fetch_add(1, Ordering::Relaxed);
         let delay = self.runtime.backoff().pause(retries, self.runtime.random());
         let remaining = self.remaining();

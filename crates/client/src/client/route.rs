@@ -17,7 +17,7 @@ use serde_json::Value as Json;
 
 use super::retry::{ApiCall, AttemptError, RetryBudget};
 use super::status::{
-    CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, STATE_PATH, has_complete_pool, leader_id, parse_agents,
+    CONFIG_PATH, HEALTH_TIMEOUT, LEADER_STATE_PATH, STATE_PATH, has_complete_pool, leader_id, own_id, parse_agents,
 };
 use super::{AgencyClient, Agent, ClientError, Result, finish};
 use crate::http::{Endpoint, Response};
@@ -80,7 +80,7 @@ impl Contact {
     }
 
     pub(super) fn id(&self) -> Option<&str> {
-        self.config.pointer("/configuration/id")?.as_str()
+        own_id(&self.config)
     }
 
     fn is_leader(&self) -> bool {
@@ -177,7 +177,9 @@ impl AgencyClient {
             attempt_timeout: Some(POOL_PROBE_TIMEOUT),
             ..call
         };
-        if self.request_agent(&address, &call).await.is_ok() || contact.is_leader() {
+        let at_address = self.request_agent(&address, &call).await;
+        let at_address = at_address.and_then(|response| response.json()).unwrap_or_default();
+        if own_id(&at_address) == contact.id() || contact.is_leader() {
             return None;
         }
 
@@ -230,7 +232,7 @@ impl AgencyClient {
         let agents = if contacts.is_empty() {
             let mut states = Vec::new();
             for health in self.health_of(members, &[])?.agents {
-                if health.reachable
+                if own_id(&health.config) == Some(&health.agent.id)
                     && let Ok(endpoint) = self.pool_endpoint(&health.agent)
                 {
                     contacts.push(Contact {
@@ -255,7 +257,7 @@ impl AgencyClient {
         if let Some(leader) = leader {
             // A follower may redirect to an internal address, and a deposed leader would serve its stale tree.
             if agents.is_indirect || first.is_leader() && first.id() != leader.id() {
-                self.inner.endpoints.promote(leader.endpoint.clone());
+                self.adopt(leader.endpoint.clone());
             }
             return Ok((agents, Route::Leader));
         }

@@ -119,7 +119,7 @@ impl AgencyClient {
 
             if let Some(leader) = leader {
                 // If this agent is the leader, keep the endpoint at which it responded, which may be a forwarded port.
-                if config.pointer("/configuration/id").and_then(Value::as_str) == Some(&*leader.id) {
+                if own_id(&config) == Some(&leader.id) {
                     self.log_leader(&response.endpoint);
                     return Ok(leader);
                 }
@@ -127,7 +127,7 @@ impl AgencyClient {
                     && self.is_leader(&endpoint, &leader.id, HEALTH_TIMEOUT.min(budget.remaining()))?
                 {
                     self.log_leader(&endpoint);
-                    endpoints.promote(endpoint);
+                    self.adopt(endpoint);
                     return Ok(leader);
                 }
             }
@@ -253,6 +253,11 @@ impl AgencyClient {
         }
         Ok(endpoint)
     }
+}
+
+/// The id of the agent that has sent a configuration.
+pub(super) fn own_id(config: &Value) -> Option<&str> {
+    config.pointer("/configuration/id")?.as_str()
 }
 
 /// The leader in a configuration; agents report an empty id while they know none.

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use agencysh_logging::secrets::{MASK, mask_json};
 use agencysh_store::{absolute_path, overlap};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -12,6 +13,7 @@ use super::response::{parse, truncated};
 use super::retry::ApiCall;
 use super::status::CONFIG_PATH;
 use super::{AgencyClient, ClientError, Result, RetryBudget, finish};
+use crate::{is_temporary, log};
 
 /// Maximum duration of a long poll on an agent.
 pub(super) const MAX_POLL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -19,6 +21,9 @@ pub(super) const MAX_POLL_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_GRACE: Duration = Duration::from_secs(3);
 /// Extra time for the last poll of a watch, which may end without a response.
 pub(super) const WATCH_GRACE: Duration = Duration::from_millis(20);
+
+/// Maximum duration of the polls of a watch, which notices only at their end that an agent hangs.
+const WATCH_POLL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Time between two reads where the log cannot be polled.
 pub const READ_INTERVAL: Duration = Duration::from_secs(1);
@@ -73,13 +78,13 @@ impl AgencyClient {
         let timeout = timeout.min(self.control().operation_remaining().unwrap_or(timeout));
         let wait = self.inner.control.clamp(timeout.min(MAX_POLL_TIMEOUT));
         let limit = self.timeout().max(wait + POLL_GRACE);
-        self.poll_within(limit, index, wait, POLL_GRACE).await
+        self.poll_within(&self.budget_for(limit), index, wait, POLL_GRACE).await
     }
 
-    /// Polls within `limit`; each attempt may take `slack` longer than `wait`.
+    /// Polls within `budget`; each attempt may take `slack` longer than `wait`.
     pub(super) async fn poll_within<V: DeserializeOwned>(
         &self,
-        limit: Duration,
+        budget: &RetryBudget<'_>,
         index: u64,
         wait: Duration,
         slack: Duration,
@@ -90,7 +95,7 @@ impl AgencyClient {
             poll_until: Some(self.runtime().now() + wait),
             ..ApiCall::get(&target)
         };
-        let response = self.request(&call, &self.budget_for(limit)).await?;
+        let response = self.request(&call, budget).await?;
 
         response.check_value_count()?;
         if let Ok(PollResponse { result }) = parse(&response.body) {
@@ -105,7 +110,8 @@ impl AgencyClient {
     /// Calls `changed` with the current value at `path` and after each change, until it breaks or the timeout passes.
     ///
     /// Changes in quick succession may be reported as one. Returns whether `changed` ended the watch. With a timeout of
-    /// zero, `changed` is called once.
+    /// zero, `changed` is called once. Once it has begun, the watch outlasts the loss of the agency. The log has a
+    /// warning when contact is lost, and another one when it is back.
     ///
     /// # Errors
     /// Errors of `changed`, and [`ClientError`].
@@ -143,14 +149,14 @@ impl AgencyClient {
             }
 
             // The last poll gets little extra time, so that the watch ends on time.
-            let wait = self.inner.control.clamp(left.min(MAX_POLL_TIMEOUT));
-            let (slack, limit) = if left > wait + POLL_GRACE {
-                (POLL_GRACE, max_timeout.max(wait + POLL_GRACE).min(left))
-            } else {
-                (WATCH_GRACE, left + WATCH_GRACE)
-            };
+            let wait = self.inner.control.clamp(left.min(WATCH_POLL_TIMEOUT));
+            let slack = POLL_GRACE.min(left.saturating_sub(wait) + WATCH_GRACE);
             let polling = self.budget();
-            let poll = match finish(self.poll_within(limit, next, wait, slack)) {
+            let poll = finish(self.poll_within(&self.budget_for(wait + slack).without_retries(), next, wait, slack));
+            let poll = self.regain_contact(&path, &total, poll, || {
+                finish(self.poll_within(&budget(WATCH_GRACE), next, Duration::ZERO, POLL_GRACE))
+            });
+            let poll = match poll {
                 Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => {
                     return Ok(false);
                 }
@@ -174,7 +180,7 @@ impl AgencyClient {
                 continue;
             }
 
-            let newer = match finish(self.get_with_budget(&path, &budget(WATCH_GRACE))) {
+            let newer = match self.read_watched(&path, &total, || budget(WATCH_GRACE)) {
                 Err(ClientError::Timeout { .. }) if total.remaining().is_zero() => {
                     return Ok(false);
                 }
@@ -199,7 +205,10 @@ impl AgencyClient {
     ) -> Result<bool, E> {
         let mut last = None;
         loop {
-            let value = self.get(path)?;
+            let value = match last {
+                None => self.get(path)?,
+                Some(_) => self.read_watched(path, total, || self.budget())?,
+            };
             if last.as_ref() != Some(&value) && changed(value.as_ref())?.is_break() {
                 return Ok(true);
             }
@@ -212,6 +221,56 @@ impl AgencyClient {
                 .sleep(READ_INTERVAL.min(total.remaining()))
                 .map_err(ClientError::from)?;
         }
+    }
+
+    /// Reads the value of a watch that has begun.
+    fn read_watched<'a>(
+        &self,
+        path: &str,
+        total: &RetryBudget<'_>,
+        budget: impl Fn() -> RetryBudget<'a>,
+    ) -> Result<Option<Value>> {
+        let first = finish(self.get_with_budget(path, &budget().without_retries()));
+        self.regain_contact(path, total, first, || finish(self.get_with_budget(path, &budget())))
+    }
+
+    /// Returns `result`, unless it says that contact with the agency is lost. Then `retry` is called until it succeeds
+    /// or the watch ends. Without the warnings, an old value would pass for the current one.
+    fn regain_contact<T>(
+        &self,
+        path: &str,
+        total: &RetryBudget<'_>,
+        mut result: Result<T>,
+        retry: impl Fn() -> Result<T>,
+    ) -> Result<T> {
+        let control = self.control();
+        let mut has_warned = false;
+        while let Err(error) = &result
+            && (is_temporary(error.kind(), error.status()) || matches!(error, ClientError::LeaderOutOfReach { .. }))
+            && !control.clamp(total.remaining()).is_zero()
+        {
+            if has_warned {
+                control.sleep(READ_INTERVAL.min(total.remaining()))?;
+            } else {
+                let kind = error.kind();
+                log::warning(
+                    control,
+                    &format!("the watch of '{path}' has lost contact with the agency: {kind}"),
+                );
+                has_warned = true;
+            }
+            result = retry();
+        }
+
+        if result.is_err() {
+            control.check()?;
+        } else if has_warned {
+            log::warning(
+                control,
+                &format!("the watch of '{path}' has contact with the agency again"),
+            );
+        }
+        result
     }
 
     /// Waits until `predicate` is true for the value at `path`; returns that value.
@@ -241,7 +300,7 @@ impl AgencyClient {
         let error = ClientError::WaitTimeout {
             path: absolute_path(path),
             after: timeout,
-            last: last.map_or_else(|| "absent".to_owned(), |last| json_excerpt(&last)),
+            last: last.map_or_else(|| "absent".to_owned(), |last| json_excerpt(path, &last)),
             expected: "a value that meets the condition".to_owned(),
         };
         Err(error.into())
@@ -254,8 +313,10 @@ impl AgencyClient {
     }
 }
 
-/// The value as JSON for messages, with at most 200 characters.
-pub fn json_excerpt(value: &Value) -> String {
+/// The value at a path as JSON for messages, with at most 200 characters and without secrets.
+pub fn json_excerpt(path: &str, value: &Value) -> String {
+    let mut value = value.clone();
+    mask_json(path, &mut value, MASK);
     truncated(&value.to_string(), MAX_EXCERPT_CHARS)
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use agencysh_client::http::Endpoint;
-use agencysh_client::{AsyncAgencyClient, ClientError, ClientOptions, Outcome};
+use agencysh_client::{AsyncAgencyClient, ClientError, ClientOptions, Discovery, Outcome};
 use agencysh_model::{Transaction, Tree};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -132,6 +132,7 @@ fn new_client(endpoints: Vec<Endpoint>, transport: &Arc<PeerClient>) -> Result<A
     let options = ClientOptions {
         endpoints,
         timeout: OPERATION_TIMEOUT,
+        discovery: Discovery::Redirects,
         ..ClientOptions::default()
     };
     AsyncAgencyClient::new(options, transport.clone()).map_err(|error| MemberError::Rejected(Arc::new(error)))

@@ -69,7 +69,7 @@ pub(super) fn connect(run: &Run, options: &CallOptions) -> Result<AgencyClient> 
         timeout: options.duration("timeout")?.unwrap_or_default(),
         connect_timeout: options.duration("connect_timeout")?.unwrap_or_default(),
         tls: read_tls_options(run, options, access.tls)?,
-        learn_leaders: options.is_set("learn_leaders")?,
+        discovery: options.is_set("discovery")?.into(),
         hosts,
         ..ClientOptions::default()
     };

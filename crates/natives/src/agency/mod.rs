@@ -120,7 +120,7 @@ pub mod natives {
     /// Option `endpoints: string | array`: required.
     /// Option `timeout: seconds = 30`: for one operation with all its retries.
     /// Option `connect_timeout: seconds = 5`.
-    /// Option `learn_leaders: boolean = true`: otherwise a leader that is not among the endpoints is an error.
+    /// Option `discovery: boolean = true`: learns the other agents; otherwise a redirect to one of them is an error.
     /// Option `velocypack: boolean = false`: see `agency.with_velocypack`.
     /// Option `jwt_secret: string`: signs the tokens.
     /// Option `jwt_secret_file: string`: a file with that secret, or a directory whose first file is used.
@@ -327,7 +327,7 @@ pub mod natives {
         agency.clone().with_velocypack(on)
     }
 
-    /// Lists the known endpoints of the agency, configured and discovered, the presumed leader first.
+    /// Lists the known endpoints of the agency, given or verified by discovery, the presumed leader first.
     ///
     /// `agency.endpoints() -> array`
     ///

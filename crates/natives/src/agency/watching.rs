@@ -72,6 +72,7 @@ pub mod natives {
     ///
     /// `changed` receives the value (`()` if there is none) and returns true to end the watch, false or `()` to
     /// continue. Changes in quick succession may be reported as one. Returns whether `changed` ended the watch.
+    /// If contact with the agency is lost meanwhile, the watch logs a warning and keeps trying until its timeout.
     /// Option `timeout: seconds = 120`.
     /// Errors: `argument.invalid` if `changed` returns anything else; as for `get`; errors of `changed`.
     ///

@@ -42,7 +42,7 @@ pub(super) mod natives {
     /// Option `body_on_error: boolean = true`.
     /// Option `as_blob: boolean = false`.
     /// Option `user_agent: string`.
-    /// Options of `agency::connect` except `endpoints`, `timeout`, `connect_timeout`, `learn_leaders` and `velocypack`.
+    /// Options of `agency::connect` except `endpoints`, `timeout`, `connect_timeout`, `discovery` and `velocypack`.
     /// Option `verify_depth: integer`: the most intermediate authorities; 6 by default.
     /// Option `min_tls: string = "1.2"`: the only value.
     /// Option `arangosh_defaults: boolean = false`: accepts any certificate unless there is a CA file, and sends only
