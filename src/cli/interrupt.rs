@@ -3,6 +3,10 @@
 //!
 //! SIGTERM, SIGHUP and the loss of stdout count as Ctrl-C, so that the cleanups of a run take place, its servers are
 //! stopped and its reports are written.
+//!
+//! One request to stop often arrives twice: a wrapper such as timeout(1) passes on a signal that the whole process
+//! group has received, and the reader of a pipe ends at the same signal as its writer. So signals within a second of
+//! the first count as one, and the loss of stdout never makes a signal the second.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -24,6 +28,12 @@ const GRACE_PERIOD: Duration = Duration::from_secs(3);
 /// Interval at which [`run_script`] checks for the end of the run.
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
+/// Signals within this time of the first are copies of it.
+const DUPLICATE_WINDOW: Duration = Duration::from_secs(1);
+
+/// When the first signal since the last [`reset`] arrived.
+static FIRST_SIGNAL: Mutex<Option<Instant>> = Mutex::new(None);
+
 /// Set when the next Ctrl-C exits the process.
 static EXITS_ON_NEXT: AtomicBool = AtomicBool::new(false);
 
@@ -40,6 +50,7 @@ pub(super) fn exit_on_next() {
 /// Makes the next Ctrl-C interrupt the script.
 pub(super) fn reset() {
     EXITS_ON_NEXT.store(false, Ordering::SeqCst);
+    *lock(&FIRST_SIGNAL) = None;
 }
 
 /// Returns whether Ctrl-C has been pressed, provided that neither `reset` nor `exit_on_next` was called since.
@@ -47,7 +58,7 @@ pub(super) fn is_pressed() -> bool {
     EXITS_ON_NEXT.load(Ordering::SeqCst) || output::failure().is_some()
 }
 
-/// Acts like a first signal. If there has been one already, the run is ending anyway.
+/// Stops the run like a first signal, without counting as one. After a signal, the run is ending anyway.
 pub(super) fn raise() {
     if !EXITS_ON_NEXT.load(Ordering::SeqCst) {
         call_handler(SignalKind::pipe());
@@ -66,8 +77,8 @@ pub(super) fn on_ctrl_c_with_cleanups(
     abort_cleanups: impl Fn() -> bool + Send + 'static,
 ) {
     let has_interrupted = AtomicBool::new(false);
-    on_signal(move |_| {
-        if !EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
+    on_signal(move |signal| {
+        if is_first(signal) {
             has_interrupted.store(true, Ordering::SeqCst);
             return interrupt();
         }
@@ -80,10 +91,23 @@ pub(super) fn on_ctrl_c_with_cleanups(
     });
 }
 
+/// Counts a signal, and returns whether it is the first request to stop.
+fn is_first(signal: SignalKind) -> bool {
+    signal == SignalKind::pipe() || !EXITS_ON_NEXT.swap(true, Ordering::SeqCst)
+}
+
+/// Notes the arrival of a signal, and returns whether it only repeats the first one.
+fn is_duplicate() -> bool {
+    let mut first = lock(&FIRST_SIGNAL);
+    let is_duplicate = first.is_some_and(|first| first.elapsed() < DUPLICATE_WINDOW);
+    first.get_or_insert_with(Instant::now);
+    is_duplicate
+}
+
 /// Makes Ctrl-C stop the entry that is running in the REPL, but never the REPL itself.
 pub(super) fn on_ctrl_c_in_repl(handle: InterruptHandle) {
     on_signal(move |signal| {
-        if !EXITS_ON_NEXT.swap(true, Ordering::SeqCst) {
+        if is_first(signal) {
             handle.interrupt();
         } else if signal == SignalKind::interrupt() {
             handle.abort();
@@ -150,7 +174,9 @@ fn listen() -> std::io::Result<()> {
         let mut signals = signal(kind)?;
         handle.spawn(async move {
             while signals.recv().await.is_some() {
-                call_handler(kind);
+                if !is_duplicate() {
+                    call_handler(kind);
+                }
             }
         });
     }

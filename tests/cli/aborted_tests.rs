@@ -111,7 +111,7 @@ fn servers_exit_when_the_runner_is_killed() {
 fn servers_exit_after_the_second_ctrl_c() {
     let folder = Folder::new();
     let (mut child, servers) = start_tests(&folder);
-    // Two signals in a row may count as one, so they are repeated. Some arrive during the shutdown of the servers.
+    // Signals within a second count as one, so they are repeated. Some arrive during the shutdown of the servers.
     let status = wait_for("exit of the runner", || {
         kill(pid_of(&child), Signal::SIGINT).unwrap();
         child.try_wait().unwrap()
@@ -290,10 +290,44 @@ fn a_second_signal_ends_a_cleanup_and_says_what_is_left_behind() {
 
     for step in ["action", "cleanup"] {
         wait_until(step, || folder.path().join(step).exists());
+        // Only a signal after this time counts as another one.
+        std::thread::sleep(Duration::from_secs(u64::from(step == "cleanup")));
         kill(pid_of(&child), Signal::SIGTERM).unwrap();
     }
 
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(130));
     assert_contains(&String::from_utf8_lossy(&output.stdout), "it stays");
+}
+
+#[test]
+fn neither_a_copy_of_a_signal_nor_a_closed_pipe_makes_it_the_second() {
+    for has_closed_pipe in [false, true] {
+        let folder = Folder::new();
+        let code = r#"errors::finally(|| { print(1); fs::write("action", ""); sleep(600) }, || {
+            fs::write("cleanup", ""); sleep(1); fs::write("cleaned", "");
+        })"#;
+        let (reader, writer) = std::io::pipe().unwrap();
+        let _reader = (!has_closed_pipe).then_some(reader);
+        let mut command = Command::new(env!("CARGO_BIN_EXE_agencysh"));
+        let mut child = command
+            .current_dir(folder.path())
+            .args(["eval", code])
+            .stdout(writer)
+            .spawn()
+            .unwrap();
+
+        let (step, signals) = if has_closed_pipe {
+            ("cleanup", &[Signal::SIGINT][..])
+        } else {
+            ("action", &[Signal::SIGINT, Signal::SIGTERM][..])
+        };
+        wait_until(step, || folder.path().join(step).exists());
+        for signal in signals {
+            kill(pid_of(&child), *signal).unwrap();
+        }
+
+        child.wait().unwrap();
+        assert!(folder.path().join("cleaned").exists(), "{signals:?}");
+    }
 }

@@ -117,6 +117,8 @@ fn a_second_interrupt_exits_even_if_the_script_catches_the_first() {
     );
     kill(waiting.pid(), Signal::SIGINT).unwrap();
     assert_eq!(waiting.line(), "once");
+    // Signals within a second count as one.
+    std::thread::sleep(std::time::Duration::from_secs(1));
     kill(waiting.pid(), Signal::SIGINT).unwrap();
     assert_eq!(waiting.end().2, Some(130));
 }

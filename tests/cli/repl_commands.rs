@@ -447,8 +447,10 @@ fn ctrl_c_ends_a_command_on_running_servers_and_never_the_session() {
         "time::interrupt_sets_deadline(true); \
          loop { try { print(`round ${1}`); sleep(600); sleep(0) } catch { time::clear_deadline(); } }",
     );
-    for _ in 0..2 {
+    for seconds in [0, 1] {
         repl.expect("round 1");
+        // Signals within a second count as one.
+        std::thread::sleep(std::time::Duration::from_secs(seconds));
         repl.press_control('c');
     }
     assert!(repl.expect(READY).contains("run.interrupted"));
