@@ -67,6 +67,35 @@ fn tests_run_on_new_servers_and_on_existing_ones() {
 }
 
 #[test]
+fn an_interrupted_run_undoes_its_faults_on_shared_servers() {
+    let script = r#"
+        fn set_up_all() { cluster::current().find("dbserver1").fail_at("point"); }
+        fn test_outage() { cluster::current().find("dbserver1").suspend(); harness::interrupt(); sleep(600); }
+    "#;
+    let folder = folder(&[("a_test.rhai", script)]);
+    let handle = std::sync::Arc::new(std::sync::OnceLock::<agencysh::InterruptHandle>::new());
+    let mut harness = agencysh::rhai::Module::new();
+    let in_script = handle.clone();
+    harness.set_native_fn("interrupt", move || {
+        in_script.wait().interrupt();
+        Ok(())
+    });
+
+    let cluster = Cluster::launch(LaunchOptions::embedded(1, 1, 0)).unwrap();
+    let builder = Host::builder().permissions(agencysh::Permissions::all());
+    let host = builder.target(cluster).module("harness", harness).build().unwrap();
+    handle.set(host.interrupt_handle()).unwrap();
+    let report = run(&host, folder.path()).to_json().to_string();
+    assert!(report.contains("the runner resumed dbserver1"), "{report}");
+
+    let state = r#"let server = cluster::current().find("dbserver1"); [server.state(), server.fail_points()]"#;
+    assert_eq!(
+        host.eval(state).unwrap().to_json().unwrap(),
+        serde_json::json!(["running", []])
+    );
+}
+
+#[test]
 fn results_have_failures_with_location_and_output() {
     let folder = folder(&[("a_test.rhai", SCRIPT)]);
     let run = run(&Host::builder().build().unwrap(), folder.path());

@@ -6,6 +6,7 @@ use std::time::Duration;
 use agencysh_client::{AgencyClient, ClientError};
 use agencysh_cluster::{Cluster, ClusterError, Role, Server, State};
 use agencysh_model::paths;
+use agencysh_natives::with_causes;
 
 use crate::cluster_checks::{FailurePointsError, POLL_INTERVAL, PROBE_TIMEOUT, failure_points};
 use crate::test_host::TestHost;
@@ -33,32 +34,36 @@ pub(crate) enum HealingError {
     Agency(#[from] ClientError),
     #[error(transparent)]
     FailurePoints(#[from] FailurePointsError),
+    /// Each entry names a server, and says why a fault remains on it.
+    #[error("{}", .0.join("; "))]
+    Remaining(Vec<String>),
     #[error("{server} is {status}")]
     Unhealthy { server: String, status: String },
 }
 
-/// Heals the network, ends all faults that did not exist `before`, and waits until the servers are GOOD.
-/// Returns what was done to servers.
+/// Ends all faults that did not exist `before`, and waits until the servers are GOOD. Returns what was done to servers.
 pub(crate) fn heal(host: &TestHost, before: &Faults) -> Result<Vec<String>, HealingError> {
-    let Some(cluster) = host.cluster() else {
-        return Ok(Vec::new());
-    };
-    let cluster = cluster.with_control(cluster.control().independent_after(HEALING_TIMEOUT));
-
-    let (servers, actions) = end_faults(&cluster, before)?;
-    let Some(agency) = host.probe_agency(PROBE_TIMEOUT) else {
+    let control = host.context().control.independent_after(HEALING_TIMEOUT);
+    let (servers, actions) = end_faults(host, before)?;
+    let Some(agency) = host.probe_agency(PROBE_TIMEOUT).filter(|_| !servers.is_empty()) else {
         return Ok(actions);
     };
+
     while let Err(error) = check_health(&agency, &servers) {
-        if host.is_cancelled() || cluster.control().sleep(POLL_INTERVAL).is_err() {
+        if host.is_cancelled() || control.sleep(POLL_INTERVAL).is_err() {
             return Err(error);
         }
     }
     Ok(actions)
 }
 
-/// Returns the servers that should be running, and what was done to them.
-fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
+/// Heals the network, and ends the faults that did not exist `before`. A server that resists does not keep the others
+/// from being healed. Returns the servers that should be running, and what was done to them.
+pub(crate) fn end_faults(host: &TestHost, before: &Faults) -> Result<(Vec<Server>, Vec<String>), HealingError> {
+    let Some(cluster) = host.cluster() else {
+        return Ok(Default::default());
+    };
+    let cluster = cluster.with_control(cluster.control().independent_after(HEALING_TIMEOUT));
     cluster.heal()?;
 
     // A crash is reported separately, and its traces must be kept.
@@ -67,41 +72,56 @@ fn end_faults(cluster: &Cluster, before: &Faults) -> Result<(Vec<Server>, Vec<St
     // The other servers cannot start without the agents, and any suspended server may block a start.
     servers.sort_by_key(|server| (server.state != State::Suspended, server.role != Role::Agent));
 
-    let mut actions = Vec::new();
+    let (mut actions, mut remaining) = (Vec::new(), Vec::new());
+    let mut running = Vec::new();
     for Server { name, state, .. } in &servers {
-        match state {
-            State::Suspended => {
-                cluster.resume(name)?;
-                actions.push(format!("resumed {name}"));
-            }
-            State::Stopped => {
-                cluster.restart(name)?;
-                actions.push(format!("restarted {name}"));
-            }
-            State::Running | State::Crashed => {}
+        let result = match state {
+            State::Suspended => cluster.resume(name).map(|()| actions.push(format!("resumed {name}"))),
+            State::Stopped => cluster.restart(name).map(|_| actions.push(format!("restarted {name}"))),
+            State::Running | State::Crashed => Ok(()),
+        };
+        match result {
+            Ok(()) => running.push(name),
+            Err(error) => remaining.push(format!("{name} is still {state}: {}", with_causes(&error))),
         }
     }
 
-    for Server { name, .. } in &servers {
-        // The test's failure points cannot be distinguished from the fixture's.
-        if before.unknown_points.contains_key(name) {
-            actions.push(format!("could not check the failure points of {name}"));
-            continue;
+    for name in running {
+        if let Err(error) = clear_failure_points(&cluster, name, before, &mut actions) {
+            remaining.push(with_causes(&error));
         }
-
-        let known = before.failure_points.get(name).map_or(&[][..], Vec::as_slice);
-        let points = failure_points(cluster, name)?;
-        for point in points.iter().filter(|point| !known.contains(point)) {
-            let path = format!("/_admin/debug/failat/{}", escape_segment(point));
-            let status = cluster.request(name, "DELETE", &path, None, PROBE_TIMEOUT)?.status;
-            if status != 200 {
-                let message = format!("{name} keeps the failure point {point}: status {status}");
-                return Err(ClusterError::InvalidArgument(message).into());
-            }
-            actions.push(format!("cleared the failure point {point} on {name}"));
-        }
+    }
+    if !remaining.is_empty() {
+        return Err(HealingError::Remaining(remaining));
     }
     Ok((servers, actions))
+}
+
+/// Clears the failure points of a server that were not set `before`, and adds to the `actions`.
+fn clear_failure_points(
+    cluster: &Cluster,
+    name: &str,
+    before: &Faults,
+    actions: &mut Vec<String>,
+) -> Result<(), HealingError> {
+    // The test's failure points cannot be distinguished from the fixture's.
+    if before.unknown_points.contains_key(name) {
+        actions.push(format!("could not check the failure points of {name}"));
+        return Ok(());
+    }
+
+    let known = before.failure_points.get(name).map_or(&[][..], Vec::as_slice);
+    let points = failure_points(cluster, name)?;
+    for point in points.iter().filter(|point| !known.contains(point)) {
+        let path = format!("/_admin/debug/failat/{}", escape_segment(point));
+        let status = cluster.request(name, "DELETE", &path, None, PROBE_TIMEOUT)?.status;
+        if status != 200 {
+            let message = format!("{name} keeps the failure point {point}: status {status}");
+            return Err(ClusterError::InvalidArgument(message).into());
+        }
+        actions.push(format!("cleared the failure point {point} on {name}"));
+    }
+    Ok(())
 }
 
 pub(crate) fn escape_segment(text: &str) -> String {

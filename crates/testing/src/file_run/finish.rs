@@ -1,11 +1,11 @@
 //! Checks what a file has left behind, and keeps, passes on or stops its servers.
 
-use agencysh_natives::kill_children;
+use agencysh_natives::{kill_children, with_causes};
 
 use super::{FileHost, FileRun};
 use crate::isolation::StateSnapshot;
 use crate::test_host::TestHost;
-use crate::{Failure, cluster_checks, crash_analysis};
+use crate::{Failure, cluster_checks, crash_analysis, healing};
 
 /// Why the remaining tests are skipped after a failure if [`crate::TestSettings::keep`] is set.
 pub(super) const CLUSTER_KEPT: &str = "the cluster is kept as it was at the failure";
@@ -21,6 +21,7 @@ impl FileRun<'_> {
         if !self.result.failures.is_empty() {
             self.keep_cluster(&host.host);
         }
+        self.undo_faults(host);
         if self.runner.hosts.shares_servers() {
             self.runner.mark_broken_cluster(&self.name, &self.result.failures);
         }
@@ -36,6 +37,27 @@ impl FileRun<'_> {
             is_needed = true;
         }
         self.stop_servers(host, is_needed);
+    }
+
+    /// Undoes the faults of a file that has been stopped or has failed, if its servers outlast the run. Unlike the
+    /// healing after a test, this includes the faults of its hooks, and does not wait for the servers to be GOOD.
+    pub(super) fn undo_faults(&mut self, host: &FileHost<'_>) {
+        let has_ended_badly = self.runner.interruption().is_some() || self.result.has_failed();
+        if !has_ended_badly || self.is_kept || !self.runner.hosts.shares_servers() || host.host.cluster().is_none() {
+            return;
+        }
+
+        let note = match host
+            .before
+            .as_ref()
+            .map(|before| healing::end_faults(&host.host, &before.faults))
+        {
+            None => "faults are not undone, because the earlier state of the servers is unknown".to_owned(),
+            Some(Ok((_, actions))) if actions.is_empty() => return,
+            Some(Ok((_, actions))) => format!("in the end, the runner {}", actions.join(", ")),
+            Some(Err(error)) => format!("the runner could not undo all faults: {}", with_causes(&error)),
+        };
+        self.result.notes.push(note);
     }
 
     /// Stops the server processes of a file, and reports their leaks and crashes. `is_needed` says that other files

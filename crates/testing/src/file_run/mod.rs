@@ -210,6 +210,7 @@ impl<'a> FileRun<'a> {
             Err(failure) => {
                 self.end_after_load(&host, &std::mem::take(&mut tests), &failure);
                 if awaited == 0 {
+                    self.undo_faults(&host);
                     return Vec::new();
                 }
             }

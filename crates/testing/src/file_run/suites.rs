@@ -101,6 +101,7 @@ impl<'a> FileRun<'a> {
             return false;
         }
 
+        // After an interruption no other test follows, and `undo_faults` does what is left to do.
         let is_healed = self.runner.interruption().is_some() || host.heal(result);
         if is_shared && !is_healed {
             let test = &result.name;
