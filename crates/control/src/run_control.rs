@@ -145,6 +145,8 @@ struct RunState {
     interrupt_expires_script: bool,
     /// Reason for expiring the script's deadline early.
     reason: Option<String>,
+    /// The `reason` of a deadline that has since been cleared.
+    former_reason: Option<String>,
 }
 
 impl RunState {
@@ -448,7 +450,8 @@ impl RunControl {
         self.update(|state| {
             let passed = state.script_end.is_some_and(|end| end <= self.now());
             state.script_end = self.deadline_after(timeout);
-            state.reason = None;
+            let reason = state.reason.take().or(state.former_reason.take());
+            state.former_reason = reason.filter(|_| timeout.is_none());
             passed
         })
     }
@@ -567,9 +570,14 @@ impl RunControl {
         lock(&self.inner.state).interrupt_expires_script = enabled;
     }
 
-    /// The reason that is reported for the expiry of the script's deadline, whether or not it has expired yet.
+    /// The reason that is reported for the expiry of the script's deadline, whether or not it has expired yet. It
+    /// outlasts the clearing of that deadline, because test runners ask only afterwards.
     pub fn reason(&self) -> String {
-        lock(&self.inner.state).reason()
+        let state = lock(&self.inner.state);
+        match &state.former_reason {
+            Some(former) if state.script_end.is_none() => former.clone(),
+            _ => state.reason(),
+        }
     }
 
     /// Clears an interrupt, so that a shell can run the next line.
@@ -878,6 +886,8 @@ mod tests {
         );
 
         control.set_script_timeout(None);
+        assert_eq!(control.reason(), "process crashed - 7");
+        control.set_script_timeout(Some(Duration::from_secs(60)));
         assert_eq!(control.reason(), TIMEOUT_REASON);
     }
 

@@ -290,7 +290,7 @@ pub(super) mod natives {
     ///
     /// `time::deadline_reason() -> string`
     ///
-    /// Setting and clearing a deadline resets it.
+    /// It stays when the deadline is cleared, until another one is set.
     /// arangosh equivalent: `SYS_GET_DEADLINE_STRING`, `internal.getDeadlineReasonString()`.
     ///
     /// ```rhai

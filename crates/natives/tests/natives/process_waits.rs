@@ -205,7 +205,7 @@ fn d9_the_exit_of_a_monitored_child_ends_a_sleep_with_its_pid() {
                 && caught.message == reason
                 && reason.ends_with(` - ${child.pid}`)
                 && time::clear_deadline()
-                && time::deadline_reason() == "execution deadline reached"
+                && time::deadline_reason() == reason
         "#,
     );
     assert!(begin.elapsed() < MAX_DURATION, "{:?}", begin.elapsed());

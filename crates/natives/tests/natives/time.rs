@@ -124,7 +124,7 @@ fn d11_an_interrupt_can_expire_the_script_deadline() {
     let error = engine.error("sleep(1)");
     assert_eq!(error["error_num"].as_int(), Ok(36));
     assert_eq!(error["message"].to_string(), agencysh_control::INTERRUPT_REASON);
-    engine.assert_true(r#"time::clear_deadline() && time::deadline_reason() == "execution deadline reached""#);
+    engine.assert_true(r#"time::clear_deadline() && time::deadline_reason() == "interrupted by a signal""#);
 }
 
 #[test]
@@ -269,13 +269,17 @@ fn d6_nan_and_infinity_are_handled() {
 fn d12_setting_and_clearing_reset_the_reason() {
     let control = RunControl::default();
     let engine = TestEngine::with(|builder| builder.control(control.clone()));
-    for reset in ["time::set_deadline(60)", "time::clear_deadline()"] {
+    for (change, reason) in [
+        ("time::set_deadline(60)", "execution deadline reached"),
+        (
+            "time::clear_deadline(); time::clear_deadline()",
+            "interrupted by a signal",
+        ),
+    ] {
         engine.exec("time::interrupt_sets_deadline(true)");
         control.interrupt();
         engine.assert_true(r#"time::deadline_reason() == "interrupted by a signal""#);
-        engine.assert_true(&format!(
-            r#"{reset}; time::deadline_reason() == "execution deadline reached""#
-        ));
+        engine.assert_true(&format!(r#"{change}; time::deadline_reason() == "{reason}""#));
     }
 }
 
