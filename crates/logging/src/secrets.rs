@@ -51,11 +51,13 @@ const MIN_EMBEDDED_SECRET_BYTES: usize = 8;
 /// The beginning of every JWT, which is `{"` in Base64.
 const JWT_START: &str = "eyJ";
 
-/// A string literal of Rhai or JavaScript, with one group for the contents of each kind of quotes.
-const LITERAL: &str = r#"(?:"((?:[^"\\\n]|\\.)+)"|'([^'\n]+)'|`([^`\n]+)`)"#;
+/// A string literal of Rhai or JavaScript, with one group for the contents of each kind of quotes. A line may show only
+/// the beginning of one in back-quotes.
+const LITERAL: &str =
+    r##"(?:#+"(.+)"#|"((?:[^"\\\n]|\\.|"")+)(?:"|\\$)|'((?:[^'\\\n]|\\.)+)'|`((?:[^`\\]|\\.|``)+)(?:`|$))"##;
 
 /// An argument of a call, with the comma that follows it.
-const ARGUMENT: &str = r"(?:[^,()\[\n]|\([^()\n]*\)|\[[^\]\n]*\])+,\s*";
+const ARGUMENT: &str = r#"(?:"[^"\n]*"|'[^'\n]*'|[^,()\[\n]|\([^()\n]*\)|\[[^\]\n]*\])+,\s*"#;
 
 /// The credentials of all hosts in this process. One host's message may well contain the password of another.
 static CREDENTIALS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
@@ -76,14 +78,20 @@ static VALUE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
 /// The places in source code where a literal is given to a secret name, or to a parameter for credentials.
 static SOURCE_FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     compile(&[
-        &format!(r#"(?<name>[[:word:]-]+)["']?\]? *[:=] *{LITERAL}"#),
+        &format!(r#"(?<name>[[:word:]-]+)["'`]?[\])]? *(?::|!?=+) *{LITERAL}"#),
         &format!(r#"(?<name>--[[:word:].-]+)["'], *{LITERAL}"#),
-        r#"(?<name>--[[:word:].-]+)=([^\s"'`=]+)"#,
+        // A member or a path is followed by its value, as in `equal(user.password, …)` and `set("App/token", …)`.
+        &format!(r#"(?:[./]|[sg]et\(["']|\w\[["'])(?<name>[[:word:]-]+)["'`]?[\])]?, *{LITERAL}"#),
+        r#""(?<name>--[[:word:].-]+)=((?:[^"\\\n]|\\.)+)""#,
+        r"'(?<name>--[[:word:].-]+)=((?:[^'\\\n]|\\.)+)'",
+        r#"(?<name>--[[:word:].-]+)=([^\s"'`]+)"#,
         r#"(?<name>--[[:word:]]+\.[[:word:]-]+) ([[:word:]][^\s"'`]*)(?:["'`]| -)"#,
         &format!(r"reconnect(?:Retry)?\((?:{ARGUMENT}){{3}}{LITERAL}"),
         &format!(r"(?:create_user|isValid|users\W{{1,3}}(?:save|update|replace))\({ARGUMENT}{LITERAL}"),
-        // The module of users may have any name. A collection gets an object here, or the id of a vertex.
-        &format!(r#"\.(?:save|update)\({ARGUMENT}["']([^"'/\n]+)["']"#),
+        // The module of users may have any name. A collection gets an object here, or the ids of two vertices.
+        &format!(
+            r#"\.(?:save|update)\((?:"[^"/\n]*"|'[^'/\n]*'|[^,()\["'\n]|\([^()\n]*\)|\[[^\]\n]*\])+,\s*{LITERAL}"#
+        ),
         &format!(r"server_token\({LITERAL}"),
     ])
 });
@@ -111,7 +119,7 @@ pub fn register(credential: &str) {
 pub fn is_secret_name(name: &str) -> bool {
     let own = match name.split_once('.') {
         Some((section, own)) if section.starts_with("--") || ["database", "server"].contains(&section) => own,
-        _ if !name.starts_with('-') => name.rsplit('/').next().unwrap_or(name),
+        _ if !name.starts_with('-') => name.trim_end_matches('/').rsplit('/').next().unwrap_or(name),
         _ => name,
     };
     let letters = own.bytes().filter(|byte| !b"-_".contains(byte));
@@ -291,8 +299,35 @@ mod tests {
             "accounts.save('u', 'HIDE'); edges.save('v/1', 'v/2', {})",
             "accounts.update('u', 'HIDE')",
             "accounts.isValid('u', 'HIDE')",
+            r#"["password", "user"]; token = "HIDE\"#,
+            r#"assert(m.password != "HIDE"); agency.set("App/token", "HIDE"); equal(m["jwt"], "HIDE")"#,
         ];
         assert_hides(mask_source, &lines);
+    }
+
+    #[test]
+    fn a_literal_is_masked_whatever_characters_it_has() {
+        let places = [
+            "accounts.save('a, (b', $)",
+            "reconnect(u, 'd,e', 'u', $)",
+            "#{ password: $ }",
+        ];
+        let literals = [
+            ("\"", r#"a/b 'c', \"d) = e"#, "\""),
+            ("'", r#"a/b "c" \' d"#, "'"),
+            ("`", "a/b \"c\" '", "`"),
+            ("##\"", r##"a"#b\"##, "\"##"),
+        ];
+        for place in places {
+            for (open, contents, close) in literals {
+                let line = |contents| place.replace('$', &format!("{open}{contents}{close}"));
+                assert_eq!(mask_source(&line(contents)), line(MASK));
+            }
+        }
+        assert_eq!(
+            mask_source("['--server.password=a=b c']"),
+            "['--server.password=SECRET']"
+        );
     }
 
     #[test]

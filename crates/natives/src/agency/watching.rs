@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use agencysh_client::{AgencyClient, PollResult};
+use agencysh_logging::secrets::is_secret_name;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::prelude::*;
 use agencysh_store::absolute_path;
@@ -128,7 +129,7 @@ pub mod natives {
             let verdict: Dynamic = run.extension::<Failures>().in_condition(test)?;
             match verdict.as_bool() {
                 Ok(true) => Ok(Attempt::Done(value)),
-                Ok(false) => Ok(Attempt::NotYet(value)),
+                Ok(false) => Ok(Attempt::seen(value, is_secret_name(path))),
                 Err(type_name) => bail!("the predicate must return a boolean, not {type_name}"),
             }
         });

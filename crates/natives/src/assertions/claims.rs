@@ -1,5 +1,6 @@
 //! Decides whether the claim of an assertion holds. Each function returns the failure, if any.
 
+use agencysh_logging::secrets::MASK;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::failures::{ErrorId, Failures};
 use agencysh_runtime::prelude::*;
@@ -143,7 +144,13 @@ fn describe(ctx: &Call, comparison: &Comparison) -> String {
         right,
         result,
         vacuous_because,
+        is_secret,
     } = comparison;
+    if *is_secret {
+        let [left, right] = [left, right].map(|value| if value.is_unit() { "()" } else { MASK });
+        return format!("{left} {operator} {right} is {result}, and its operands are secrets");
+    }
+
     let second = if operator.ends_with("in") {
         shown(right)
     } else {

@@ -11,7 +11,9 @@ pub(crate) mod functions;
 
 use std::any::TypeId;
 
+use agencysh_logging::secrets::MASK;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::has_secret_argument;
 use agencysh_runtime::script::sources::Sources;
 use rhai::Module;
 
@@ -52,9 +54,18 @@ impl Failure {
 
 /// Finishes the assertion that `ctx` is calling, and throws its failure if there is one.
 fn conclude(ctx: &Call, message: Message, failure: Option<Failure>) -> Result<()> {
-    failure.map_or(Ok(()), |failure| {
-        Err(failure.into_error(ctx.fn_name(), message.as_deref()))
-    })
+    let Some(mut failure) = failure else { return Ok(()) };
+    if has_secret_argument(ctx, &*Run::of(ctx)?) {
+        let is_unit = failure
+            .values
+            .iter()
+            .any(|(key, value)| *key == "actual" && value.is_unit());
+        let actual = if is_unit { "()" } else { MASK };
+        failure = Failure::new(format!(
+            "{actual} is not as expected; values under a secret name are masked"
+        ));
+    }
+    Err(failure.into_error(ctx.fn_name(), message.as_deref()))
 }
 
 /// Returns whether the user's Rhai has made a call, and not the standard library or translated JavaScript.

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use agencysh_client::{ChangeSubscription, is_temporary};
 use agencysh_control::{Backoff, Stop};
+use agencysh_logging::secrets::MASK;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
 use agencysh_runtime::masked;
@@ -24,6 +25,17 @@ pub(crate) enum Attempt<T> {
     Done(T),
     /// The condition does not hold yet; this is what was seen instead.
     NotYet(Dynamic),
+}
+
+impl<T> Attempt<T> {
+    /// Returns [`Self::NotYet`] for a value that may have been read under a secret name.
+    pub(crate) fn seen(value: Dynamic, is_secret: bool) -> Self {
+        Self::NotYet(if is_secret && !value.is_unit() {
+            MASK.into()
+        } else {
+            value
+        })
+    }
 }
 
 /// Why the latest attempt has not ended the wait.

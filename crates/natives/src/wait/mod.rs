@@ -9,6 +9,7 @@ use agencysh_control::Backoff;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::rewrite::has_secret_argument;
 
 use crate::agency::current_client;
 use crate::declared_options;
@@ -105,13 +106,14 @@ pub mod natives {
     /// ```
     fn poll(ctx: &Call, run: &Run, check: Dynamic, options: CallOptions) -> Result<()> {
         let check = expect_function(&check)?;
+        let is_secret = has_secret_argument(ctx, run);
         wait_with(ctx, run, "the condition", &options)?.until(run, || {
             let seen: Dynamic = run
                 .extension::<Failures>()
                 .in_condition(|| check.call_within_context(ctx, ()))?;
             Ok(match seen.as_bool() {
                 Ok(true) => Attempt::Done(()),
-                _ => Attempt::NotYet(seen),
+                _ => Attempt::seen(seen, is_secret),
             })
         })
     }

@@ -6,6 +6,7 @@
 use rhai::{ASTFlags, BinaryExpr, EvalContext, Expr, Position};
 
 use super::node::{self, evaluate};
+use super::secrets::Keys;
 use super::visit::{self, Part};
 use crate::argument::type_with_article;
 use crate::difference::brief;
@@ -86,6 +87,7 @@ pub(super) struct Operand {
     member: Option<Member>,
     text: Option<String>,
     pub(super) is_literal: bool,
+    pub(super) keys: Keys,
 }
 
 /// The last step of an operand such as `health.status`.
@@ -106,6 +108,8 @@ pub(super) struct Seen<'a> {
 impl Operand {
     pub(super) fn new(mut expression: Expr) -> Self {
         let text = text_of(&mut expression);
+        let mut keys = Keys::default();
+        keys.add(&mut expression);
         let is_literal = node::is_literal(&expression) || matches!(expression, Expr::InterpolatedString(..));
         let is_stored = is_stored(&mut expression);
 
@@ -132,6 +136,7 @@ impl Operand {
             member,
             text,
             is_literal,
+            keys,
         }
     }
 

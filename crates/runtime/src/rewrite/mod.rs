@@ -5,6 +5,7 @@
 //! | `breakpoints` | `breakpoint()` sees the variables around it |
 //! | `operands` | a failed assertion knows the values that it has compared |
 //! | `evidence` | no assertion holds, and no test goes on, because a value is missing or of another type |
+//! | `secrets` | an assertion or a wait knows that a value was read under a secret name |
 //! | `key_order` | the keys of a `js::object` keep their order |
 //! | `pointers` | closures and `Fn` refer to the functions of their own file |
 //! | `receivers` | a closure can use the handle with which its chain begins |
@@ -25,6 +26,7 @@ pub(crate) mod node;
 mod operands;
 mod pointers;
 mod receivers;
+mod secrets;
 mod survey;
 mod visit;
 
@@ -40,12 +42,14 @@ use evidence::{Operand, mentions_unit};
 use membership::Membership;
 use operands::{Claim, OPERATORS, Operation};
 use pointers::Closures;
+use secrets::Keys;
 use visit::Part;
 
 pub(crate) use evidence::Evidence;
 pub use key_order::written_key;
 pub(crate) use map_literals::MapLiterals;
 pub use operands::{Comparison, Operands};
+pub use secrets::has_secret_argument;
 pub(crate) use survey::{Signature, Survey};
 
 /// A parsed text.
@@ -113,6 +117,7 @@ impl SyntaxTree {
         let written_names: Vec<_> = self.functions.iter().map(|function| function.name.clone()).collect();
 
         let mut pass = Pass {
+            results: secrets::results_of_closures(&mut self.functions),
             evidence: destination.evidence,
             claims: HashMap::new(),
             survey: &self.survey,
@@ -157,6 +162,8 @@ struct Pass<'a> {
     evidence: Evidence,
     /// The closures whose result is a part of an assertion's condition, by the names that Rhai gave them.
     claims: HashMap<ImmutableString, Claim>,
+    /// The keys under which each closure reads its result, by the same names.
+    results: HashMap<ImmutableString, Keys>,
     /// Set in tracked code, except within an expression whose line is set already.
     tracker: Option<Tracker>,
     /// The number of calls so far that can fail or wait.
@@ -329,10 +336,16 @@ impl Pass<'_> {
             needs_evidence,
         };
 
+        let keys = (self.evidence != Evidence::Nowhere).then(|| Keys::of_call(call, &self.results));
+
         // The node takes the place of the second argument, because Rhai reads a first one that is a variable last.
         let sides =
             (is_equal && needs_evidence).then(|| (Operand::new(call.args[0].clone()), self.operand(&mut call.args[1])));
-        let item = (is_operator_in && claim.is_some()).then(|| Operand::new(call.args[1].clone()));
+        let item = (is_operator_in && claim.is_some()).then(|| {
+            let mut item = Operand::new(call.args[1].clone());
+            item.keys.add(&mut call.args[0]);
+            item
+        });
         let mut inner_claim = match claim {
             _ if is_assert => Some(own_claim),
             Some(claim) if call.name == "!" => Some(Claim {
@@ -346,6 +359,10 @@ impl Pass<'_> {
         }
         if let Some((actual, expected)) = sides {
             call.args[1] = own_claim.expected_value(actual, expected);
+        }
+
+        if let (Some(keys), Some(last)) = (keys, call.args.last_mut()) {
+            keys.report_in(last, position);
         }
 
         let membership = |call: &FnCallExpr| Membership::new(Box::new(call.clone()), position, is_in_place);

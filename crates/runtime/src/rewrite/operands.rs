@@ -36,6 +36,8 @@ pub struct Comparison {
     pub result: bool,
     /// Set if the result is the expected one, but only for this reason: a value is missing or of another type.
     pub vacuous_because: Option<String>,
+    /// Whether an operand was read under a secret name.
+    pub is_secret: bool,
 }
 
 /// The place of an expression in the condition of an assertion.
@@ -106,6 +108,7 @@ impl Operation {
 
             let comparison = Comparison {
                 vacuous_because: is_vacuous.then(|| evidence::explain(context, &left, &right)),
+                is_secret: self.left.keys.has_secret(context) || self.right.keys.has_secret(context),
                 left: left.value,
                 operator: self.operator,
                 right: right.value,
@@ -160,6 +163,7 @@ impl Claim {
                     operator: "==",
                     right: Dynamic::UNIT,
                     result: true,
+                    is_secret: false,
                 };
                 self.note(context, position, comparison);
             }
@@ -239,6 +243,7 @@ impl Claim {
             right: container,
             result: result != is_negated,
             vacuous_because,
+            is_secret: item.operand.keys.has_secret(context),
         };
         self.note(context, position, comparison);
         (!self.expected).into()

@@ -1,0 +1,148 @@
+//! Tells an assertion or a wait that one of its values was read under a secret name, as in `account.password`.
+//!
+//! A map is masked by the names of its members while it is rendered. A member that has been taken out of it has no name
+//! any more, so the name has to come from the text.
+
+use std::collections::HashMap;
+use std::sync::Mutex;
+
+use agencysh_logging::secrets::is_secret_name;
+use rhai::{EvalContext, Expr, FnCallExpr, Position, ScriptFuncDef};
+
+use super::node;
+use super::visit::{self, Part};
+use crate::link::CLOSURE_PREFIX;
+use crate::prelude::*;
+
+/// The keys under which some expressions read their values.
+#[derive(Clone, Default)]
+pub(super) struct Keys {
+    /// Whether one that is written in the text is a secret name.
+    has_secret: bool,
+    /// The variables that hold further keys, such as `key` in `account[key]`.
+    variables: Vec<ImmutableString>,
+}
+
+/// Returns the keys in the last statement of each closure, by its name.
+pub(super) fn results_of_closures(functions: &mut [ScriptFuncDef]) -> HashMap<ImmutableString, Keys> {
+    let mut results = HashMap::new();
+    for function in functions
+        .iter_mut()
+        .filter(|function| function.name.starts_with(CLOSURE_PREFIX))
+    {
+        let name = function.name.clone();
+        if let Some(last) = visit::body(function).statements_mut().last_mut() {
+            let mut keys = Keys::default();
+            keys.add_part(Part::Statement(last));
+            results.insert(name, keys);
+        }
+    }
+    results
+}
+
+impl Keys {
+    /// Returns the keys of the values that a call of `assert::…` or `wait::poll` may show; none for other calls.
+    pub(super) fn of_call(call: &mut FnCallExpr, closures: &HashMap<ImmutableString, Self>) -> Self {
+        let mut keys = Self::default();
+        match (
+            call.namespace.path.first().map(|root| root.name.as_str()),
+            call.name.as_str(),
+        ) {
+            (Some("assert"), _) => call.args.iter_mut().take(2).for_each(|argument| keys.add(argument)),
+            (Some("wait"), "poll") if !call.args.is_empty() => Part::Expression(&mut call.args[0]).walk(&mut |part| {
+                if let Part::Expression(Expr::DynamicConstant(value, _)) = part
+                    && let Some(pointer) = value.read_lock::<FnPtr>()
+                {
+                    keys = closures.get(pointer.fn_name()).cloned().unwrap_or_default();
+                }
+            }),
+            _ => {}
+        }
+        keys
+    }
+
+    /// Adds the keys of the values from which an expression is made. Of the arguments of a call, only the first is
+    /// looked at, and only as a key: the status of `http::get(url, #{ jwt_token: token })` is no secret.
+    pub(super) fn add(&mut self, expression: &mut Expr) {
+        let parts = visit::chain(expression);
+        if parts.last().is_some_and(|last| is_length(last)) {
+            return;
+        }
+
+        for (position, part) in parts.into_iter().enumerate() {
+            match part {
+                Expr::Property(names, _) => self.has_secret |= is_secret_name(&names.2),
+                Expr::FnCall(call, _) | Expr::MethodCall(call, _) if !call.is_operator_call() => {
+                    call.args.first().into_iter().for_each(|key| self.add_key(key));
+                }
+                index if position > 0 => self.add_key(index),
+                Expr::Variable(variable, ..) => self.has_secret |= is_secret_name(&variable.1),
+                whole => Part::Expression(whole).children(&mut |child| self.add_part(child)),
+            }
+        }
+    }
+
+    fn add_part(&mut self, part: Part<'_>) {
+        match part {
+            Part::Expression(expression) => self.add(expression),
+            other => other.children(&mut |child| self.add_part(child)),
+        }
+    }
+
+    fn add_key(&mut self, key: &Expr) {
+        match key {
+            Expr::StringConstant(name, _) => self.has_secret |= is_secret_name(name),
+            Expr::Variable(variable, ..) => self.variables.push(variable.1.clone()),
+            // The name of a path is its last segment.
+            Expr::InterpolatedString(parts, _) => parts.last().into_iter().for_each(|last| self.add_key(last)),
+            Expr::FnCall(call, _) if call.name == "+" => {
+                call.args.last().into_iter().for_each(|last| self.add_key(last))
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns whether one of the keys is a secret name now.
+    pub(super) fn has_secret(&self, context: &EvalContext) -> bool {
+        let is_secret = |variable: &ImmutableString| {
+            let value = context.scope().get(variable);
+            value.is_some_and(|value| value.as_immutable_string_ref().is_ok_and(|key| is_secret_name(&key)))
+        };
+        self.has_secret || self.variables.iter().any(is_secret)
+    }
+
+    /// Makes the last argument of the call at `position` record whether the call has a secret.
+    pub(super) fn report_in(self, last_argument: &mut Expr, position: Position) {
+        if !self.has_secret && self.variables.is_empty() {
+            return;
+        }
+
+        let argument = last_argument.take();
+        *last_argument = node::new(argument.position(), move |context| {
+            let value = node::evaluate(context, &argument)?;
+            if let Some(run) = Run::in_tag(context.tag()) {
+                let place = (context.source().map(str::to_owned), position);
+                *lock(&run.extension::<SecretCall>().0) = self.has_secret(context).then_some(place);
+            }
+            Ok(value)
+        });
+    }
+}
+
+fn is_length(step: &Expr) -> bool {
+    match step {
+        Expr::Property(names, _) => names.2 == "len",
+        Expr::MethodCall(call, _) => call.name == "len",
+        _ => false,
+    }
+}
+
+/// The source and the position of the call that is about to get a secret.
+#[derive(Default)]
+struct SecretCall(Mutex<Option<(Option<String>, Position)>>);
+
+/// Returns whether the assertion or the wait that is being called must not show its values.
+pub fn has_secret_argument(call: &Call, run: &Run) -> bool {
+    let place = lock(&run.extension::<SecretCall>().0).clone();
+    place.is_some_and(|(source, position)| source.as_deref() == call.call_source() && position == call.call_position())
+}
