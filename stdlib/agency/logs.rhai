@@ -30,8 +30,8 @@ import "agency/support/store" as store;
 /// Options of `all` except `timeout`.
 /// Errors: `log.unsupported` without replication version 2, `cluster.not_enough_servers`, `cluster.unknown_server` and
 /// `argument.invalid`, all before the log is written; those of `wait::poll`.
-/// arangosh equivalent: `agencyMgr.createReplicatedLog`, `createReplicatedLogInTarget`, `createReplicatedLogPlanOnly`,
-/// `createReplicatedLogWithState`.
+/// arangosh equivalent: `agencyMgr.createReplicatedLog`, `agencyMgr.createReplicatedLogInTarget`,
+/// `agencyMgr.createReplicatedLogPlanOnly`, `agencyMgr.createReplicatedLogWithState`.
 fn create() { create(#{}, #{}) }
 fn create(config, options) {
     let config = complete_config(config, options);

@@ -158,6 +158,38 @@ fn an_arangosh_name_shows_the_page_of_its_equivalent() {
 }
 
 #[test]
+fn each_method_of_the_agency_manager_is_found_with_and_without_its_object() {
+    let docs = [reference(), &agencysh_natives::reference::stdlib_reference()].concat();
+    let methods = docs.iter().filter(|doc| doc.namespace == "arangosh/agency_mgr");
+    let methods = methods.filter(|doc| !doc.name.starts_with("get_") && !doc.name.starts_with("set_"));
+    let methods: Vec<&str> = methods.map(|doc| doc.name.trim_end_matches('_')).collect();
+    assert!(methods.contains(&"getAt"), "{methods:?}");
+
+    let own: Vec<_> = docs
+        .iter()
+        .filter(|doc| !doc.namespace.starts_with("arangosh/"))
+        .cloned()
+        .collect();
+    for method in methods {
+        for name in [method.to_owned(), format!("agencyMgr.{method}")] {
+            let is_found = !arangosh_names::replacements(&own, &name).is_empty();
+            assert!(
+                is_found || arangosh_names::find_unmapped_name(&name).is_some(),
+                "{name}"
+            );
+        }
+    }
+
+    assert_pages(&[
+        ("getAt", "agency.get("),
+        ("uniqId", "agency.unique_id("),
+        ("FS_READ", "fs::read("),
+        ("JS_ArangoError", "errors::make("),
+        ("correctTimeoutToExecutionDeadline", "time::deadline_remaining("),
+    ]);
+}
+
+#[test]
 fn missing_arangosh_names_show_the_reason() {
     let result = agencysh(&["doc", "ARANGO_QUIET"]);
     assert_eq!(result.code, Some(0));

@@ -19,6 +19,8 @@ const MAIN_REPLACEMENTS: &[(&str, &str)] = &[
     ("internal.download", "http::request"),
     ("SYS_LOG", "log::at"),
     ("ArangoError", "errors::make"),
+    ("JS_ArangoError", "errors::make"),
+    ("agencyMgr.casValue", "agency::increment"),
 ];
 
 const CONNECTION: &str = "the functions of `arango`, which send requests to the current server";
@@ -31,6 +33,9 @@ const IMPORTS: &str = "arangoimport imports data";
 const PAGER: &str = "`:page` in the REPL shows a value page by page";
 const TELEMETRY: &str = "telemetry is never sent";
 const MAINTAINERS: &str = "it exists only in builds for ArangoDB's maintainers";
+const LOG_PARTS: &str = "`logs::create(config, options)` builds these parts itself";
+const SERVER_STATES: &str = "the `state()` of each of `cluster.servers()`";
+const MARKS: &str = "`agencysh test --marks`";
 const SERVER_ONLY: &str = "it exists only in the server; in arangosh it was undefined";
 
 /// Facts from ArangoDB: the arangosh names that have no built-in function, sorted.
@@ -102,6 +107,17 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
     ("SYS_UNIT_FILTER_TEST", NotProvided(UNIT_TESTS)),
     ("SYS_UNIT_TESTS", NotProvided(UNIT_TESTS)),
     ("SYS_UNIT_TESTS_RESULT", NotProvided(UNIT_TESTS)),
+    ("agencyMgr.createParticipantsConfig", Alternative(LOG_PARTS)),
+    ("agencyMgr.createTermSpecification", Alternative(LOG_PARTS)),
+    ("agencyMgr.getParticipantsObjectForServers", Alternative(LOG_PARTS)),
+    (
+        "agencyMgr.isDBServerInCurrent",
+        Alternative("`agency.exists(\"Current/DBServers/\" + server.id)`"),
+    ),
+    ("agencyMgr.moreIsAlreadyRunning", Alternative(SERVER_STATES)),
+    ("agencyMgr.registerAgencyTestBegin", Alternative(MARKS)),
+    ("agencyMgr.registerAgencyTestEnd", Alternative(MARKS)),
+    ("agencyMgr.shouldBeCompleted", Alternative(SERVER_STATES)),
     ("arango.fuzzRequests", NotProvided(MAINTAINERS)),
     ("arango.getTelemetricsInfo", NotProvided(TELEMETRY)),
     ("arango.importCsv", NotProvided(IMPORTS)),
@@ -120,11 +136,14 @@ pub const UNMAPPED_NAMES: &[(&str, UnmappedName)] = &[
 
 /// Returns why no built-in function replaces a name.
 pub fn find_unmapped_name(name: &str) -> Option<UnmappedName> {
-    let name = name.trim();
-    let entry = UNMAPPED_NAMES
-        .iter()
-        .find(|(known, _)| known.eq_ignore_ascii_case(name));
+    let entry = UNMAPPED_NAMES.iter().find(|(known, _)| is_name(known, name.trim()));
     entry.map(|(_, reason)| *reason)
+}
+
+/// Returns whether `typed` is the arangosh name `known`. A method of the agency manager may lack its object.
+fn is_name(known: &str, typed: &str) -> bool {
+    let method = known.strip_prefix("agencyMgr.");
+    known.eq_ignore_ascii_case(typed) || method == Some(typed)
 }
 
 /// Returns the functions that replace an arangosh name. The preferred replacement wins, then the functions that replace
@@ -133,9 +152,7 @@ pub fn replacements<'a>(docs: &'a [NativeDoc], name: &str) -> Vec<&'a NativeDoc>
     let name = name.trim();
     let mentions = docs.iter().filter(|doc| is_mentioned(&doc.arangosh_equivalent, name));
 
-    let main = MAIN_REPLACEMENTS
-        .iter()
-        .find(|(legacy, _)| legacy.eq_ignore_ascii_case(name));
+    let main = MAIN_REPLACEMENTS.iter().find(|(legacy, _)| is_name(legacy, name));
     if let Some((_, main)) = main
         && let Some(doc) = mentions.clone().find(|doc| doc.full_name() == *main)
     {
@@ -164,7 +181,7 @@ fn is_mentioned(equivalent: &str, name: &str) -> bool {
     let words = equivalent.split(|c: char| !(c.is_alphanumeric() || "_.".contains(c)));
     words
         .map(|word| word.trim_end_matches('.'))
-        .any(|word| word.eq_ignore_ascii_case(name))
+        .any(|word| is_name(word, name))
 }
 
 /// Returns whether a function replaces `name` fully. A restriction would appear as plain text after the name.
@@ -173,7 +190,7 @@ fn is_fully_replaced(equivalent: &str, name: &str) -> bool {
     // Each pair is a piece of code and the text after it.
     parts.windows(2).skip(1).step_by(2).any(|pair| {
         let word = pair[0].split('(').next().unwrap_or_default();
-        word.eq_ignore_ascii_case(name) && !pair[1].starts_with(" ")
+        is_name(word, name) && !pair[1].starts_with(" ")
     })
 }
 

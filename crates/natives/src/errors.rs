@@ -182,7 +182,7 @@ pub(super) mod natives {
     /// `errors::make(number: integer, message: string, context?: map) -> map`
     ///
     /// `context` holds further details.
-    /// arangosh equivalent: `new ArangoError({errorNum, errorMessage})`.
+    /// arangosh equivalent: `new ArangoError({errorNum, errorMessage})`, `JS_ArangoError`.
     ///
     /// ```rhai
     /// let error = errors::make(10, "the port must be a number");

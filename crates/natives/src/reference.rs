@@ -92,10 +92,11 @@ fn merge_overloads(docs: &mut Vec<NativeDoc>) {
 
 /// Finds functions by name. Falls back to the replacements of an arangosh name, then to any that mention the text.
 pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
-    let query = text.trim().trim_end_matches("()").to_lowercase();
+    let text = text.trim().trim_end_matches("()");
+    let query = text.to_lowercase();
     let named: Vec<&NativeDoc> = docs
         .iter()
-        .filter(|doc| doc.full_name() == query || doc.name == query)
+        .filter(|doc| doc.full_name() == query || doc.name == text)
         .collect();
     if !named.is_empty() {
         return named;

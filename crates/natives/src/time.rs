@@ -262,7 +262,8 @@ pub(super) mod natives {
     ///
     /// `time::deadline_remaining() -> float | ()`
     ///
-    /// Never negative; `()` without a deadline.
+    /// Never negative; `()` without a deadline. All waits and requests shorten their timeouts to it by themselves.
+    /// arangosh equivalent: `correctTimeoutToExecutionDeadline`.
     ///
     /// ```rhai
     /// assert::equal(time::deadline_remaining(), ());

@@ -27,7 +27,7 @@ import "agency/support/store" as store;
 ///
 /// `log.read(options?: map) -> map`
 ///
-/// arangosh equivalent: `agencyMgr.readReplicatedLogAgency`, `getReplicatedLogLeaderTarget`.
+/// arangosh equivalent: `agencyMgr.readReplicatedLogAgency`, `agencyMgr.getReplicatedLogLeaderTarget`.
 fn read(options) { reading(this, options, |log| store::read_parts(log)) }
 
 /// Returns the number of the planned term.
@@ -215,7 +215,7 @@ fn reconfigure(options) {
 /// `change` gets the Target and returns the new one. It is called again if somebody else has written meanwhile.
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.bad_spec` for a result that servers could not read.
-/// arangosh equivalent: `agencyMgr.replicatedLogSetTarget`, `replicatedLogSetTargetParticipantsConfig`.
+/// arangosh equivalent: `agencyMgr.replicatedLogSetTarget`, `agencyMgr.replicatedLogSetTargetParticipantsConfig`.
 fn update_target(change, options) { edit_part(this, "Target", change, options) }
 
 /// Edits the Plan directly, as `update_target` edits the Target.
@@ -226,8 +226,9 @@ fn update_target(change, options) { edit_part(this, "Target", change, options) }
 /// only in a new term. The supervision reverts what contradicts the Target, unless the log was created `plan_only`.
 /// Option `timeout: seconds = 120`.
 /// Errors: as for `update_target`.
-/// arangosh equivalent: `agencyMgr.replicatedLogSetPlan`, `replicatedLogSetPlanTerm`, `replicatedLogSetPlanTermConfig`,
-/// `replicatedLogSetPlanParticipantsConfig`, `replicatedLogUpdatePlanParticipantsConfigParticipants`.
+/// arangosh equivalent: `agencyMgr.replicatedLogSetPlan`, `agencyMgr.replicatedLogSetPlanTerm`,
+/// `agencyMgr.replicatedLogSetPlanTermConfig`, `agencyMgr.replicatedLogSetPlanParticipantsConfig`,
+/// `agencyMgr.replicatedLogUpdatePlanParticipantsConfigParticipants`.
 fn update_plan(change, options) { edit_part(this, "Plan", change, options) }
 
 /// Removes the log from the agency, whereupon the servers delete its entries. A missing log is no error.
@@ -236,7 +237,7 @@ fn update_plan(change, options) { edit_part(this, "Plan", change, options) }
 ///
 /// Option `timeout: seconds = 120`.
 /// Errors: `log.unsupported` for the log of a shard.
-/// arangosh equivalent: `agencyMgr.replicatedLogDeleteTarget`, `replicatedLogDeletePlan`.
+/// arangosh equivalent: `agencyMgr.replicatedLogDeleteTarget`, `agencyMgr.replicatedLogDeletePlan`.
 fn drop(options) {
     let log = this;
     operation::write_once(`the removal of ${log}`, options, || {
@@ -252,7 +253,7 @@ fn drop(options) {
 /// `log.wait_until_ready(options?: map) -> ()`
 ///
 /// Option `timeout: seconds = 120`.
-/// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `replicatedLogLeaderEstablished`.
+/// arangosh equivalent: `agencyMgr.replicatedLogIsReady`, `agencyMgr.replicatedLogLeaderEstablished`.
 fn wait_until_ready(options) { wait_for(this, `${this} to be ready`, options, |log| status_of(log).problem ?? true) }
 
 /// Waits until the log is ready under another leader than `former`, and returns that server.

@@ -273,7 +273,7 @@ pub mod natives {
     /// Errors: `argument.invalid` (10); `agency.unknown_agent` (10); `agency.no_leader` (503), `agency.redirect_loop`
     /// (503), `agency.redirect_unknown` (600), `agency.timeout` (408), `agency.unreachable` (2001), `agency.reset`
     /// (2003).
-    /// arangosh equivalent: `agencyMgr.getAgency`, `agencyMgr.getAnyAgent`.
+    /// arangosh equivalent: `agencyMgr.getAgency`, `agencyMgr.postAgency`, `agencyMgr.call`, `agencyMgr.getAnyAgent`.
     ///
     /// ```rhai
     /// let agency = agency::current();

@@ -45,7 +45,7 @@ pub mod natives {
     ///
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
     /// (11).
-    /// arangosh equivalent: `/_api/agency/read`.
+    /// arangosh equivalent: `agencyMgr.getFromPlan`, `/_api/agency/read`.
     ///
     /// ```rhai
     /// let agency = agency::current();
@@ -68,7 +68,7 @@ pub mod natives {
     /// root, so that `/Plan/Version` has no value.
     /// Errors: `agency.no_leader` (503), `agency.timeout` (408), `agency.unreachable` (2001), `agency.unauthorized`
     /// (11). Their context has the operation as `op`, and the absolute path as `key`.
-    /// arangosh equivalent: `agencyMgr.get`, `readAgencyValueAt`.
+    /// arangosh equivalent: `agencyMgr.get`, `agencyMgr.getAt`, `agencyMgr.unWrapQueriedItem`, `readAgencyValueAt`.
     ///
     /// ```rhai
     /// let agency = agency::current();

@@ -35,7 +35,7 @@ pub mod natives {
     /// `code` (200; 412 when a precondition failed), `applied` (whether all were), `results`
     /// (a log index for each, 0 if not applied) and `client_ids`.
     /// Errors: `argument.invalid` (10), `agency.unknown_outcome` (2003), and as for `get`.
-    /// arangosh equivalent: `/_api/agency/write`, `writeTransaction`.
+    /// arangosh equivalent: `agencyMgr.write`, `/_api/agency/write`, `writeTransaction`.
     ///
     /// ```rhai
     /// let agency = agency::current();
@@ -95,7 +95,7 @@ pub mod natives {
     /// and so is everything that the items before it have read. Later reads may see writes of other clients that are
     /// never committed.
     /// Errors: `agency.forbidden` (11) for a write to `/.agency`, and as for `write`.
-    /// arangosh equivalent: `/_api/agency/transact`.
+    /// arangosh equivalent: `agencyMgr.transact`, `/_api/agency/transact`.
     ///
     /// ```rhai
     /// let agency = agency::current();
@@ -386,7 +386,7 @@ pub mod natives {
     ///
     /// `count` defaults to 1.
     /// Errors: `argument.invalid` (10), `agency.cas_exhausted` (412), `agency.type_error` (17), and as for `set`.
-    /// arangosh equivalent: `agencyMgr.uniqId`.
+    /// arangosh equivalent: `agencyMgr.uniqId`, `agencyMgr.nextUniqueLogId`.
     ///
     /// ```rhai
     /// let agency = agency::current();

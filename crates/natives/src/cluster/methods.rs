@@ -267,7 +267,7 @@ pub mod natives {
     /// from the agency is omitted.
     /// Errors: `argument.invalid` (10) for another role; `cluster.start` (4) and others when the cluster does not
     /// start.
-    /// arangosh equivalent: `global.instanceManager.arangods`.
+    /// arangosh equivalent: `agencyMgr.getDbServers`, `global.instanceManager.arangods`.
     ///
     /// ```rhai
     /// let cluster = cluster::current();

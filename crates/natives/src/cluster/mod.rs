@@ -111,7 +111,7 @@ pub mod natives {
     /// The result of `instanceManager.getStructure()` in ArangoDB's test framework also counts as a snapshot.
     /// Errors: `cluster.topology` and `cluster.no_topology` (10); `argument.type` (10); `permission.processes`,
     /// `permission.network` and `permission.files` (11).
-    /// arangosh equivalent: `instanceManager.setFromStructure(structure)`.
+    /// arangosh equivalent: `agencyMgr.setFromStructure`, `instanceManager.setFromStructure(structure)`.
     ///
     /// ```rhai
     /// let agent = cluster::current().find("agent1");

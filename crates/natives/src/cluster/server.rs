@@ -191,6 +191,7 @@ pub mod natives {
     /// It is `()` for an agent, and for a server without a record. A server stays GOOD for some seconds after a fault;
     /// `server.wait_until_healthy` is not misled by that.
     /// Errors: those of `agency.get`.
+    /// arangosh equivalent: `agencyMgr.checkServerHealth`.
     ///
     /// ```rhai
     /// assert::equal(cluster::current().find("dbserver1").health(), "GOOD");
@@ -213,6 +214,7 @@ pub mod natives {
     ///
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`; `cluster.unknown_server` once it is removed; `usage.role` (10) for an agent.
+    /// arangosh equivalent: `agencyMgr.serverFailed`.
     ///
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");
@@ -238,6 +240,7 @@ pub mod natives {
     /// and the wait takes about a second at least. An agent is healthy when it responds and knows the leader.
     /// Option `timeout: seconds = 120`.
     /// Errors: as for `wait::poll`; `cluster.unknown_server` once it is removed.
+    /// arangosh equivalent: `agencyMgr.serverHealthy`.
     ///
     /// ```rhai
     /// let dbserver = cluster::current().find("dbserver1");

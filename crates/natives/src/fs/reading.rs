@@ -46,7 +46,7 @@ pub(crate) mod natives {
     /// UTF-8 replaced.
     /// Errors: `fs.not_found` (14); `fs.failed` (2), also for a directory; `fs.too_large` (2); `deadline.script` (36)
     /// while a pipe has no data; `permission.files` (11).
-    /// arangosh equivalent: `SYS_READ`, `fs.read(path)`.
+    /// arangosh equivalent: `SYS_READ`, `FS_READ`, `fs.read(path)`.
     ///
     /// ```rhai
     /// let path = fs::temp_dir() + "/notes.txt";

@@ -81,7 +81,7 @@ pub(crate) mod natives {
     ///   link.
     /// Errors: `fs.failed` (2); `fs.not_found` (14) when the directory is missing; `fs.exists` (27); `argument.type`
     /// (TypeError) for an empty path; `deadline.script` (36) while a pipe has no reader; `permission.files` (11).
-    /// arangosh equivalent: `SYS_WRITE`, `fs.write(path, content, flush)`.
+    /// arangosh equivalent: `SYS_WRITE`, `FS_WRITE`, `fs.write(path, content, flush)`.
     ///
     /// ```rhai
     /// let path = fs::temp_dir() + "/notes.txt";
