@@ -15,7 +15,7 @@
 //! assert::equal(db::query("FOR order IN orders FILTER order.coins > @least RETURN order.coins", #{ least: 5 }), [8]);
 //! ```
 
-import "db/adapter" as adapter;
+import "<stdlib>/db/adapter" as adapter;
 
 /// Returns the name of the current database.
 ///

@@ -2,7 +2,7 @@
 //!
 //! A `kind` is the type of a handle, such as `Server`, or the module of an arangosh object, such as `arangosh/cursor`.
 
-import "agency/support/store" as store;
+import "<stdlib>/agency/support/store" as store;
 
 // Showing a value must not hang on a server that is down, nor take long for a list of thousands.
 const ROW_SECONDS = 2;

@@ -1,6 +1,6 @@
 //! Output of commands in the format of `--format`.
 //!
-//!     import "output" as output;
+//!     import "<stdlib>/output" as output;
 //!     output::show(rows, term::table(rows, ["id", "status"]));
 
 /// Prints `value` as JSON or YAML if `--format` requests that, otherwise `text`.
@@ -12,7 +12,7 @@
 /// Errors: `argument.invalid` (number 10) when the value cannot be converted to JSON.
 ///
 /// ```rhai
-/// import "output" as output;
+/// import "<stdlib>/output" as output;
 /// assert::equal(term::capture(|| output::show(#{ leader: "AGNT-1" }, "leader: AGNT-1")), "leader: AGNT-1\n");
 /// ```
 fn show(value, text) {
@@ -34,7 +34,7 @@ fn show(value, text) {
 /// Errors: `argument.invalid` (number 10) when the value cannot be converted to JSON.
 ///
 /// ```rhai
-/// import "output" as output;
+/// import "<stdlib>/output" as output;
 /// assert::equal(output::plain("UNLOCKED"), "UNLOCKED");
 /// assert::equal(output::plain([1]), "[\n  1\n]");
 /// ```
@@ -50,7 +50,7 @@ fn plain(value) {
 ///
 /// ```rhai
 /// import "assert" as assert;
-/// import "output" as output;
+/// import "<stdlib>/output" as output;
 /// assert::equal(output::typed_strictly("hello"), "hello");
 /// assert::throws(|| output::typed_strictly("{a: 1}"), "usage.value");
 /// ```
@@ -71,7 +71,7 @@ fn typed_strictly(text) {
 /// `output::typed(text: string) -> any`
 ///
 /// ```rhai
-/// import "output" as output;
+/// import "<stdlib>/output" as output;
 /// assert::equal(output::typed("[1, true]"), [1, true]);
 /// assert::equal(output::typed("tcp://a:1"), "tcp://a:1");
 /// ```

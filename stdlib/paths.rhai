@@ -5,7 +5,7 @@
 /// `paths::segments(key: string) -> array`
 ///
 /// ```rhai
-/// import "paths" as paths;
+/// import "<stdlib>/paths" as paths;
 /// assert::equal(paths::segments("/a//b/"), ["a", "b"]);
 /// ```
 fn segments(key) {
@@ -19,7 +19,7 @@ fn segments(key) {
 /// Returns `exists` and `value`.
 ///
 /// ```rhai
-/// import "paths" as paths;
+/// import "<stdlib>/paths" as paths;
 /// let tree = #{ arango: #{ Target: #{ Note: () } } };
 /// assert::equal(paths::find(tree, "Target/Note"), #{ exists: true, value: () });
 /// assert(!paths::find(tree, "Target/Nothing").exists);

@@ -1,6 +1,6 @@
 //! Previews transactions, guards against lost data, and writes the transactions that undo them.
 //!
-//!     import "transactions" as transactions;
+//!     import "<stdlib>/transactions" as transactions;
 //!     transactions::send(agency::current(), [[#{ "Target/Note": 1 }]], #{ undo: "undo.json" });
 
 const MAX_SHOWN_CHARS = 200;
@@ -13,7 +13,7 @@ const MAX_SHOWN_LOSSES = 5;
 /// Long new values are shortened. Old values are shown in full, because the change would destroy them.
 ///
 /// ```rhai
-/// import "transactions" as transactions;
+/// import "<stdlib>/transactions" as transactions;
 /// let changes = [#{ path: "/arango/a", before: 1, after: 2 }];
 /// assert::equal(transactions::change_lines(changes), ["would change /arango/a: 1 -> 2"]);
 /// ```
@@ -43,7 +43,7 @@ fn change_lines(changes) {
 ///
 /// ```rhai
 /// import "assert" as assert;
-/// import "transactions" as transactions;
+/// import "<stdlib>/transactions" as transactions;
 /// transactions::check_path("Target/ToDo/1");
 /// assert::throws(|| transactions::check_path("Target/ToDo/"), "usage.path");
 /// ```
@@ -68,7 +68,7 @@ fn check_path(path) {
 /// transaction is rejected; those of `agency.write` and `agency.preview`.
 ///
 /// ```rhai
-/// import "transactions" as transactions;
+/// import "<stdlib>/transactions" as transactions;
 /// let agency = agency::current();
 /// let file = fs::temp_dir() + "/undo.json";
 /// transactions::send(agency, [[#{ "Test/send": 1 }]], #{ undo: file });

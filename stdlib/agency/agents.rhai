@@ -6,8 +6,8 @@
 //! A single agent is a `Server`, from `cluster.leader()` or `cluster.servers("agent")`. To hand the agents over to
 //! another process, pass `cluster.snapshot()` to `cluster::adopt`.
 
-import "agency/support/operation" as operation;
-import "agency/support/requests" as requests;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/requests" as requests;
 
 // A suspended agent never responds, and must not hold up a wait for long.
 const PROBE_TIMEOUT_SECONDS = 2;

@@ -18,8 +18,8 @@
 //! assert(shard.leader() == follower);
 //! ```
 
-import "agency/support/operation" as operation;
-import "agency/support/store" as store;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/store" as store;
 
 /// Starts to move a replica of a shard `from` one DB-server `to` another, and returns the job.
 ///

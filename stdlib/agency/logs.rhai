@@ -11,9 +11,9 @@
 //! assert(log in logs::all());
 //! ```
 
-import "agency/support/operation" as operation;
-import "agency/support/specs" as specs;
-import "agency/support/store" as store;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/specs" as specs;
+import "<stdlib>/agency/support/store" as store;
 
 /// Creates a log with a `config` such as `writeConcern`, on the `servers` in `options` or on random eligible ones.
 ///

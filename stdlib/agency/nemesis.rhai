@@ -19,8 +19,8 @@
 //! `seconds` (0) is the time until the fault is healed. With `overlap: true`, the next step begins after that time
 //! instead, and both are healed together.
 
-import "agency/support/operation" as operation;
-import "agency/support/store" as store;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/store" as store;
 
 // `fields` are the keys of a step besides the common ones, and `actions` are what the run must be able to do to
 // servers. A fault that `needs_agency` is never drawn while another is active.

@@ -13,7 +13,7 @@
 //! assert(log.term() > term);
 //! ```
 
-import "agency/support/operation" as operation;
+import "<stdlib>/agency/support/operation" as operation;
 
 /// Lists the logs of a collection in the order of its shards.
 ///

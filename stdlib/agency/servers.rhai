@@ -2,8 +2,8 @@
 //!
 //! Whatever concerns one server is its method; `agencysh doc server` lists those.
 
-import "agency/support/operation" as operation;
-import "agency/support/store" as store;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/store" as store;
 
 const ROLES_IN_START_ORDER = ["agent", "dbserver", "coordinator"];
 const MAINTENANCE = "Supervision/Maintenance";

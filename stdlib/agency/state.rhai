@@ -7,8 +7,8 @@
 //!
 //! To read or write a single key, use the methods of `agency::current()`. Paths mean the same here as they do there.
 
-import "agency/support/operation" as operation;
-import "agency/support/store" as store;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/store" as store;
 
 /// Applies changes in one transaction, and returns its log index; throws if one of the `preconditions` fails.
 ///

@@ -10,12 +10,12 @@
 //! assert::equal(agencyMgr::getAt("Test/counter"), 2);
 //! ```
 
-import "agency/support/specs" as specs;
-import "agency/support/store" as store;
-import "arangosh/support/logs" as logs;
-import "arangosh/support/operations" as operations;
-import "arangosh/support/servers" as servers;
-import "arangosh/support/values" as values;
+import "<stdlib>/agency/support/specs" as specs;
+import "<stdlib>/agency/support/store" as store;
+import "<stdlib>/arangosh/support/logs" as logs;
+import "<stdlib>/arangosh/support/operations" as operations;
+import "<stdlib>/arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/values" as values;
 
 const DEFAULT_MAX_TRIES = 240;
 

@@ -5,7 +5,7 @@
 //! fn add_word_analyzer() { analyzers::save("words", "delimiter", #{ delimiter: " " }) }
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 /// Creates an analyzer, and returns its definition.
 ///

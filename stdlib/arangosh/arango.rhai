@@ -9,8 +9,8 @@
 //! assert(connection::GET_RAW("/no/such/path").error);
 //! ```
 
-import "arangosh/support/requests" as requests;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/values" as values;
 
 // Has the `secret` of `setJwtSecret`.
 const STATE = js::object();

@@ -5,7 +5,7 @@
 //! assert::equal(collections::ArangoCollection.TYPE_EDGE, 3);
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 export const ArangoCollection = js::assign(
     api::class_of("ArangoCollection", "collection", |db, name| db._collection(name)),

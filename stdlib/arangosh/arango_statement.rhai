@@ -6,6 +6,6 @@
 //! assert::equal(statement.getQuery(), "RETURN 1");
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 export const ArangoStatement = api::class_of("ArangoStatement", "statement", |db, data| db._createStatement(data));

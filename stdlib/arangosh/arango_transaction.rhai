@@ -5,7 +5,7 @@
 //! assert::equal(js::construct(transactions::ArangoTransaction, js::require("arangosh/db"), 4711).id(), "4711");
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 export const ArangoTransaction = api::class_of(
     "ArangoTransaction",

@@ -5,7 +5,7 @@
 //! assert::equal(arangodb::member("ERROR_ARANGO_CONFLICT"), 1200);
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 export const ArangoError = js::builtin("ArangoError");
 export const ArangoView = api::class_of("ArangoView", "view", |db, name| db._view(name));

@@ -5,7 +5,7 @@
 //! assert::equal(arangosh::checkRequestResult(#{ error: false, result: 5 }).result, 5);
 //! ```
 
-import "arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/requests" as requests;
 
 /// Returns the result of a request without its member `error`.
 ///

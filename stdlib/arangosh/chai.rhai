@@ -6,7 +6,7 @@
 //! chai::assert.isArray([1, 2]);
 //! ```
 
-import "arangosh/support/expectations" as expectations;
+import "<stdlib>/arangosh/support/expectations" as expectations;
 
 export const assert = js::require("arangosh/chai/assert");
 export const Assertion = js::require("arangosh/chai/assertion");

@@ -9,9 +9,9 @@
 //! assert(CI::getMaxReplicationFactor() >= CI::getMinReplicationFactor());
 //! ```
 
-import "arangosh/support/requests" as requests;
-import "arangosh/support/servers" as servers;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/values" as values;
 
 /// Makes the coordinator read Plan and Current again.
 ///

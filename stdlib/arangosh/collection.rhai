@@ -11,11 +11,11 @@
 //! assert::equal(orders.document("17").paid, true);
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/data_sources" as data_sources;
-import "arangosh/support/documents" as documents;
-import "arangosh/support/queries" as queries;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/data_sources" as data_sources;
+import "<stdlib>/arangosh/support/documents" as documents;
+import "<stdlib>/arangosh/support/queries" as queries;
+import "<stdlib>/arangosh/support/values" as values;
 
 export const isArangoCollection = true;
 

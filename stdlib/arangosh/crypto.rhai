@@ -6,8 +6,8 @@
 //! assert::equal(arangodb_crypto::jwtDecode("secret", token).iss, "arangodb");
 //! ```
 
-import "arangosh/support/secure_random" as secure_random;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/secure_random" as secure_random;
+import "<stdlib>/arangosh/support/values" as values;
 
 /// Returns the MD5 hash of a string.
 ///

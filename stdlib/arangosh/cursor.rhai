@@ -7,7 +7,7 @@
 //! assert::equal([cursor.count(), cursor.next(), cursor.toArray().len], [5, 1, 4]);
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 // Placeholders only: each cursor has its own values for these fields. `data` is the response with the latest batch.
 export const data = ();

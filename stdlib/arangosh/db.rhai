@@ -9,13 +9,13 @@
 //! assert(db::_version().starts_with("3."));
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/data_sources" as data_sources;
-import "arangosh/support/documents" as documents;
-import "arangosh/support/queries" as queries;
-import "arangosh/support/requests" as requests;
-import "arangosh/support/transactions" as transactions;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/data_sources" as data_sources;
+import "<stdlib>/arangosh/support/documents" as documents;
+import "<stdlib>/arangosh/support/queries" as queries;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/transactions" as transactions;
+import "<stdlib>/arangosh/support/values" as values;
 
 export const _connection = js::require("arangosh/arango");
 

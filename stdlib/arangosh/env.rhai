@@ -7,7 +7,7 @@
 //! assert::equal(variables.RETRIES, "3");
 //! ```
 
-import "arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/servers" as servers;
 
 /// Returns the default of a variable. Reading `INSTANCEINFO` starts the cluster of the run in order to describe it.
 ///

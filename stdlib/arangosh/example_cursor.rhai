@@ -7,9 +7,9 @@
 //! assert::equal(orders.byExample(#{ paid: true }).skip(1).toArray().len, 1);
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/documents" as documents;
-import "arangosh/support/queries" as queries;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/documents" as documents;
+import "<stdlib>/arangosh/support/queries" as queries;
 
 // AQL has no offset without a count; this is the largest integer of JavaScript.
 const NO_LIMIT = 9007199254740991;

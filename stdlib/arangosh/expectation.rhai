@@ -9,7 +9,7 @@
 //! chai::expect("leader").to.not.have.length.above(6);
 //! ```
 
-import "arangosh/support/expectations" as expectations;
+import "<stdlib>/arangosh/support/expectations" as expectations;
 
 /// Has no meaning.
 ///

@@ -8,7 +8,7 @@
 //! assert::equal(files::read(file), "text");
 //! ```
 
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/values" as values;
 
 export const pathSeparator = fs::SEPARATOR;
 

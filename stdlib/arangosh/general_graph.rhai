@@ -5,9 +5,9 @@
 //! assert::equal(graphs::_relation("knows", "people", "people").from, ["people"]);
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/data_sources" as data_sources;
-import "arangosh/support/graphs" as graphs;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/data_sources" as data_sources;
+import "<stdlib>/arangosh/support/graphs" as graphs;
 
 /// Creates a graph, and those of its collections that do not exist.
 ///

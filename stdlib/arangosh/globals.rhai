@@ -5,8 +5,8 @@
 //! assert::equal(globals::VPACK_TO_V8(globals::V8_TO_VPACK([1, "a"])), [1, "a"]);
 //! ```
 
-import "arangosh/support/build" as build;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/build" as build;
+import "<stdlib>/arangosh/support/values" as values;
 
 /// Returns the version of the build, or with `details` its facts as strings, such as `failure-tests`.
 ///

@@ -2,14 +2,14 @@
 //!
 //! ```rhai
 //! import "arangosh/general_graph" as general_graph;
-//! import "arangosh/support/graphs" as graphs;
+//! import "<stdlib>/arangosh/support/graphs" as graphs;
 //! let knows = general_graph::_relation("knows", "people", "people");
 //! let graph = graphs::handle_of(#{ _key: "social", edgeDefinitions: [knows], orphanCollections: [] });
 //! assert::equal(graph.people.name(), "people");
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/values" as values;
 
 /// Returns an edge or vertex collection of the graph; undefined if it has none of this name.
 ///

@@ -1,13 +1,13 @@
 //! The methods that behave differently when a collection is accessed as a member of a graph.
 //!
 //! ```rhai
-//! import "arangosh/support/graphs" as graphs;
+//! import "<stdlib>/arangosh/support/graphs" as graphs;
 //! let graph = graphs::handle_of(#{ _key: "social", edgeDefinitions: [], orphanCollections: ["towns"] });
 //! assert::equal(graph.towns.name(), "towns");
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/documents" as documents;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/documents" as documents;
 
 /// Inserts an edge, also given as `insert(from, to, data)`, and returns its `_id`, `_key` and `_rev`.
 ///

@@ -9,10 +9,10 @@
 //! assert::equal(js::size(agents), instanceManager::get_options().agencySize);
 //! ```
 
-import "arangosh/support/fail_points" as fail_points;
-import "arangosh/support/logs" as logs;
-import "arangosh/support/requests" as requests;
-import "arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/fail_points" as fail_points;
+import "<stdlib>/arangosh/support/logs" as logs;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/servers" as servers;
 
 export const agencyMgr = js::require("arangosh/agency_mgr");
 

@@ -6,14 +6,14 @@
 //! assert::equal(internal::pathForTesting("client/agency"), "tests/js/client/agency");
 //! ```
 
-import "arangosh/support/build" as build;
-import "arangosh/support/downloads" as downloads;
-import "arangosh/support/environment" as environment;
-import "arangosh/support/fail_points" as fail_points;
-import "arangosh/support/requests" as requests;
-import "arangosh/support/secure_random" as secure_random;
-import "arangosh/support/servers" as servers;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/build" as build;
+import "<stdlib>/arangosh/support/downloads" as downloads;
+import "<stdlib>/arangosh/support/environment" as environment;
+import "<stdlib>/arangosh/support/fail_points" as fail_points;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/secure_random" as secure_random;
+import "<stdlib>/arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/values" as values;
 
 export const ArangoError = js::builtin("ArangoError");
 export const arango = js::require("arangosh/arango");

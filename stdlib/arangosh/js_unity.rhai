@@ -1,7 +1,7 @@
 //! `jsunity.jsUnity`, from which tests take the assertions.
 //!
 //! ```rhai
-//! import "arangosh/js_unity" as js_unity;
+//! import "<stdlib>/arangosh/js_unity" as js_unity;
 //! js_unity::assertions.assertEqual(2, 1 + 1);
 //! ```
 

@@ -9,9 +9,9 @@
 //! assert(jsunity::done().status);
 //! ```
 
-import "arangosh/support/results" as results;
+import "<stdlib>/arangosh/support/results" as results;
 
-export const jsUnity = js::require("arangosh/js_unity");
+export const jsUnity = js::require("<stdlib>/arangosh/js_unity");
 
 // Names of hooks in test files, and in suites of jsunity.
 const HOOKS = #{ set_up: "setUp", set_up_all: "setUpAll", tear_down: "tearDown", tear_down_all: "tearDownAll" };

@@ -10,7 +10,7 @@
 //! ```
 
 import "arangosh/jsunity" as jsunity;
-import "arangosh/support/results" as results;
+import "<stdlib>/arangosh/support/results" as results;
 
 // The groups around the declaration that is being read, and those whose `before` has run; outermost first.
 const OPEN_GROUPS = js::list();

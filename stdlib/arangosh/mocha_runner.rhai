@@ -9,7 +9,7 @@
 //! ```
 
 import "arangosh/mocha" as mocha;
-import "arangosh/support/results" as results;
+import "<stdlib>/arangosh/support/results" as results;
 
 /// Runs specs. Returns their status, or with `details` the result of `jsunity::done`.
 ///

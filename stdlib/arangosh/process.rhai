@@ -5,7 +5,7 @@
 //! assert::equal(node_process::cwd(), fs::current_dir());
 //! ```
 
-import "arangosh/support/environment" as environment;
+import "<stdlib>/arangosh/support/environment" as environment;
 
 export const argv = js::list(["arangosh", env::script()] + env::args());
 export const pid = process::id();

@@ -11,8 +11,8 @@
 //! assert::equal(log.at(log.insert(#{ coins: 3 }).index).payload.coins, 3);
 //! ```
 
-import "arangosh/support/requests" as requests;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/values" as values;
 
 /// Returns the id.
 ///

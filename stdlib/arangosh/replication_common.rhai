@@ -5,7 +5,7 @@
 //! assert::equal(replication::compareTicks("99", "100"), -1);
 //! ```
 
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/values" as values;
 import "arangosh/test_helper_common" as helper;
 
 /// Compares two ticks, which are decimal strings of any length, and returns -1, 0 or 1; null is 0.

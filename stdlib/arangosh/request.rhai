@@ -5,8 +5,8 @@
 //! assert::equal(request::get(base_url + "/json").json.answer, 42);
 //! ```
 
-import "arangosh/support/downloads" as downloads;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/downloads" as downloads;
+import "<stdlib>/arangosh/support/values" as values;
 
 // Options that `internal.download` has under the same names.
 const DOWNLOAD_OPTIONS = ["maxRedirects", "returnBodyOnError", "timeout", "verifyCertificates", "verifyDepth"];

@@ -9,9 +9,9 @@
 //! assert(agent.isAgent() && agent.isRunning());
 //! ```
 
-import "arangosh/support/fail_points" as fail_points;
-import "arangosh/support/servers" as servers;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/fail_points" as fail_points;
+import "<stdlib>/arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/values" as values;
 
 // A placeholder: each handle has its own value.
 export const endpoint = ();

@@ -6,7 +6,7 @@
 //! ```
 
 import "arangosh/general_graph" as common;
-import "arangosh/support/graphs" as graphs;
+import "<stdlib>/arangosh/support/graphs" as graphs;
 
 /// Creates a SmartGraph, and its collections.
 ///

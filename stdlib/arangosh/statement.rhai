@@ -7,8 +7,8 @@
 //! assert::equal(statement.execute().next(), 3);
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/queries" as queries;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/queries" as queries;
 
 // A placeholder: each handle has its own value.
 export const _batchSize = ();

@@ -5,7 +5,7 @@
 //! fn start_ticking() { tasks::register(#{ name: "tick", period: 2, command: "require('console').log('tick')" }) }
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 /// Registers a task whose `command` is JavaScript: statements in a string, or a function, whose text `port` keeps.
 ///

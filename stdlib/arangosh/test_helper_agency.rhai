@@ -7,7 +7,7 @@
 //! ```
 
 import "arangosh/agency_mgr" as agencyMgr;
-import "arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/servers" as servers;
 
 /// Reads a key and returns the tree from the root; a JWT replaces the credentials of the run.
 ///

@@ -10,12 +10,12 @@
 
 import "arangosh/arango" as connection;
 import "arangosh/internal" as internal;
-import "arangosh/support/build" as build;
-import "arangosh/support/fail_points" as fail_points;
-import "arangosh/support/logs" as logs;
-import "arangosh/support/requests" as requests;
-import "arangosh/support/servers" as servers;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/build" as build;
+import "<stdlib>/arangosh/support/fail_points" as fail_points;
+import "<stdlib>/arangosh/support/logs" as logs;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/values" as values;
 
 export const agency = js::require("arangosh/test_helper_agency");
 export const helper = js::require("arangosh/test_helper_wal");

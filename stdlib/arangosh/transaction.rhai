@@ -8,8 +8,8 @@
 //! assert::equal(begun_elsewhere.collection("orders").name(), "orders");
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/queries" as queries;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/queries" as queries;
 
 // A placeholder: each handle has its own value.
 export const _id = ();

@@ -10,8 +10,8 @@
 //! assert::equal(users::permission("clerk", "_system"), "ro");
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/values" as values;
 
 const MAY_BE_MISSING = #{ unless: [errors::USER_NOT_FOUND] };
 

@@ -5,8 +5,8 @@
 //! fn add_to_search(links) { db::_view("search").properties(#{ links: links }) }
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/data_sources" as data_sources;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/data_sources" as data_sources;
 
 export const isArangoView = true;
 

@@ -5,8 +5,8 @@
 //! wal::flush(true);
 //! ```
 
-import "arangosh/support/requests" as requests;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/values" as values;
 
 /// Asks the current server to flush its write-ahead log; as in arangosh, the response is not checked.
 ///

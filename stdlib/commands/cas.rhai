@@ -1,8 +1,8 @@
 //! agencysh cas: compare and swap.
 
-import "output" as output;
-import "paths" as paths;
-import "transactions" as transactions;
+import "<stdlib>/output" as output;
+import "<stdlib>/paths" as paths;
+import "<stdlib>/transactions" as transactions;
 
 fn command() {
     #{

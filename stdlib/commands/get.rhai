@@ -1,7 +1,7 @@
 //! agencysh get: prints values in the agency.
 
-import "output" as output;
-import "paths" as paths;
+import "<stdlib>/output" as output;
+import "<stdlib>/paths" as paths;
 
 fn command() {
     #{

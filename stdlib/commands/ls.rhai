@@ -1,7 +1,7 @@
 //! agencysh ls: lists the keys below a path.
 
-import "output" as output;
-import "paths" as paths;
+import "<stdlib>/output" as output;
+import "<stdlib>/paths" as paths;
 
 fn command() {
     #{

@@ -1,7 +1,7 @@
 //! agencysh rm: removes keys from the agency.
 
-import "output" as output;
-import "transactions" as transactions;
+import "<stdlib>/output" as output;
+import "<stdlib>/transactions" as transactions;
 
 fn command() {
     #{

@@ -1,7 +1,7 @@
 //! agencysh search: finds a string in keys and values.
 
-import "output" as output;
-import "paths" as paths;
+import "<stdlib>/output" as output;
+import "<stdlib>/paths" as paths;
 
 fn command() {
     #{

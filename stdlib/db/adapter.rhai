@@ -1,7 +1,7 @@
 //! Lets `db` reuse the requests of the `arangosh` modules by converting values, options and errors to and from Rhai's.
 //!
 //! ```rhai
-//! import "db/adapter" as adapter;
+//! import "<stdlib>/db/adapter" as adapter;
 //! assert::equal(adapter::options(#{ return_new: true, silent: (), timeout: 5 }), #{ returnNew: true });
 //! ```
 

@@ -12,7 +12,7 @@
 //! assert::equal(orders.update(order, #{ paid: true }, #{ return_new: true })["new"].coins, 3);
 //! ```
 
-import "db/adapter" as adapter;
+import "<stdlib>/db/adapter" as adapter;
 
 const DOCUMENT_COLLECTION = 2;
 

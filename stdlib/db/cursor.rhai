@@ -9,7 +9,7 @@
 //! assert::equal(cursor.rest(), [2, 3]);
 //! ```
 
-import "db/adapter" as adapter;
+import "<stdlib>/db/adapter" as adapter;
 
 /// Returns whether there is another row.
 ///

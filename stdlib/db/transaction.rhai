@@ -12,7 +12,7 @@
 //! }
 //! ```
 
-import "db/adapter" as adapter;
+import "<stdlib>/db/adapter" as adapter;
 
 /// Returns a collection whose operations belong to the transaction.
 ///

@@ -61,7 +61,7 @@ fn a_missing_module_gets_one_suggestion_instead_of_a_list() {
             "nope",
             "it is not in the standard library, and there is no file 'nope.rhai'",
         ),
-        ("./asert", "not found: there is no file './asert.rhai'"),
+        ("./asert", "not found: there is no file 'asert.rhai'"),
     ] {
         let result = agencysh(&["eval", &format!("import {path:?} as a;")]);
         assert_contains(&result.stderr, &format!("{reason}\n"));

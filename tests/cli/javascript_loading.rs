@@ -213,3 +213,17 @@ fn a_text_that_is_run_indirectly_sees_the_same_globals() {
         try { run(require('internal'), 'function g() { g(); } g()'); } catch (e) { print('too deep'); }";
     check_unported(&[("main.js", main)], "5 5\nReferenceError\ntoo deep\n");
 }
+
+#[test]
+fn only_a_script_finds_a_relative_path_in_the_working_directory() {
+    let folder = Folder::new();
+    let probe = "let found = true; try { require('./settings'); } catch (error) { found = false; } print(found);";
+    folder.file("settings.js", "exports.a = 1;");
+    folder.file("lib/tool.js", probe);
+    folder.file("main.js", "require('./lib/tool');");
+    assert_eq!(agencysh_in(&folder, &["lib/tool.js"]).stdout, "true\n");
+    assert_eq!(agencysh_in(&folder, &["main.js"]).stdout, "false\n");
+
+    agencysh_in(&folder, &["port", "main.js"]);
+    assert_eq!(agencysh_in(&folder, &["main.rhai"]).stdout, "false\n");
+}

@@ -89,7 +89,10 @@ fn errors_name_settings_instead_of_options() {
         (&host, "cluster::current()"),
         (&host, r#"js::require("missing")"#),
         (&host, r#"model::read_paths([], #{ at: "1" })"#),
-        (&host, r#"import "output" as output; output::typed_strictly("{")"#),
+        (
+            &host,
+            r#"import "<stdlib>/output" as output; output::typed_strictly("{")"#,
+        ),
     ] {
         let error = host.eval(code).unwrap_err().to_json();
         assert!(

@@ -285,6 +285,25 @@ fn paths_are_those_of_the_file_with_the_call() {
 }
 
 #[test]
+fn no_module_of_the_standard_library_hides_a_file() {
+    let own = "fn segments(text) { 7 }";
+    let folder = folder(&[("paths.rhai", own), ("db.rhai", own), ("wait.rhai", own)]);
+    let run = |path: &str| run(&folder, &format!(r#"import "{path}" as own; own::segments("a/b")"#));
+
+    for path in ["paths", "./db"] {
+        assert_eq!(run(path).unwrap(), "7", "{path}");
+    }
+    assert!(run("<stdlib>/paths").unwrap().contains("\"b\""));
+    for (path, kind) in [
+        ("db", "import.ambiguous"),
+        ("wait", "import.ambiguous"),
+        ("output", "import.not_found"),
+    ] {
+        assert_eq!(run(path).unwrap_err().kind(), kind, "{path}");
+    }
+}
+
+#[test]
 fn require_reads_only_what_import_may_read() {
     let folder = folder(&[("inner/main.rhai", r#"js::require("../lib/shapes")"#)]);
     let host = Host::builder()

@@ -10,7 +10,7 @@ use crate::server::{MockResponse, json, redirect};
 
 const IMPORTS: &str = r#"
     import "agency/state" as state;
-    import "arangosh/support/operations" as operations;
+    import "<stdlib>/arangosh/support/operations" as operations;
 "#;
 
 /// Runs a script. Returns its value and the log records.
@@ -129,7 +129,7 @@ fn md36_an_unreachable_coordinator_is_skipped() {
 
     let url = &server.url;
     let script = format!(
-        r#"import "agency/support/requests" as requests;
+        r#"import "<stdlib>/agency/support/requests" as requests;
         let cluster = cluster::adopt(#{{ agents: ["{url}"], coordinators: ["{CLOSED_PORT}", "{url}"] }});
         requests::to_coordinator(cluster, "GET", "/_api/version", #{{}})"#
     );

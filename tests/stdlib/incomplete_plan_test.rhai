@@ -1,6 +1,6 @@
 //! Logs, jobs and collections in states that a running cluster leaves at once, or never has (agency-manager.md).
 
-import "agency/support/specs" as specs;
+import "<stdlib>/agency/support/specs" as specs;
 import "arangosh/agency_mgr" as agencyMgr;
 
 const LED_BY_A = #{ term: 2, leader: #{ serverId: "A", rebootId: 1 } };

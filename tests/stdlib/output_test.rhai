@@ -1,7 +1,7 @@
 //! Output of commands.
 
 import "assert" as assert;
-import "output" as output;
+import "<stdlib>/output" as output;
 
 fn test_the_default_format_prints_the_text() {
     assert::equal(term::capture(|| output::show([1], "one")), "one\n");

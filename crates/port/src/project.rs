@@ -6,7 +6,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use agencysh_runtime::script::lookup::{Files, Lookup, Search, normalized};
+use agencysh_runtime::script::lookup::{Files, Importer, Lookup, Search, normalized};
 use agencysh_runtime::script::translation::Form;
 
 use crate::exports::Cycle;
@@ -71,17 +71,21 @@ struct Finder<'a> {
 }
 
 impl Finder<'_> {
-    fn lookup<'f>(&'f self, file: &'f FilePath) -> Lookup<'f> {
+    fn lookup<'f>(&'f self, graph: &'f Graph, id: FileId) -> Lookup<'f> {
+        let file = &graph.paths[id];
         Lookup {
             search: self.search,
             files: self.files,
             folder: file.parent().unwrap_or(file),
-            is_rhai: false,
+            importer: Importer {
+                is_rhai: false,
+                is_module: graph.form(id) == Form::Module,
+            },
         }
     }
 
-    fn requests<'a>(&self, file: &FilePath, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
-        let mut requests = requires::requests(&self.lookup(file), scopes);
+    fn requests<'a>(&self, graph: &Graph, id: FileId, scopes: &Scopes<'a>) -> Vec<Request<'a>> {
+        let mut requests = requires::requests(&self.lookup(graph, id), scopes);
 
         // The tree's test support requires most of ArangoDB's test framework, which nobody wants to have ported.
         for request in &mut requests {
@@ -123,7 +127,7 @@ impl Graph {
             let mut needs = Vec::new();
             if let Ok(source) = &source {
                 let scopes = Scopes::of(&source.program);
-                for request in finder.requests(&path, &scopes) {
+                for request in finder.requests(self, sources.len(), &scopes) {
                     let is_early = request.is_used_at_once(&scopes);
                     let files = match request.target {
                         Target::File { file, .. } => vec![file],
@@ -227,7 +231,7 @@ impl Project<'_> {
         let unit = &self.units[id].as_ref().ok()?.unit;
         let mut scopes = unit.scopes();
 
-        let requests = self.finder.requests(&self.graph.paths[id], &scopes);
+        let requests = self.finder.requests(&self.graph, id, &scopes);
         let requires = requests
             .iter()
             .filter_map(|request| Some((request.call.span, self.required(id, request, &scopes)?)));
@@ -235,7 +239,7 @@ impl Project<'_> {
         scopes.assigned_members.clone_from(&self.assigned_members);
         scopes.known_globals.clone_from(&self.known_globals);
 
-        scopes.has_installation = self.finder.lookup(&self.graph.paths[id]).has_installation();
+        scopes.has_installation = self.finder.lookup(&self.graph, id).has_installation();
         scopes.may_run_unseen_code = unit.may_run_unseen_code(&scopes, requests.iter().any(Request::runs_file));
 
         // Code that is not among these files may replace any member of a module.
@@ -286,7 +290,7 @@ impl Project<'_> {
         let scopes = Scopes::of(&unit.source.program);
 
         let mut findings = Vec::new();
-        for request in self.finder.requests(&self.graph.paths[id], &scopes) {
+        for request in self.finder.requests(&self.graph, id, &scopes) {
             if let Target::File { file, import_path } = &request.target
                 && self.interface_of(file).is_some_and(|interface| interface.is_reordered)
                 && request.is_enumerated(&scopes)

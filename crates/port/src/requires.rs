@@ -3,7 +3,7 @@
 use std::path::{Path as FilePath, PathBuf};
 
 use agencysh_runtime::script::lookup::{
-    Found, Lookup, ShellModule, comes_with_arangosh, has_extension, is_file_path, normalized, without_js,
+    Found, Inclusion, Lookup, ShellModule, comes_with_arangosh, has_extension, is_file_path, normalized, without_js,
 };
 use agencysh_runtime::script::stdlib;
 
@@ -121,7 +121,7 @@ fn candidates(beginning: &str, lookup: &Lookup<'_>) -> Vec<PathBuf> {
         return Vec::new();
     };
 
-    for base in lookup.module_bases(beginning) {
+    for base in lookup.bases(Inclusion::Require, beginning) {
         let mut files = lookup.files.list(&normalized(&base.join(known)));
         files.retain(|file| has_extension(file, "js"));
         files.sort();
@@ -133,12 +133,8 @@ fn candidates(beginning: &str, lookup: &Lookup<'_>) -> Vec<PathBuf> {
 }
 
 fn named_target(name: &str, lookup: &Lookup<'_>, is_load: bool) -> Target {
-    let found = if is_load {
-        lookup.script(name).map(Found::File)
-    } else {
-        lookup.module(name)
-    };
-    let file = match found {
+    let inclusion = if is_load { Inclusion::Load } else { Inclusion::Require };
+    let file = match lookup.find(inclusion, name) {
         Some(Found::Shell(ShellModule::Library(path))) if let Some(module) = Module::library(&path) => {
             return Target::Library(module);
         }

@@ -325,7 +325,7 @@ fn an_entry_has_a_value_and_shares_its_variables_with_the_session() {
             search: &search,
             files: &Tree(BTreeMap::new()),
             folder: &search.working_dir,
-            is_rhai: false,
+            importer: Default::default(),
         };
         assert_eq!(
             translate_text(entry, &lookup, &RunControl::default())

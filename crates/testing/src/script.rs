@@ -183,7 +183,10 @@ impl TestScript {
 /// Returns whether a script loads a module from outside the standard library. Such a module may add suites, too.
 fn imports_own_module(index: &ScriptIndex) -> bool {
     let mut paths = index.imports().chain(index.requires()).map(|(path, _)| path);
-    paths.any(|path| stdlib::module_source(path.strip_prefix("stdlib/").unwrap_or(path)).is_none())
+    paths.any(|path| {
+        let name = stdlib::module_name(path);
+        stdlib::module_source(name).is_none() || stdlib::is_internal(name)
+    })
 }
 
 /// Public functions in their order, without closures.

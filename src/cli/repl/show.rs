@@ -144,7 +144,7 @@ fn ask<T: serde::de::DeserializeOwned>(
     }
 
     // The block keeps the import out of the session.
-    let code = format!("{{ import \"display\" as display; display::{function}({kind:?}, {argument}) }}");
+    let code = format!("{{ import \"<stdlib>/display\" as display; display::{function}({kind:?}, {argument}) }}");
     session.eval_aside(&code)?.deserialize()
 }
 

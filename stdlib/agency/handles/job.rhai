@@ -8,8 +8,8 @@
 //! assert::equal(job.read().type, "resignLeadership");
 //! ```
 
-import "agency/support/operation" as operation;
-import "agency/support/store" as store;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/store" as store;
 
 /// Returns "ToDo", "Pending", "Finished" or "Failed".
 ///

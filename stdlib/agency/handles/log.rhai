@@ -18,10 +18,10 @@
 //! assert::equal(log.entry(index).coins, 3);
 //! ```
 
-import "agency/support/operation" as operation;
-import "agency/support/requests" as requests;
-import "agency/support/specs" as specs;
-import "agency/support/store" as store;
+import "<stdlib>/agency/support/operation" as operation;
+import "<stdlib>/agency/support/requests" as requests;
+import "<stdlib>/agency/support/specs" as specs;
+import "<stdlib>/agency/support/store" as store;
 
 /// Returns `target`, `plan` and `current` as the agency has them at one moment; a missing part is `()`.
 ///

@@ -12,7 +12,7 @@
 //! assert(server !in cluster::current().servers());
 //! ```
 
-import "agency/support/operation" as operation;
+import "<stdlib>/agency/support/operation" as operation;
 
 const FAIL_POINTS_PATH = "/_admin/debug/failat";
 

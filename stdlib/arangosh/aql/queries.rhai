@@ -7,7 +7,7 @@
 //! fn kill_all() { queries::current().forEach(|query| queries::kill(query.id)) }
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 /// Lists the running queries.
 ///

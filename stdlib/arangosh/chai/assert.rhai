@@ -5,7 +5,7 @@
 //! chai_assert::isObject(#{ shards: 2 }, "the properties");
 //! ```
 
-import "arangosh/support/expectations" as expectations;
+import "<stdlib>/arangosh/support/expectations" as expectations;
 
 /// Asserts a truthy value; this is what a call of `assert` itself does.
 ///

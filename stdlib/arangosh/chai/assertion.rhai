@@ -7,7 +7,7 @@
 //! chai::expect([1]).does.not.include(2);
 //! ```
 
-import "arangosh/support/expectations" as expectations;
+import "<stdlib>/arangosh/support/expectations" as expectations;
 
 /// Adds a word. `getter` is called with the expectation as `this`. If it returns a value, the chain continues with it.
 ///

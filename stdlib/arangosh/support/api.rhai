@@ -1,13 +1,13 @@
 //! Declares the arangosh functions that send a single request, and creates the handles that they return.
 //!
 //! ```rhai
-//! import "arangosh/support/api" as api;
+//! import "<stdlib>/arangosh/support/api" as api;
 //! let version = api::send(#{ route: "version" }, "GET /_api/{route}", #{ query: #{ details: true } });
 //! assert::equal(version.server, "arango");
 //! ```
 
-import "arangosh/support/requests" as requests;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/values" as values;
 
 const VELOCYPACK = "application/x-velocypack";
 

@@ -1,11 +1,11 @@
 //! Facts about the build of ArangoDB. arangosh has them as constants, because it is built together with the server.
 //!
 //! ```rhai
-//! import "arangosh/support/build" as build;
+//! import "<stdlib>/arangosh/support/build" as build;
 //! assert::equal(build::details().platform, env::platform());
 //! ```
 
-import "arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/requests" as requests;
 
 // The release of arangosh whose API these modules have.
 export const API_VERSION = "3.12.0";

@@ -3,12 +3,12 @@
 //! `db.NAME` trusts them, as it does in arangosh. `db._collection(name)` always asks the server.
 //!
 //! ```rhai
-//! import "arangosh/support/data_sources" as data_sources;
+//! import "<stdlib>/arangosh/support/data_sources" as data_sources;
 //! let orders = data_sources::handle_of("collection", #{ id: "17", name: "orders" });
 //! assert(data_sources::find("collection", "orders") == orders);
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 // The keys are those of `key_of`.
 const HANDLES = js::map_of([]);

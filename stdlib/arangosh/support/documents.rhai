@@ -3,12 +3,12 @@
 //! A *selector* is a key, `NAME/KEY`, or an object with `_id` or else `_key`, and perhaps `_rev`.
 //!
 //! ```rhai
-//! import "arangosh/support/documents" as documents;
+//! import "<stdlib>/arangosh/support/documents" as documents;
 //! assert::equal(documents::collection_name(#{ _id: "orders/17" }), "orders");
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/values" as values;
 
 export const KEY = js::regex(`^[a-zA-Z0-9_:.@()+,=;$!*'%-]{1,254}$`);
 

@@ -1,11 +1,11 @@
 //! HTTP requests to any URL, for `internal.download` and `@arangodb/request`.
 //!
 //! ```rhai
-//! import "arangosh/support/downloads" as downloads;
+//! import "<stdlib>/arangosh/support/downloads" as downloads;
 //! assert::equal(downloads::native_options(#{ followRedirects: false }).follow_redirects, false);
 //! ```
 
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/values" as values;
 
 // The options of `internal.download` that `http::request` has too, with their names there.
 const NATIVE_NAMES = #{

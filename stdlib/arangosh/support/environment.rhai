@@ -1,7 +1,7 @@
 //! The object `process.env`.
 //!
 //! ```rhai
-//! import "arangosh/support/environment" as environment;
+//! import "<stdlib>/arangosh/support/environment" as environment;
 //! let variables = environment::variables();
 //! variables.COLOUR = "green";
 //! environment::apply();

@@ -1,7 +1,7 @@
 //! The state behind the handles of `arangosh/expectation`.
 //!
 //! ```rhai
-//! import "arangosh/support/expectations" as expectations;
+//! import "<stdlib>/arangosh/support/expectations" as expectations;
 //! let negated = expectations::changed(expectations::about(1, ()), #{ is_negated: true });
 //! expectations::verify(negated, false, "be even", []);
 //! ```

@@ -1,11 +1,11 @@
 //! Failure points, with the rules of arangosh's test runner for selecting servers.
 //!
 //! ```rhai
-//! import "arangosh/support/fail_points" as fail_points;
+//! import "<stdlib>/arangosh/support/fail_points" as fail_points;
 //! fail_points::clear_on((), "agent", ());
 //! ```
 
-import "arangosh/support/servers" as servers;
+import "<stdlib>/arangosh/support/servers" as servers;
 
 // The failure points to clear when a suspended server resumes. Each entry has the server's `name` and the `point`.
 const POSTPONED = js::list();

@@ -1,12 +1,12 @@
 //! Shared by the modules for the kinds of named graphs: creation, and handles.
 //!
 //! ```rhai
-//! import "arangosh/support/graphs" as graphs;
+//! import "<stdlib>/arangosh/support/graphs" as graphs;
 //! let graph = graphs::handle_of(#{ _key: "social", edgeDefinitions: [], orphanCollections: ["towns"] });
 //! assert::equal(graph._orphanCollections(), ["towns"]);
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 /// Creates a graph; `kind` has further members of the request.
 ///

@@ -2,14 +2,14 @@
 //! server id and wait for fewer conditions. For a shard without a log, they use the number of the shard as the log id.
 //!
 //! ```rhai
-//! import "arangosh/support/logs" as logs;
+//! import "<stdlib>/arangosh/support/logs" as logs;
 //! assert::equal(logs::at("shop", "7").id, 7);
 //! ```
 
-import "agency/support/requests" as requests;
-import "agency/support/specs" as specs;
-import "agency/support/store" as store;
-import "arangosh/support/servers" as servers;
+import "<stdlib>/agency/support/requests" as requests;
+import "<stdlib>/agency/support/specs" as specs;
+import "<stdlib>/agency/support/store" as store;
+import "<stdlib>/arangosh/support/servers" as servers;
 
 /// Returns the handle of a log whose id is a number or a string of digits.
 fn at(database, id) {

@@ -1,7 +1,7 @@
 //! The operations below `/_api/agency` as arangosh has them: all keys begin at the root, and every failure throws.
 //!
 //! ```rhai
-//! import "arangosh/support/operations" as operations;
+//! import "<stdlib>/arangosh/support/operations" as operations;
 //! operations::post(agency::current(), "write", [[#{ "arango/Shop/stock": 7 }]]);
 //! assert::equal(agency::current().get("Shop/stock"), 7);
 //! ```

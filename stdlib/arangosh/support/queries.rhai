@@ -1,12 +1,12 @@
 //! Reads the forms in which arangosh takes a query, and starts cursors.
 //!
 //! ```rhai
-//! import "arangosh/support/queries" as queries;
+//! import "<stdlib>/arangosh/support/queries" as queries;
 //! assert::equal(queries::body_of("RETURN 1", (), #{ batchSize: 5 }, ()).batchSize, 5);
 //! ```
 
-import "arangosh/support/api" as api;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/values" as values;
 
 const CURSOR_OPTIONS = ["batchSize", "count", "ttl"];
 const BODY_MEMBERS = ["query", "bindVars", "batchSize", "cache", "count", "options", "stream", "ttl"];

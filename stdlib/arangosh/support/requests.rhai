@@ -1,11 +1,11 @@
 //! Requests to the current server, with the results and errors of arangosh.
 //!
 //! ```rhai
-//! import "arangosh/support/requests" as requests;
+//! import "<stdlib>/arangosh/support/requests" as requests;
 //! assert::equal(requests::send("GET", "/_api/version").server, "arango");
 //! ```
 
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/values" as values;
 
 // arangosh's default is the user `root` with an empty password. Even a server without authentication notes the name.
 const DEFAULT_AUTHORIZATION = "Basic " + crypto::base64_encode("root:");

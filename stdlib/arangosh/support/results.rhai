@@ -1,7 +1,7 @@
 //! The results of the running test file, in the shape that ArangoDB's test framework processes.
 //!
 //! ```rhai
-//! import "arangosh/support/results" as results;
+//! import "<stdlib>/arangosh/support/results" as results;
 //! let result = results::of_file("shop.js", (), || { throw "closed"; });
 //! assert(!result.status && "closed" in result.message);
 //! ```

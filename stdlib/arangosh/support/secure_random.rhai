@@ -1,7 +1,7 @@
 //! Random strings that do not follow from the seed. Ported scripts use them as passwords, and failures print the seed.
 //!
 //! ```rhai
-//! import "arangosh/support/secure_random" as secure_random;
+//! import "<stdlib>/arangosh/support/secure_random" as secure_random;
 //! assert::equal(secure_random::digits(6).len(), 6);
 //! ```
 

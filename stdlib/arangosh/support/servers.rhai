@@ -1,12 +1,12 @@
 //! The cluster that translated scripts see, and the handles of its servers.
 //!
 //! ```rhai
-//! import "arangosh/support/servers" as servers;
+//! import "<stdlib>/arangosh/support/servers" as servers;
 //! assert(servers::with_role("agent")[0].isAgent());
 //! ```
 
-import "arangosh/support/requests" as requests;
-import "arangosh/support/values" as values;
+import "<stdlib>/arangosh/support/requests" as requests;
+import "<stdlib>/arangosh/support/values" as values;
 
 // Scripts store members of their own in a handle, so there is only one for each server.
 const HANDLES = js::object();

@@ -1,11 +1,11 @@
 //! Reads the descriptions of transactions, and begins stream transactions.
 //!
 //! ```rhai
-//! import "arangosh/support/transactions" as transactions;
+//! import "<stdlib>/arangosh/support/transactions" as transactions;
 //! assert::equal(transactions::body_of(#{ collections: #{ write: "orders" } }).collections.write[0], "orders");
 //! ```
 
-import "arangosh/support/api" as api;
+import "<stdlib>/arangosh/support/api" as api;
 
 /// Returns a copy of a description in which the collections are lists of names.
 ///

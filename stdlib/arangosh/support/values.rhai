@@ -1,7 +1,7 @@
 //! Reads the arguments that translated scripts pass to the modules of `arangosh`.
 //!
 //! ```rhai
-//! import "arangosh/support/values" as values;
+//! import "<stdlib>/arangosh/support/values" as values;
 //! assert::equal(values::given_or(js::NULL, 5), 5);
 //! ```
 

@@ -108,7 +108,9 @@ impl Survey {
         match part {
             Part::Statement(Stmt::Import(import, _)) => {
                 self.aliases.push(import.1.name.clone());
-                self.has_objects |= matches!(&import.0, Expr::StringConstant(path, _) if path.starts_with("arangosh/"));
+                if let Expr::StringConstant(path, _) = &import.0 {
+                    self.has_objects |= stdlib::module_name(path).starts_with("arangosh/");
+                }
             }
             Part::Statement(Stmt::Var(parts, flags, _)) => {
                 let is_literal = flags.contains(ASTFlags::CONSTANT) && parts.1.is_constant();

@@ -1,10 +1,11 @@
-//! arangosh's lookup of modules, which the translator and `js::require` share.
+//! Finds the file for an `import`, a `require` or a `load`, both for a run and for the translator.
 
 use std::collections::HashSet;
 use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::sync::LazyLock;
 
+use super::translation::is_javascript;
 use super::{ScriptFileError, read_script_bytes, stdlib, strip_bom_and_shebang};
 use crate::{NativeError, with_causes};
 
@@ -150,6 +151,26 @@ pub enum Found {
     File(PathBuf),
 }
 
+/// The ways in which a file asks for code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Inclusion {
+    /// Rhai's `import`.
+    Import,
+    /// arangosh's `require`, which also finds packages and JSON.
+    Require,
+    /// `internal.load`.
+    Load,
+}
+
+/// The kind of file that asks for code.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Importer {
+    /// Whether it is in Rhai. It then gets the ported version of a file, if there is one.
+    pub is_rhai: bool,
+    /// Whether it runs as a module, and not as a script.
+    pub is_module: bool,
+}
+
 /// Looks up names for one file.
 pub struct Lookup<'a> {
     /// The directories of the run.
@@ -158,19 +179,23 @@ pub struct Lookup<'a> {
     pub files: &'a dyn Files,
     /// The absolute directory of the file that asks.
     pub folder: &'a Path,
-    /// Whether that file is in Rhai. It then gets the ported version of a file, if there is one.
-    pub is_rhai: bool,
+    /// The kind of that file.
+    pub importer: Importer,
 }
 
 impl Lookup<'_> {
-    /// Finds the module for `require(name)`.
-    pub fn module(&self, name: &str) -> Option<Found> {
+    /// Finds the code that a name stands for. The modules of Rhai's standard library are the caller's business.
+    pub fn find(&self, inclusion: Inclusion, name: &str) -> Option<Found> {
+        if inclusion != Inclusion::Require {
+            let mut candidates = self.candidates(inclusion, name).into_iter();
+            return candidates.find(|file| self.files.is_file(file)).map(Found::File);
+        }
         if let Some(module) = ShellModule::named(name) {
             return Some(Found::Shell(module));
         }
 
         let name = current_name(name);
-        for base in self.module_bases(&name) {
+        for base in self.bases(inclusion, &name) {
             let path = normalized(&base.join(&name));
             if let Some(module) = self.shell_module_at(&path) {
                 return Some(Found::Shell(module));
@@ -196,28 +221,52 @@ impl Lookup<'_> {
         self.installed("@arangodb").is_some()
     }
 
-    /// Finds the file for `internal.load(name)`.
-    pub fn script(&self, name: &str) -> Option<PathBuf> {
-        // `port` writes such paths relative to the file, while arangosh has them relative to its working directory.
-        let mut bases = [&self.search.working_dir, self.folder];
-        if self.is_rhai {
-            bases.reverse();
-        }
-        bases
-            .iter()
-            .find_map(|base| self.file_at(&normalized(&base.join(name))))
+    /// Returns the files that a name may stand for, in their order, without those inside packages.
+    pub fn candidates(&self, inclusion: Inclusion, name: &str) -> Vec<PathBuf> {
+        let bases = self.bases(inclusion, name);
+        let paths = bases.iter().map(|base| normalized(&base.join(name)));
+        paths.flat_map(|path| self.spellings(inclusion, &path)).collect()
     }
 
-    /// Returns the directories to which the name of a module may be relative, in their order.
-    pub fn module_bases(&self, name: &str) -> Vec<PathBuf> {
-        if is_file_path(name) {
-            // arangosh runs a test as a script, whose paths are relative to the working directory.
-            return vec![self.folder.to_owned(), self.search.working_dir.clone()];
+    /// Returns the directories to which a name may be relative, in their order.
+    pub fn bases(&self, inclusion: Inclusion, name: &str) -> Vec<PathBuf> {
+        let Importer { is_rhai, is_module } = self.importer;
+        let (own, working_dir) = (self.folder.to_owned(), self.search.working_dir.clone());
+        let module_path = self.search.module_path.iter().cloned();
+
+        match inclusion {
+            // `port` writes such paths relative to the file, while arangosh has them relative to its working directory.
+            Inclusion::Load if is_rhai => vec![own, working_dir],
+            Inclusion::Load => vec![working_dir, own],
+            // The same holds for a script, such as a test. The paths in a module are relative to it alone.
+            Inclusion::Require if is_file_path(name) && !is_module => vec![own, working_dir],
+            _ if is_file_path(name) => vec![own],
+            Inclusion::Import => [own].into_iter().chain(module_path).collect(),
+            Inclusion::Require => {
+                let packages = self.folder.ancestors().map(|folder| folder.join("node_modules"));
+                let own = is_rhai.then_some(own).into_iter();
+                own.chain(packages).chain(module_path).chain([working_dir]).collect()
+            }
+        }
+    }
+
+    /// Returns a path with each extension that it may have. The language of the importer comes first, so that a tree
+    /// can be ported file by file.
+    fn spellings(&self, inclusion: Inclusion, path: &Path) -> Vec<PathBuf> {
+        if has_extension(path, "rhai") {
+            return vec![path.to_owned()];
         }
 
-        let packages = self.folder.ancestors().map(|folder| folder.join("node_modules"));
-        let others = self.search.module_path.iter().chain([&self.search.working_dir]);
-        packages.chain(others.cloned()).collect()
+        let mut files = match inclusion {
+            Inclusion::Import if is_javascript(path) => vec![path.to_owned()],
+            Inclusion::Import => vec![suffixed(path, ".js")],
+            Inclusion::Require | Inclusion::Load => {
+                vec![path.to_owned(), suffixed(path, ".js"), suffixed(path, ".json")]
+            }
+        };
+        let position = if self.importer.is_rhai { 0 } else { files.len() };
+        files.insert(position, script_path(path));
+        files
     }
 
     /// Returns our module for a path that names the source of one of arangosh's.
@@ -235,18 +284,10 @@ impl Lookup<'_> {
         names.filter(|name| name.starts_with('@')).find_map(ShellModule::named)
     }
 
-    /// Tries a path as it is, and with each extension.
+    /// Tries a path as `require` does.
     fn file_at(&self, path: &Path) -> Option<PathBuf> {
-        let mut candidates = [
-            path.to_owned(),
-            suffixed(path, ".js"),
-            suffixed(path, ".json"),
-            script_path(path),
-        ];
-        if self.is_rhai {
-            candidates.rotate_right(1);
-        }
-        candidates.into_iter().find(|file| self.files.is_file(file))
+        let mut files = self.spellings(Inclusion::Require, path).into_iter();
+        files.find(|file| self.files.is_file(file))
     }
 
     /// Returns the file that stands for a directory: the `main` of its `package.json`, or else its `index`.

@@ -5,7 +5,7 @@ mod lazy;
 mod require;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
@@ -13,10 +13,10 @@ use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
 
 use super::engine::ReplInput;
-use super::lookup::{has_extension, is_file_path};
+use super::lookup::{Found, Inclusion, has_extension, is_file_path, shortest_path};
 use super::parser::Parser;
 use super::sources::Sources;
-use super::translation::{Form, Translator, is_javascript};
+use super::translation::{Form, Translator};
 use super::{script_text, stdlib};
 use crate::link::{Linker, Prepared, Role};
 use crate::{ErrorName, NativeContext, NativeError, lock, with_causes};
@@ -176,7 +176,7 @@ impl Resolver {
             return Some(module);
         }
 
-        let module = self.locate(Some(importer), path).ok()?;
+        let module = self.locate(importer, path).ok()?;
         lock(&self.loaded)
             .get(&module.id)
             .map(|loaded| self.linker.view(&loaded.module))
@@ -187,7 +187,7 @@ impl Resolver {
     /// # Errors
     /// It is not found, or cannot be read.
     pub fn read_module(&self, importer: &str, path: &str) -> Result<(String, String), NativeError> {
-        let module = self.locate(Some(importer), path)?;
+        let module = self.locate(importer, path)?;
         let text = self.read(&module, &Form::Module)?;
         Ok((module.name, text))
     }
@@ -203,7 +203,7 @@ impl Resolver {
         imports: &dyn Fn(&str) -> Vec<String>,
         seen: &mut HashSet<String>,
     ) -> Result<(), NativeError> {
-        let Ok(module) = self.locate(Some(importer), path) else {
+        let Ok(module) = self.locate(importer, path) else {
             return Ok(());
         };
 
@@ -226,47 +226,16 @@ impl Resolver {
         checked
     }
 
-    /// Finds a module: in the standard library, among the host's, next to the importer, or in the module directories.
-    fn locate(&self, importer: Option<&str>, path: &str) -> Result<ModuleSource, NativeError> {
-        // Both `stdlib/db` and `db` refer to the standard library.
-        let name = path.strip_prefix("stdlib/").unwrap_or(path);
-        if is_library_name(name)
-            && let Some(text) = stdlib::module_source(name)
-        {
-            let file = name.strip_suffix(".rhai").unwrap_or(name);
-            return Ok(ModuleSource::text(
-                format!("{}{file}.rhai", stdlib::SOURCE_PREFIX),
-                text,
-            ));
+    /// Finds the module of an import: in the standard library, among the host's, or in a file.
+    fn locate(&self, importer: &str, path: &str) -> Result<ModuleSource, NativeError> {
+        if let Some(module) = self.embedded_module(importer, path)? {
+            return Ok(module);
+        }
+        if let Some(Found::File(file)) = self.find(importer, Inclusion::Import, path) {
+            return self.permitted_source(&file);
         }
 
-        let host_name = path.strip_suffix(".rhai").unwrap_or(path);
-        if let Some((name, text)) = self.search.host_modules.get_key_value(host_name) {
-            return Ok(ModuleSource::text(format!("<{name}>"), text));
-        }
-
-        let files = self.file_names(importer, path);
-        // A name in angle brackets is not a file, so its imports are relative to the working directory.
-        let beside = importer
-            .filter(|importer| !importer.starts_with('<'))
-            .and_then(|importer| Path::new(importer).parent())
-            .unwrap_or_else(|| Path::new(""));
-        let module_path = self.search.folders.iter().filter(|_| !is_file_path(path));
-        let folders = std::iter::once(beside).chain(module_path.map(PathBuf::as_path));
-        let candidates: Vec<PathBuf> = folders
-            .flat_map(|folder| files.iter().map(|file| folder.join(file)))
-            .collect();
-
-        for candidate in &candidates {
-            if let (Some(hook), Some(importer)) = (&self.search.on_import, importer) {
-                hook(Path::new(importer), candidate);
-            }
-            if candidate.is_file() {
-                self.check_readable(candidate, self.context.invocation().script.as_deref())?;
-                return Ok(ModuleSource::file(candidate.clone()));
-            }
-        }
-
+        let name = stdlib::module_name(path);
         if self.search.namespaces.contains(&name) || stdlib::prelude_module(name).is_some() {
             let message = format!("'{name}' needs no import: {name}::… can be called directly");
             return Err(
@@ -275,31 +244,51 @@ impl Resolver {
             );
         }
 
-        // List only the preferred file name for each directory in the message.
-        Err(not_found(path, candidates.iter().step_by(files.len())))
+        let tried = self.with_lookup(importer, |lookup| lookup.candidates(Inclusion::Import, path));
+        Err(not_found(path, &tried))
     }
 
-    /// Returns the names that the file of a module may have. The language of the importer comes first, so that a tree
-    /// can be converted file by file.
-    fn file_names(&self, importer: Option<&str>, path: &str) -> Vec<String> {
-        if path.ends_with(".rhai") {
-            return vec![path.to_owned()];
-        }
-        if self.search.translator.is_none() {
-            return vec![format!("{path}.rhai")];
+    /// Returns the module of the host or of the standard library that `path` names, if any.
+    ///
+    /// An internal module is found only under its full name, such as `<stdlib>/paths`, so that it never takes the
+    /// place of a user's file.
+    ///
+    /// # Errors
+    /// The name is also that of a file, which a public module would hide.
+    fn embedded_module(&self, importer: &str, path: &str) -> Result<Option<ModuleSource>, NativeError> {
+        let host_name = path.strip_suffix(".rhai").unwrap_or(path);
+        if let Some((name, text)) = self.search.host_modules.get_key_value(host_name) {
+            return Ok(Some(ModuleSource::text(format!("<{name}>"), text)));
         }
 
-        let script = format!("{}.rhai", path.strip_suffix(".js").unwrap_or(path));
-        let source = if is_javascript(Path::new(path)) {
-            path.to_owned()
-        } else {
-            format!("{path}.js")
+        let name = stdlib::module_name(path);
+        let Some(text) = stdlib::module_source(name).filter(|_| !is_file_path(name)) else {
+            return Ok(None);
         };
-        if importer.is_some_and(|importer| is_javascript(Path::new(importer))) {
-            vec![source, script]
-        } else {
-            vec![script, source]
+        let module = ModuleSource::text(format!("{}{name}.rhai", stdlib::SOURCE_PREFIX), text);
+        if stdlib::is_internal(name) && !path.starts_with(stdlib::SOURCE_PREFIX) {
+            return Ok(None);
         }
+        if path.starts_with(stdlib::SOURCE_PREFIX) || importer.starts_with(stdlib::SOURCE_PREFIX) {
+            return Ok(Some(module));
+        }
+
+        // A script called db.rhai cannot mean itself, and a copy of the module means the same.
+        if let Some(Found::File(file)) = self.find(importer, Inclusion::Import, path)
+            && let Ok(hidden) = self.permitted_source(&file)
+            && hidden.id != ModuleSource::file(importer.into()).id
+            && javascript::read_permitted(&file).is_ok_and(|own| own != text)
+        {
+            let message = format!(
+                "'{path}' is both a module of the standard library and the file '{}'; \
+                 write \"{}{name}\" for the module, or a path that begins with ./ for the file",
+                hidden.name,
+                stdlib::SOURCE_PREFIX
+            );
+            let error = NativeError::without_number("import.ambiguous", ErrorName::Error, message);
+            return Err(error.with_context("module", path.to_owned()));
+        }
+        Ok(Some(module))
     }
 
     /// Decides whether `import`, `require` or `load` may read a file. They may wherever the run has file access. Beside
@@ -365,14 +354,18 @@ impl Resolver {
     fn exports(
         &self,
         engine: &Engine,
-        importer: Option<&str>,
+        importer: &str,
         path: &str,
         position: Position,
     ) -> Result<Shared<Module>, Box<EvalAltResult>> {
         let at_import = |error: NativeError| error.into_engine_error(position);
         let source = self.locate(importer, path).map_err(at_import)?;
+        if let Some(module) = self.built_in_module(path) {
+            return Ok(module);
+        }
+
         self.check_not_loading(&source).map_err(at_import)?;
-        self.load_once(engine, source, position)
+        Ok(self.linker.view(&self.load_once(engine, source, position)?))
     }
 
     fn load_once(
@@ -401,12 +394,15 @@ impl Resolver {
 }
 
 /// The error for a module that is in none of the files that were tried.
-fn not_found<'a>(path: &str, tried: impl Iterator<Item = &'a PathBuf>) -> NativeError {
-    let mut tried: Vec<String> = tried.map(|file| format!("'{}'", file.display())).collect();
+fn not_found(path: &str, tried: &[PathBuf]) -> NativeError {
+    let scripts = tried.iter().filter(|file| has_extension(file, "rhai"));
+    let mut tried: Vec<String> = scripts
+        .map(|file| format!("'{}'", shortest_path(file).display()))
+        .collect();
     tried.dedup();
 
     let files = tried.join(" or ");
-    let message = if !is_library_name(path) {
+    let message = if is_file_path(path) {
         format!("module '{path}' not found: there is no file {files}")
     } else if let Some(similar) = stdlib::similar_module(path) {
         format!("module '{path}' not found: there is no file {files}; did you mean '{similar}'?")
@@ -428,14 +424,6 @@ fn prepared_once(name: &str, prepare: impl FnOnce() -> Result<Prepared, ParseErr
     Ok(prepared)
 }
 
-/// Returns whether a path can name a module of the standard library: relative, without leading `./`.
-fn is_library_name(path: &str) -> bool {
-    Path::new(path)
-        .components()
-        .all(|part| matches!(part, Component::Normal(_)))
-        && !path.starts_with("./")
-}
-
 /// The resolver as the engine owns it.
 pub(super) struct ResolverHandle(pub(super) Arc<Resolver>);
 
@@ -447,12 +435,7 @@ impl ModuleResolver for ResolverHandle {
         path: &str,
         position: Position,
     ) -> Result<Shared<Module>, Box<EvalAltResult>> {
-        if let Some(module) = self.0.built_in_module(path) {
-            return Ok(module);
-        }
-
-        let exports = self.0.exports(engine, importer, path, position)?;
-        Ok(self.0.linker.view(&exports))
+        self.0.exports(engine, importer.unwrap_or("<eval>"), path, position)
     }
 
     fn resolve_raw(

@@ -14,10 +14,16 @@ pub const SOURCE_PREFIX: &str = "<stdlib>/";
 /// The built-in namespaces that scripts may also import like a module. The import is optional.
 const IMPORTABLE_NAMESPACES: [&str; 2] = ["assert", "wait"];
 
+/// Returns the name of the module that an import may mean: `db` for `stdlib/db`, `<stdlib>/db` and `db.rhai`.
+pub fn module_name(path: &str) -> &str {
+    let name = path.strip_prefix(SOURCE_PREFIX).or(path.strip_prefix("stdlib/"));
+    let name = name.unwrap_or(path);
+    name.strip_suffix(".rhai").unwrap_or(name)
+}
+
 /// Returns the built-in namespace that an import of `path` gives, if any.
 pub fn imported_namespace(path: &str) -> Option<&'static str> {
-    let name = path.strip_prefix("stdlib/").unwrap_or(path);
-    let name = name.strip_suffix(".rhai").unwrap_or(name);
+    let name = module_name(path);
     IMPORTABLE_NAMESPACES.into_iter().find(|namespace| *namespace == name)
 }
 
@@ -73,8 +79,8 @@ pub fn module_names() -> Vec<String> {
     names
 }
 
-/// Modules, and directories of modules, that only serve other modules or the commands. Scripts can import them, but the
-/// reference and completion leave them out.
+/// Modules, and directories of modules, that only serve other modules or the commands. They are imported with
+/// the [`SOURCE_PREFIX`], and the reference and completion leave them out.
 const INTERNAL_MODULES: &[&str] = &[
     "agency/support",
     "arangosh/js_unity",
@@ -100,8 +106,7 @@ pub fn public_module_names() -> Vec<String> {
 
 /// Returns the module that an import of `path` may have meant: the path has a typo, or lacks the directory.
 pub(super) fn similar_module(path: &str) -> Option<String> {
-    let name = path.strip_prefix("stdlib/").unwrap_or(path);
-    let name = name.strip_suffix(".rhai").unwrap_or(name);
+    let name = module_name(path);
     let mut modules = public_module_names();
     modules.extend(IMPORTABLE_NAMESPACES.map(str::to_owned));
 

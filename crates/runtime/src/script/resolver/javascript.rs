@@ -10,7 +10,9 @@ use rhai::{EvalAltResult, NativeCallContext, Scope};
 use super::{ModuleSource, Resolver};
 use crate::link::{self, File, Role};
 use crate::prelude::*;
-use crate::script::lookup::{CheckedFiles, Files, Lookup, Search, absolute_file, shortest_path};
+use crate::script::lookup::{
+    CheckedFiles, Files, Found, Importer, Inclusion, Lookup, Search, absolute_file, shortest_path,
+};
 use crate::script::translation::{Form, TranslatedScript};
 
 /// Stands between a file and a number in the name of a text that the file evaluates, as in `main.js#eval7`.
@@ -49,7 +51,7 @@ pub fn execute(
 pub fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
     let at_call = |error: NativeError| error.into_engine_error(call.call_position());
     let (resolver, caller) = caller_of(call)?;
-    let Some(file) = resolver.with_lookup(caller.name(), |lookup| lookup.script(path)) else {
+    let Some(Found::File(file)) = resolver.find(caller.name(), Inclusion::Load, path) else {
         let message = format!("cannot load '{path}': there is no such file");
         return Err(at_call(NativeError::arango(
             "fs.not_found",
@@ -58,7 +60,7 @@ pub fn load(call: &Call, path: &str) -> EngineResult<Dynamic> {
         )));
     };
 
-    let source = resolver.permitted_source(caller.name(), &file).map_err(at_call)?;
+    let source = resolver.permitted_source(&file).map_err(at_call)?;
     let text = resolver.read(&source, &Form::Script).map_err(at_call)?;
     resolver.run_text(call, &source.name, &text, |_| ())
 }
@@ -91,11 +93,37 @@ impl Resolver {
             parent_folder(&absolute_file(Path::new(name))).to_owned()
         };
 
+        let file = name.split(EVAL_SUFFIX).next().unwrap_or_default();
         action(&Lookup {
             search: &search,
             files: &CheckedFiles(|file: &Path| self.check_readable(file, script.as_deref())),
             folder: &folder,
-            is_rhai: !self.sources.is_translated(name),
+            importer: Importer {
+                is_rhai: !self.sources.is_translated(name),
+                is_module: self.linker.module(file).is_some(),
+            },
+        })
+    }
+
+    /// Looks up a name for the source called `importer`. The hook learns of the result, and of the files that would
+    /// be found in its place if they existed.
+    pub(super) fn find(&self, importer: &str, inclusion: Inclusion, name: &str) -> Option<Found> {
+        self.with_lookup(importer, |lookup| {
+            let found = lookup.find(inclusion, name);
+            let file = match &found {
+                Some(Found::File(file)) => Some(file),
+                Some(Found::Shell(_)) => return found,
+                None => None,
+            };
+
+            if let Some(hook) = &self.search.on_import {
+                let candidates = lookup.candidates(inclusion, name);
+                let preferred = candidates.iter().take_while(|candidate| Some(*candidate) != file);
+                for watched in preferred.chain(file) {
+                    hook(Path::new(importer), &shortest_path(watched));
+                }
+            }
+            found
         })
     }
 
@@ -144,11 +172,8 @@ impl Resolver {
         Ok(script)
     }
 
-    /// Checks that the run may read a file that `importer` has asked for.
-    pub(super) fn permitted_source(&self, importer: &str, file: &Path) -> Result<ModuleSource> {
-        if let Some(hook) = &self.search.on_import {
-            hook(Path::new(importer), file);
-        }
+    /// Checks that the run may read a file that has been found.
+    pub(super) fn permitted_source(&self, file: &Path) -> Result<ModuleSource> {
         self.check_readable(file, self.context.invocation().script.as_deref())?;
         Ok(ModuleSource::file(shortest_path(file)))
     }

@@ -55,7 +55,7 @@ fn load(call: &Call, path: &str) -> EngineResult<Option<Arc<File>>> {
     let resolver = Run::resolver_of(call).ok_or_else(|| Run::missing().into_engine_error(position))?;
     let name = format!("{}{path}.rhai", stdlib::SOURCE_PREFIX);
     if !lock(&resolver.loaded).contains_key(&name) {
-        resolver.exports(call.engine(), None, path, position)?;
+        resolver.exports(call.engine(), &name, &name, position)?;
     }
     Ok(resolver.linker.module(&name))
 }

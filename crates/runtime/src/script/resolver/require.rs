@@ -8,11 +8,11 @@ use rhai::NativeCallContext;
 use super::javascript::{caller_of, read_permitted};
 use super::{ModuleSource, Resolver};
 use crate::link::File;
-use crate::script::abort;
 use crate::script::lookup::{
-    Found, INSTALLATION_ADVICE, ShellModule, comes_with_arangosh, has_extension, is_file_path,
+    Found, INSTALLATION_ADVICE, Inclusion, ShellModule, comes_with_arangosh, has_extension, is_file_path,
 };
 use crate::script::translation::Form;
+use crate::script::{abort, stdlib};
 use crate::{EngineResult, NativeError, lock};
 
 /// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.
@@ -48,7 +48,7 @@ pub fn require(call: &NativeCallContext, path: &str) -> EngineResult<Required> {
     let at_call = |error: NativeError| error.into_engine_error(position);
     let (resolver, caller) = caller_of(call)?;
     let location = resolver.locate_required(caller.name(), path);
-    if location.as_ref().is_err_and(is_missing) && comes_with_arangosh(path) {
+    if location.as_ref().is_err_and(|error| error.kind() == "import.not_found") && comes_with_arangosh(path) {
         return Err(abort(
             call,
             "port.unsupported",
@@ -106,26 +106,27 @@ impl Resolver {
         if let Some(name) = path.strip_prefix(INSTALLED_PREFIX) {
             let file = self.with_lookup(importer, |lookup| lookup.installed(name));
             let file = file.ok_or_else(|| not_found(name))?;
-            return self.permitted_source(importer, &file).map(Location::Source);
+            return self.permitted_source(&file).map(Location::Source);
         }
 
         // JavaScript must not get a module such as `options` from the standard library in place of its own.
-        let is_ours = path.starts_with("arangosh/") || self.search.host_modules.contains_key(path);
-        if is_ours || !self.sources.is_translated(importer) && ShellModule::named(path).is_none() {
-            match self.locate(Some(importer), path.strip_suffix(".js").unwrap_or(path)) {
-                Err(error) if is_missing(&error) => {}
-                result => return result.map(Location::Source),
-            }
+        let is_ours = stdlib::module_name(path).starts_with("arangosh/") || self.search.host_modules.contains_key(path);
+        let is_of_rhai = !self.sources.is_translated(importer) && ShellModule::named(path).is_none();
+        if (is_ours || is_of_rhai)
+            && let Some(module) = self.embedded_module(importer, path.strip_suffix(".js").unwrap_or(path))?
+        {
+            return Ok(Location::Source(module));
         }
 
-        let found = self.with_lookup(importer, |lookup| lookup.module(path));
+        let found = self.find(importer, Inclusion::Require, path);
         match found.filter(|_| !path.is_empty()).ok_or_else(|| not_found(path))? {
             Found::Shell(ShellModule::Builtin(name)) => Ok(Location::Builtin(name)),
-            Found::Shell(ShellModule::Library(path)) => self.locate(None, &path).map(Location::Source),
-            Found::File(file) if has_extension(&file, "json") => {
-                self.permitted_source(importer, &file).map(Location::Json)
+            Found::Shell(ShellModule::Library(path)) => {
+                let name = format!("{}{path}", stdlib::SOURCE_PREFIX);
+                self.locate(importer, &name).map(Location::Source)
             }
-            Found::File(file) => self.permitted_source(importer, &file).map(Location::Source),
+            Found::File(file) if has_extension(&file, "json") => self.permitted_source(&file).map(Location::Json),
+            Found::File(file) => self.permitted_source(&file).map(Location::Source),
         }
     }
 }
@@ -149,8 +150,4 @@ pub fn is_installed(call: &NativeCallContext, name: &str) -> bool {
             .with_lookup(caller.name(), |lookup| lookup.installed(name))
             .is_some()
     })
-}
-
-fn is_missing(error: &NativeError) -> bool {
-    matches!(error.kind(), "import.not_found" | "import.not_needed")
 }
