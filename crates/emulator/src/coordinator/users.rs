@@ -112,26 +112,41 @@ impl User {
         // The salt is not random until a password is set: the implicit root must be identical on all coordinators.
         let salt = hex::encode(&Sha256::digest(name)[..4]);
         let hash = password_hash(&salt, "");
-        Self {
+        let mut user = Self {
             user: name.to_owned(),
             active: true,
             extra: json!({}),
             salt,
             hash,
             databases: BTreeMap::new(),
+        };
+
+        // Root keeps this access even if it is replaced.
+        if name == ROOT_USER {
+            user.grant(SYSTEM_DATABASE, AccessLevel::Rw);
         }
+        user
     }
 
     /// The first user of a cluster.
     fn root() -> Self {
         let mut root = Self::new(ROOT_USER);
-        root.grant(SYSTEM_DATABASE, AccessLevel::Rw);
         root.grant(WILDCARD, AccessLevel::Rw);
         root
     }
 
     fn grant(&mut self, database: &str, level: AccessLevel) {
         self.set_level(database, None, Some(level));
+    }
+
+    /// Fails for root if a change has taken its write access to `_system`.
+    fn check_keeps_access(&self) -> ApiResult<()> {
+        let level = self.databases.get(SYSTEM_DATABASE).and_then(|access| access.level);
+        if self.user == ROOT_USER && level != Some(AccessLevel::Rw) {
+            let message = "the access level of 'root' to _system cannot be lowered";
+            return Err(ApiError::new(ErrorCode::Forbidden, message));
+        }
+        Ok(())
     }
 
     /// Sets or removes the access level for a database, or for a collection in it.
@@ -531,8 +546,10 @@ impl Coordinator {
 
     async fn delete_user(&self, request: &ApiRequest) -> ApiResult {
         let user = self.named_user(request)?;
-        // Store the implicit `root` first, because it could not be deleted otherwise.
-        self.change_user(&user).await?;
+        if user.user == ROOT_USER {
+            return Err(ErrorCode::Forbidden.into());
+        }
+
         self.write(Transaction::new().delete(user.path())).await?;
         Ok(success(StatusCode::ACCEPTED, json!({})))
     }
@@ -583,6 +600,7 @@ impl Coordinator {
         }
 
         user.set_level(database, collection, Some(level));
+        user.check_keeps_access()?;
         self.change_user(&user).await?;
 
         let key = collection.map_or(database.to_owned(), |name| format!("{database}/{name}"));
@@ -593,6 +611,7 @@ impl Coordinator {
         let mut user = self.named_user(request)?;
         let (database, collection) = access_target(request);
         user.set_level(database, collection, None);
+        user.check_keeps_access()?;
         self.change_user(&user).await?;
         Ok(success(StatusCode::ACCEPTED, json!({})))
     }
@@ -629,6 +648,27 @@ mod tests {
         // The user is gone for other coordinators, too.
         let (_, all) = cluster.coordinator("CRDN-2").send("GET /_api/user", None).await;
         assert_eq!(all["result"], json!([{"user": "root", "active": true, "extra": {}}]));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn root_keeps_its_access_to_the_system_database() {
+        let cluster = TestCluster::bootstrapped();
+        let coordinator = cluster.coordinator("CRDN-1");
+
+        for (request, body, status) in [
+            ("PUT /_api/user/root", Some(json!({"passwd": "x"})), 200),
+            (
+                "PUT /_api/user/root/database/_system",
+                Some(json!({"grant": "ro"})),
+                403,
+            ),
+            ("DELETE /_api/user/root/database/_system", None, 403),
+            ("DELETE /_api/user/root", None, 403),
+        ] {
+            assert_eq!(coordinator.status(request, body).await, status, "{request}");
+            let (_, response) = coordinator.send("GET /_api/user/root/database/_system", None).await;
+            assert_eq!(response["result"], "rw", "{request}");
+        }
     }
 
     #[tokio::test(start_paused = true)]
