@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
-use crate::support::{Folder, agencysh, assert_contains, assert_exit, embedded};
+use crate::support::{Folder, agencysh, agencysh_in, assert_contains, assert_exit, embedded};
 use crate::wait::wait_until;
 
 /// The tree of a cluster with 20,000 more records of jobs, and 100 more collections, of which `c99` has its only
@@ -144,4 +144,39 @@ fn a_watched_status_is_printed_again_when_it_changes() {
 
     assert!(first.is_some_and(|line| line.starts_with("Nothing is")));
     assert_eq!(changed.as_deref(), Some("Unavailable: no data can be written"));
+}
+
+#[test]
+fn status_says_that_a_new_leader_is_waiting_for_heartbeats() {
+    let folder = Folder::new();
+    let code = r#"
+        let cluster = cluster::current();
+        let server = db::create("orders", #{ replicationFactor: 2 }).shard("a").leader();
+        sleep(10);
+        server.kill();
+        cluster.leader().kill();
+        for moment in ["waiting", "later"] {
+            sleep(35);
+            dump::agency(cluster, #{ output: `${moment}.zip` });
+        }
+    "#;
+    agencysh_in(&folder, &["--simulated=3,3,1", "--seed=1", "eval", code]);
+
+    let status = |dump| agencysh_in(&folder, &["status", dump]).stdout;
+    let waiting = status("waiting.zip");
+    assert_contains(&waiting, "supervision  waiting after an election");
+    assert!(!waiting.contains("shard failover"), "{waiting}");
+    assert_contains(&status("later.zip"), "supervision  running");
+}
+
+#[test]
+fn a_complete_log_needs_no_tree() {
+    let folder = Folder::new();
+    let entry = |index: u64| json!({"_key": index.to_string(), "request": {"/arango/Plan/Version": index}});
+    let complete = folder.file("complete.json", json!([entry(0), entry(1), entry(2)]).to_string());
+    let compacted = folder.file("compacted.json", json!([entry(7)]).to_string());
+
+    assert_eq!(agencysh(&["get", "Plan/Version", "--dump", &complete]).stdout, "2\n");
+    assert_eq!(agencysh(&["status", &complete]).code, Some(5));
+    assert_eq!(agencysh(&["status", &compacted]).code, Some(2));
 }

@@ -29,6 +29,7 @@ mod maintenance;
 mod node;
 mod parts;
 pub mod paths;
+mod pause;
 mod readiness;
 pub mod repair;
 mod replicated_log;
@@ -60,6 +61,7 @@ pub use maintenance::Lease;
 pub use node::Node;
 pub use parts::SECTIONS;
 pub use paths::{LATEST_ID, MAINTENANCE};
+pub use pause::pause_after_election;
 pub use replicated_log::{Log, required_votes};
 pub use server::{
     BOOTSTRAP_DONE_SUFFIX, HealthStatus, Role, STATUS_SERVING, STATUS_SHUTDOWN, Server, is_creator_running,

@@ -34,6 +34,8 @@ pub struct Snapshot {
     pub gaps: Vec<Gap>,
     /// The times of the restarts in the log, oldest first, by server id. Empty unless the log has been read.
     pub restarts: BTreeMap<String, Vec<SystemTime>>,
+    /// When the leader took office. It is `None` unless the log has been read, and shows an election.
+    pub elected: Option<SystemTime>,
 }
 
 /// The members of the agency.

@@ -37,7 +37,10 @@ pub(super) fn abandoned_creation(tree: &Tree, entry: &Node<'_>) -> Option<Proble
     }
 
     let cause = match entry.at("coordinator").string() {
-        Some(id) => format!("it has isBuilding, but {id}, which was creating it, has failed or restarted"),
+        Some(id) => {
+            let name = tree.server(id).name();
+            format!("it has isBuilding, but {name}, which was creating it, has failed or restarted")
+        }
         None => "it has isBuilding, and names no coordinator that is creating it".to_owned(),
     };
     Some(Note.at(entry, "can neither be used nor be created again for now", cause))

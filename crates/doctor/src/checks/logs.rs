@@ -382,7 +382,8 @@ fn unapplied_settings(log: &Log<'_>) -> Vec<String> {
             ("allowedInQuorum", wanted.allowed_in_quorum != planned.allowed_in_quorum),
         ];
         let flags = flags.into_iter().filter(|(_, differs)| *differs && entry.exists());
-        differing.extend(flags.map(|(flag, _)| format!("{flag} of {id}")));
+        let name = entry.tree().server(id).name();
+        differing.extend(flags.map(|(flag, _)| format!("{flag} of {name}")));
     }
 
     if both_exist_and_differ(

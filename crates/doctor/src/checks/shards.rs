@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use agencysh_model::repair::server::START_FAILOVER;
 use agencysh_model::repair::shard::{LEADER_CHANGE, changeable_group, describe, replan};
 use agencysh_model::words::{
-    bring_back, bring_back_one, count, names, plain, server_with_state, servers_with_state, word,
+    bring_back, bring_back_one, count, duration, names, plain, server_with_state, servers_with_state, word,
 };
 use agencysh_model::{Job, JobState, Outage, Role, Shard, ShardGroup, Snapshot, Step, Tree};
 
@@ -156,9 +156,15 @@ fn lost_server(snapshot: &Snapshot, shard: &Shard<'_>, lost: &str) -> Problem {
         .next(next_step)
 }
 
-/// The advice for a server that has failed without a failover, for which waiting does not help.
+/// The advice for a server that is down, if there is a reason why its failover has not begun.
 fn missed_failover_advice(snapshot: &Snapshot, id: &str) -> Option<String> {
     let server = snapshot.tree.server(id);
+    if let Some(left) = snapshot.supervision_pause().filter(|_| !server.is_failed()) {
+        let (recovery, left) = (bring_back(snapshot, &[id]), duration(left));
+        return Some(format!(
+            "{recovery}, or wait {left} until the agency's new leader checks the servers"
+        ));
+    }
     if !server.is_failed() || !server.is_planned() || server.is_listed_as_failed() {
         return None;
     }

@@ -88,6 +88,9 @@ fn supervision(snapshot: &Snapshot) -> Option<String> {
         "in maintenance"
     } else {
         match tree.node("Supervision/State/Mode").string()? {
+            "Normal" if snapshot.supervision_pause().is_some() => {
+                "waiting after an election: a new leader gives the servers up to 55 s for a heartbeat"
+            }
             "Normal" => "running",
             mode => return Some(format!("stopped in mode {mode}")),
         }

@@ -153,6 +153,13 @@ impl Dump {
         let state = snapshot::if_present(self.state(agent, cancel))?.unwrap_or_default();
         let replayed = match RecordedLog::of_agent(self.path(), &state, is_leader) {
             Ok(log) if log.is_of_follower() => log.replay_committed(),
+            // A log that goes back to its first entry needs no tree.
+            Ok(log)
+                if log.tree.is_none()
+                    && let Ok(tree) = log.replay_committed() =>
+            {
+                Ok(tree)
+            }
             Err(error) if is_leader == Some(false) => Err(error),
             _ => return Ok((served()?, None)),
         };

@@ -109,17 +109,26 @@ impl Source {
     /// # Errors
     /// The run was stopped. If the log cannot be read, the snapshot stays as it is.
     pub fn add_restarts(&self, snapshot: &mut Snapshot) -> Result<(), SourceError> {
-        if !snapshot.may_have_restart_loop() {
-            return Ok(());
+        if snapshot.may_have_restart_loop() {
+            self.add_history(snapshot)?;
         }
+        Ok(())
+    }
 
-        let mut before = Tree::default();
+    /// Adds the restarts and the last election in the log to a snapshot.
+    fn add_history(&self, snapshot: &mut Snapshot) -> Result<(), SourceError> {
+        let (mut before, mut term) = (Tree::default(), None);
         let read = self.history(&mut |revision| {
             let after = Tree::new(revision.tree.clone());
-            if let Some(time) = revision.time.filter(|_| before.has(agencysh_model::paths::ROOT)) {
-                snapshot.add_restarts(&before, &after, time);
+            if before.has(agencysh_model::paths::ROOT) {
+                if term.is_some() && revision.term > term {
+                    snapshot.elected = revision.time;
+                }
+                if let Some(time) = revision.time {
+                    snapshot.add_restarts(&before, &after, time);
+                }
             }
-            before = after;
+            (before, term) = (after, revision.term);
         });
         match read {
             Err(stopped @ SourceError::Client(ClientError::Stopped(_))) => Err(stopped),
@@ -136,6 +145,11 @@ impl Source {
         let mut snapshot = self.snapshot()?;
         if let Self::Live(client) = self {
             client.check_servers(&mut snapshot)?;
+        }
+
+        // Only the log shows whether a new leader is still waiting for a server that is down.
+        if snapshot.lacks_heartbeats() && !snapshot.may_have_restart_loop() {
+            self.add_history(&mut snapshot)?;
         }
         Ok(snapshot)
     }

@@ -36,12 +36,6 @@ struct Acknowledgement {
     time: SystemTime,
 }
 
-/// Time that servers have to send a heartbeat to a new leader, in seconds.
-const HEARTBEAT_TIMEOUT_SECONDS: f64 = 55.0;
-
-/// A second limit for that time, as a multiple of the grace period. The shorter of the two applies.
-const HEARTBEAT_TIMEOUT_GRACE_PERIODS: f64 = 5.5;
-
 /// Delay before a new leader first looks for expired servers; capped at `1/12` of `expired_servers_grace_period`.
 const FIRST_CHECK_SECONDS: f64 = 300.0;
 
@@ -130,8 +124,7 @@ impl HealthMonitor {
             return true;
         }
 
-        let timeout = HEARTBEAT_TIMEOUT_SECONDS.min(HEARTBEAT_TIMEOUT_GRACE_PERIODS * round.settings.grace_period);
-        self.is_ready = round.leadership_age.as_secs_f64() > timeout
+        self.is_ready = round.leadership_age > agencysh_model::pause_after_election(round.settings.grace_period)
             || planned_servers(tree).all(|id| heartbeat(transient, id).is_some());
         if !self.is_ready && !std::mem::replace(&mut self.waiting_logged, true) {
             tracing::info!("waiting for heartbeats after a leadership change");
