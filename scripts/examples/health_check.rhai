@@ -2,6 +2,12 @@
 //
 // A check for a monitoring system such as Nagios: one line, and the exit code 0 (OK), 1 (WARNING) or 2 (CRITICAL).
 
+// Without a target, the run would check an emulated cluster, which is always healthy.
+if !env::options()["has-target"] {
+    print("UNKNOWN: name the cluster with --endpoint or --topology");
+    exit(3);
+}
+
 let findings = doctor::findings(model::read(agency::current())).filter(|finding| finding.severity != "notice");
 if findings.is_empty() {
     print("OK");

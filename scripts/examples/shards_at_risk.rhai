@@ -3,6 +3,9 @@
 // Lists the shards that would be unavailable if their leader failed now. With a file as argument it reads that dump.
 
 let arguments = env::args();
+if arguments.is_empty() && !env::options()["has-target"] {
+    throw "name a dump, or the cluster with --endpoint or --topology";
+}
 let cluster = model::read(if arguments.is_empty() { agency::current() } else { dump::open(arguments[0]) });
 
 let names = cluster.servers().map(|server| [server.id, server.short_name ?? server.id]).to_map();

@@ -25,8 +25,12 @@ const ARANGOSH_ENDPOINT: &str = "tcp://127.0.0.1:8529";
 /// Size of the agency unless an option says otherwise.
 const DEFAULT_AGENTS: usize = 3;
 
-/// Number of DB-servers if no option selects servers.
-const DEFAULT_DBSERVERS: usize = 3;
+/// The servers of a run unless an option gives their numbers.
+const DEFAULT_SIZE: ClusterSize = ClusterSize {
+    agents: DEFAULT_AGENTS,
+    dbservers: 3,
+    coordinators: 1,
+};
 
 /// Heading of these options in the help.
 pub(super) const HELP_HEADING: &str = "Connection";
@@ -67,7 +71,7 @@ pub(super) struct ConnectionArgs {
     #[arg(long, value_name = "SERVERS", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "3", value_parser = parse_servers)]
     processes: Option<ClusterSize>,
-    /// Binary to start with --processes instead of the emulator, such as a real arangod
+    /// Binary to start instead of the emulator, such as a real arangod; implies --processes=3,3,1
     #[arg(long, value_name = "PROGRAM")]
     pub(super) arangod: Option<PathBuf>,
     /// File with the JWT secret of the servers
@@ -213,6 +217,11 @@ impl ConnectionArgs {
         !self.endpoint.is_empty() || self.topology.is_some() || self.backend().is_some() || self.arangod.is_some()
     }
 
+    /// Returns whether an option or a variable selects the servers.
+    pub(super) fn has_target(&self) -> bool {
+        self.is_explicit() || self.endpoints().is_some() || self.topology_file().is_some()
+    }
+
     /// The variable that selects the servers, as `NAME=VALUE`.
     pub(super) fn target_variable(&self) -> Option<String> {
         if self.is_explicit() {
@@ -294,6 +303,26 @@ impl ConnectionArgs {
             .filter(|size| size.agents != DEFAULT_AGENTS || size.has_members())
     }
 
+    /// Says how to get servers that have what the emulator was asked for in vain.
+    pub(super) fn advice_for_unsupported(&self) -> String {
+        let (Some(backend), Some(size)) = (self.backend(), self.processes.or(self.embedded).or(self.simulated)) else {
+            let condition = if self.has_target() {
+                " in place of the target"
+            } else {
+                ""
+            };
+            return format!("use --arangod PROGRAM{condition} for real servers");
+        };
+
+        let (agents, dbservers, coordinators) = (size.agents, size.dbservers, size.coordinators);
+        if coordinators == 0 {
+            return format!(
+                "these servers have no coordinator: use --{backend}={agents},3,1 for documents and queries"
+            );
+        }
+        format!("for real servers, use --processes={agents},{dbservers},{coordinators} --arangod PROGRAM instead")
+    }
+
     /// Running servers selected by options or environment; `None` if servers have to be started.
     pub(super) fn existing_target(&self) -> CommandResult<Option<Target>> {
         if self.arangod.is_some() {
@@ -319,6 +348,7 @@ impl ConnectionArgs {
             "simulated": self.simulated.map(servers_json),
             "processes": self.processes.map(servers_json),
             "arangod": self.arangod,
+            "has-target": self.has_target(),
             "timeout": self.timeout.as_ref().map(Duration::as_secs_f64),
             "database": self.database,
             "username": self.username,
@@ -356,7 +386,15 @@ impl ConnectionArgs {
             return self.processes_target(size).map(Some);
         }
         if self.arangod.is_some() {
-            return Err(UsageError::Needs("--arangod", "--processes"));
+            HostSettings::at_most_one([
+                ("--arangod", true),
+                ("--endpoint", !self.endpoint.is_empty()),
+                ("--topology", self.topology.is_some()),
+                ("--embedded", self.embedded.is_some()),
+                ("--simulated", self.simulated.is_some()),
+            ])
+            .map_err(UsageError::of)?;
+            return self.processes_target(DEFAULT_SIZE).map(Some);
         }
         if let Some(size) = self.simulated {
             return self.simulated_target(size).map(Some);
@@ -418,7 +456,7 @@ impl ConnectionArgs {
     pub(super) fn target(&self) -> CommandResult<Target> {
         let default = LaunchOptions {
             defer_members: true,
-            ..LaunchOptions::embedded(DEFAULT_AGENTS, DEFAULT_DBSERVERS, 1)
+            ..LaunchOptions::embedded(DEFAULT_SIZE.agents, DEFAULT_SIZE.dbservers, DEFAULT_SIZE.coordinators)
         };
         Ok(self.selected_target()?.unwrap_or_else(|| default.into()))
     }

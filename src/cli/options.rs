@@ -164,18 +164,22 @@ impl GlobalOptions {
         build(self.script_builder()?.leak_data())
     }
 
-    /// The builder of [`Self::script_host`]. On a terminal, it logs a note when the host starts a cluster of its own.
+    /// The builder of [`Self::script_host`].
     pub(super) fn script_builder(&self) -> CommandResult<HostBuilder> {
-        let builder = self.target_builder()?.seed(self.connection.script_seed());
+        Ok(self.announcing_builder()?.seed(self.connection.script_seed()))
+    }
+
+    /// Like [`Self::target_builder`], but says on stderr if no option has selected the servers. Under cron, the
+    /// result of a script would otherwise pass for that of a real cluster.
+    pub(super) fn announcing_builder(&self) -> CommandResult<HostBuilder> {
+        let builder = self.target_builder()?;
         self.connection.announce_target();
-        if self.connection.selected_target()?.is_none() && std::io::stderr().is_terminal() {
-            return Ok(builder.on_start(|| {
-                output::eprintln(
-                    "note: no --endpoint or --topology: starting a cluster in this process, which ends with the run",
-                );
-            }));
+        if self.connection.has_target() {
+            return Ok(builder);
         }
-        Ok(builder)
+        Ok(builder.on_start(|| {
+            output::eprintln("note: no --endpoint or --topology: using an emulated cluster, which ends with the run");
+        }))
     }
 
     /// A host for a command that needs an explicitly selected agency.

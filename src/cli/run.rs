@@ -206,7 +206,7 @@ pub(super) fn watch_file(options: &GlobalOptions, file: &Path, arguments: &[Stri
 
         let script = read_file(&host, file).map(|text| Script::of_kind(ScriptKind::File, file, &text));
         let result = script.and_then(|script| host.run(script.arguments(arguments)));
-        note_unsupported(&host);
+        note_unsupported(options, &host);
         print_failure_notes(&host, &result);
         options.connection.record_seed_use(&host, result.as_ref().err());
         exit_code(options, &result, ExitCode::of_exit_call);
@@ -350,7 +350,7 @@ fn read_and_run(
 
     let result =
         text.and_then(|text| interrupt::run_script(host.interrupt_handle(), options.reporter(), || run(&text)));
-    note_unsupported(host);
+    note_unsupported(options, host);
     print_failure_notes(host, &result);
     options.connection.record_seed_use(host, result.as_ref().err());
     if let Err(error) = &result {
@@ -370,12 +370,13 @@ fn print_failure_notes(host: &Host, result: &RunResult) {
 }
 
 /// Reports the unsupported features that the run requested. The script may have caught the error, or never got one.
-pub(super) fn note_unsupported(host: &Host) {
+pub(super) fn note_unsupported(options: &GlobalOptions, host: &Host) {
     let entries = host.take_unsupported();
     if !entries.is_empty() {
         output::note(&format!(
-            "note: the emulator does not support {}; use --arangod PROGRAM for real servers",
-            entries.join(", ")
+            "note: the emulator does not support {}; {}",
+            entries.join(", "),
+            options.connection.advice_for_unsupported()
         ));
     }
 }
@@ -413,7 +414,7 @@ fn run_code(options: &GlobalOptions, code: &str, args: &[String]) -> CommandResu
     let result = interrupt::run_script(host.interrupt_handle(), options.reporter(), || {
         host.run(Script::of_kind(ScriptKind::Snippet, "<eval>", code).arguments(args))
     });
-    note_unsupported(&host);
+    note_unsupported(options, &host);
     print_failure_notes(&host, &result);
     options.connection.record_seed_use(&host, result.as_ref().err());
     Ok(result)

@@ -111,7 +111,7 @@ fn cursors_show_their_rows_without_moving() {
                 "db._query('RETURN 1 / 0')",
                 "null\nwarning: division by zero\n(1 row)\n",
             ),
-            ("db._explain('RETURN 1')", "use --arangod PROGRAM for real servers"),
+            ("db._explain('RETURN 1')", "use --processes=1,1,1 --arangod PROGRAM"),
             ("db._create('orders').all()", "(0 rows)\n"),
             ("db.orders.document(\"x\")", "1 | db.orders.document(\"x\")"),
         ],

@@ -151,6 +151,26 @@ fn the_embedded_agency_is_the_target_by_default() {
         "let a = agency::current(); a.set(\"x\", 5); [a.get(\"x\"), a.agents().len(), a.get(\"Plan/Version\")]",
     ]);
     assert_eq!(result.stdout, "[ \n  5, \n  3, \n  1 \n]\n", "{}", result.stderr);
+    assert_contains(&result.stderr, "no --endpoint or --topology: using an emulated cluster");
+
+    for arguments in [
+        &["eval", "1"][..],
+        &["--embedded=1", "eval", "agency::current().get(`x`); 1"],
+    ] {
+        assert_eq!(agencysh(arguments).stderr, "", "{arguments:?}");
+    }
+}
+
+#[test]
+fn the_examples_for_operators_refuse_a_target_that_nobody_chose() {
+    for (name, code) in [("health_check", 3), ("shards_at_risk", 1)] {
+        let result = agencysh(&[&format!("{}/scripts/examples/{name}.rhai", env!("CARGO_MANIFEST_DIR"))]);
+        assert_eq!(result.code, Some(code), "{result:?}");
+        assert_contains(
+            &(result.stdout + result.stderr.as_str()),
+            "with --endpoint or --topology",
+        );
+    }
 }
 
 #[test]
@@ -375,7 +395,11 @@ fn a_run_says_once_what_the_emulator_does_not_support() {
     "#;
     let output = agencysh(&["--simulated=1,1,1", "--seed", "1", "eval", code]);
 
-    let note = r#"does not support the failure point "one/of two?", the metric "missing"; use --arangod"#;
+    let note = r#"does not support the failure point "one/of two?", the metric "missing"; for real servers"#;
     assert_eq!(output.stderr.matches(note).count(), 1, "{}", output.stderr);
     assert_eq!(output.stdout, "there is no metric 'missing'\n");
+
+    let create = |servers| agencysh(&[servers, "eval", "db::create(`orders`).name"]);
+    assert_contains(&create("--simulated").stderr, "no coordinator: use --simulated=3,3,1");
+    assert_eq!(create("--simulated=3,3,1").stdout, "orders\n");
 }

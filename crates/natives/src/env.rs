@@ -245,7 +245,8 @@ pub(super) mod natives {
     ///
     /// `env::options() -> map`
     ///
-    /// Maps option names to values; secret names such as `password` are omitted.
+    /// Maps option names to values; secret names such as `password` are omitted. On the command line, `has-target` is
+    /// false if nothing has selected servers, so that the run gets an emulated cluster.
     /// arangosh equivalent: `SYS_OPTIONS`, `internal.options()`.
     ///
     /// ```rhai

@@ -241,7 +241,10 @@ impl Terminal {
 /// Compares an output with the page, apart from spaces at the ends of lines and the note about the environment.
 fn is_shown(output: &str, shown: &str) -> bool {
     let normalize = |text: &str| -> String {
-        let lines = text.lines().filter(|line| !line.starts_with("note: using AGENCYSH_"));
+        let notes = ["note: using AGENCYSH_", "note: no --endpoint or --topology"];
+        let lines = text
+            .lines()
+            .filter(|line| !notes.iter().any(|note| line.starts_with(note)));
         lines.flat_map(|line| [line.trim_end(), "\n"]).collect()
     };
     fits(&normalize(output), &normalize(shown))

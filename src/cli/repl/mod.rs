@@ -72,8 +72,7 @@ enum Ending {
 /// Runs the REPL with a host of its own.
 pub(super) fn run(options: &GlobalOptions, args: &ReplArgs) -> CommandResult {
     let target = options.connection.target_summary()?;
-    options.connection.announce_target();
-    let mut session = ReplSession::new(super::options::build(options.target_builder()?)?);
+    let mut session = ReplSession::new(super::options::build(options.announcing_builder()?)?);
     session.speaks_javascript = options.profile.speaks_javascript;
     interrupt::on_ctrl_c_in_repl(session.interrupt_handle());
     output::eprintln(concat!(

@@ -128,7 +128,7 @@ impl<'o> EntryRunner<'o> {
             None => self.run_code(text, Self::show),
         };
         self.last = begin.elapsed();
-        run::note_unsupported(self.session.borrow().host());
+        run::note_unsupported(self.options, self.session.borrow().host());
         next
     }
 

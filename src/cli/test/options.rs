@@ -197,7 +197,10 @@ impl TestArgs {
         if let Some(option) = process_option
             && backend.is_some_and(BackendKind::is_in_process)
         {
-            return Err(UsageError::Needs(option, "--backend processes"));
+            return Err(match self.backend {
+                Some(_) => UsageError::Needs(option, "--backend processes"),
+                None => UsageError::Conflict(option, "--simulated or --embedded"),
+            });
         }
 
         let backend = backend.or(process_option.map(|_| BackendKind::Processes));

@@ -327,10 +327,11 @@ fn failed(run: &TestRun) -> Vec<String> {
 /// The unsupported features, each with the number of tests that need it; empty if nothing is unsupported.
 fn unsupported_features(run: &TestRun) -> String {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut is_allowed = true;
+    let (mut is_allowed, mut has_only_agents) = (true, false);
     for file in &run.files {
         for result in file.results().filter(|result| result.verdict == Verdict::Unsupported) {
             is_allowed &= file.allows_unsupported;
+            has_only_agents |= !file.has_members;
             for feature in &result.unsupported {
                 *counts.entry(feature).or_default() += 1;
             }
@@ -347,6 +348,9 @@ fn unsupported_features(run: &TestRun) -> String {
             escape_control_characters(feature),
             plural(count, "test")
         );
+    }
+    if has_only_agents {
+        text += "documents and queries need a coordinator: fn cluster() { #{ dbservers: 3, coordinators: 1 } }\n";
     }
     if !is_allowed {
         text += "run these tests with --arangod PROGRAM, or accept a run without them with --allow-unsupported\n";
