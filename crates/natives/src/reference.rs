@@ -94,17 +94,18 @@ fn merge_overloads(docs: &mut Vec<NativeDoc>) {
 pub fn find<'a>(docs: &'a [NativeDoc], text: &str) -> Vec<&'a NativeDoc> {
     let text = text.trim().trim_end_matches("()");
     let query = text.to_lowercase();
+    // A function of `stdlib/arangosh` has an arangosh name, for which the replacement is the better answer.
+    let is_own = |doc: &&NativeDoc| !doc.namespace.starts_with("arangosh/");
     let named: Vec<&NativeDoc> = docs
         .iter()
-        .filter(|doc| doc.full_name() == query || doc.name == text)
+        .filter(|doc| doc.full_name() == query || (doc.name == text && is_own(doc)))
         .collect();
     if !named.is_empty() {
         return named;
     }
 
-    // Look for the name in a signature, such as `log.term` or `logs::create`. arangosh's objects have such names too.
-    let mut own = docs.iter().filter(|doc| !doc.namespace.starts_with("arangosh/"));
-    if let Some(doc) = own.find(|doc| doc.signature.callee == query) {
+    // Look for the name in a signature, such as `log.term` or `logs::create`.
+    if let Some(doc) = docs.iter().filter(is_own).find(|doc| doc.signature.callee == query) {
         return vec![doc];
     }
 
