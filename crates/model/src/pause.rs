@@ -30,9 +30,9 @@ impl Snapshot {
 
     /// If a new leader is still waiting for heartbeats, returns the time that its pause will last at most.
     pub fn supervision_pause(&self) -> Option<Duration> {
-        let elected = self.elected?;
-        let config = self.agents.leader().map(|leader| &leader.config);
-        let grace_period = config.and_then(|config| serde_json::Value::from(config.get(GRACE_PERIOD_PATH)?).as_f64());
+        let (elected, leader) = (self.elected?, self.agents.leader()?);
+        let grace_period = leader.config.get(GRACE_PERIOD_PATH);
+        let grace_period = grace_period.and_then(|seconds| serde_json::Value::from(seconds).as_f64());
         let pause = grace_period.map_or(MAX_PAUSE, pause_after_election);
 
         // A health record that this leader has written shows that the pause is over.

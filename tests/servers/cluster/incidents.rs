@@ -114,7 +114,7 @@ impl Shop {
         let cancel = client.control().cancel_check();
         let dump = Dump::open(&taken.archive, &cancel).unwrap();
         let source = Source::of_dump(dump, None, client.control().clone());
-        assert_eq!(self.status(&source.snapshot().unwrap()), live);
+        assert_eq!(self.status(&source.checked_snapshot().unwrap()), live);
     }
 
     /// What `status`, `servers`, `shards` and `can-restart` show, without the causes, which contain ages.
