@@ -122,7 +122,12 @@ impl Shop {
         let overview = overview(snapshot, &[]);
         let findings = overview.problems.iter().map(|problem| &problem.finding);
         let findings: Value = findings
-            .map(|finding| json!([finding.id, finding.impact, finding.consequence, finding.next_step]))
+            .map(|finding| {
+                // The time that is left of a pause has shrunk when the dump is taken.
+                let (advice, wait) = finding.next_step.split_once(", or wait ").unzip();
+                let next_step = (advice.unwrap_or(&finding.next_step), wait.is_some());
+                json!([finding.id, finding.impact, finding.consequence, next_step])
+            })
             .collect();
         json!({
             "headline": overview.headline, "findings": findings, "leader": snapshot.agents.leader_id,
