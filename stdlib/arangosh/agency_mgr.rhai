@@ -361,7 +361,7 @@ fn getReplicatedLogLeaderPlan(database, logId) { getReplicatedLogLeaderPlan(data
 fn getReplicatedLogLeaderPlan(database, logId, nothrow) {
     let term = store::read_parts(logs::at(database, logId)).plan?.currentTerm;
     if term?.leader != () {
-        return js::object(#{ leader: term.leader.serverId, term: term.term, rebootId: term.leader.rebootId });
+        return js::object(#{ leader: term.leader.serverId, term: term.term, rebootId: term.leader?.rebootId });
     }
 
     let error = js::error(`log ${database}/${logId} has no leader in its Plan`);
@@ -373,7 +373,7 @@ fn getReplicatedLogLeaderPlan(database, logId, nothrow) {
 /// `agency_mgr::getReplicatedLogLeaderTarget(database: string, logId: any) -> string | ()`
 ///
 /// Errors: `log.not_found`.
-fn getReplicatedLogLeaderTarget(database, logId) { store::read_part(logs::at(database, logId), "Target").leader }
+fn getReplicatedLogLeaderTarget(database, logId) { store::read_part(logs::at(database, logId), "Target")?.leader }
 
 /// Returns a check for `waitFor`: the participants work in a term, and the leader is established.
 ///
@@ -492,7 +492,7 @@ fn replicatedLogSetTargetParticipantsConfig(database, logId, participants) {
 /// `agency_mgr::replicatedLogUpdateTargetParticipants(database: string, logId: any, changes: Object) -> ()`
 fn replicatedLogUpdateTargetParticipants(database, logId, changes) {
     store::update_part(logs::at(database, logId), "Target", |target| {
-        target + #{ participants: logs::merged(target.participants, values::data(changes)) }
+        target + #{ participants: logs::merged(target?.participants, values::data(changes)) }
     });
     ()
 }
@@ -503,7 +503,7 @@ fn replicatedLogUpdateTargetParticipants(database, logId, changes) {
 fn replicatedLogUpdatePlanParticipantsConfigParticipants(database, logId, changes) {
     let plan = store::update_part(logs::at(database, logId), "Plan", |plan| {
         let config = plan.participantsConfig ?? #{};
-        config.participants = logs::merged(config.participants, values::data(changes));
+        config.participants = logs::merged(config?.participants, values::data(changes));
         config.generation = (config.generation ?? 0) + 1;
         plan + #{ participantsConfig: config }
     });

@@ -28,7 +28,7 @@ fn aql(strings, rest) {
 /// `aql::literal(text?: any) -> Object`
 fn literal() { literal(()) }
 fn literal(text) {
-    if js::is_object(text) && js::is_function(text.toAQL) {
+    if js::is_object(text) && js::is_function(text?.toAQL) {
         return text;
     }
 

@@ -390,7 +390,7 @@ fn removeByKeys(keys) {
 /// `collection.iterate(iterator: function, options?: Object) -> ()`
 fn iterate(iterator, options) {
     let options = values::options(options, ["limit", "probability"]);
-    let limit = if js::is_nil(options.limit) { "" } else { `LIMIT ${js::number(options.limit)} ` };
+    let limit = if js::is_nil(options?.limit) { "" } else { `LIMIT ${js::number(options.limit)} ` };
     let ending = `FILTER RAND() < ${js::number(options.probability ?? 1)} ${limit}RETURN doc`;
 
     let cursor = queries::execute(this, documents::example_query(this, #{}, ending, #{}));
@@ -410,7 +410,7 @@ fn iterate(iterator, options) {
 fn ensureVertexCentricIndex(rest) {
     let options = js::assign(js::object(#{ type: "hash" }), options_or(js::last(rest), #{}));
     let fields = if rest.len > 1 { js::take(rest, rest.len - 1) } else { options.fields };
-    let vertex = #{ outbound: "_from", inbound: "_to" }[js::text(options.direction).to_lower()];
+    let vertex = #{ outbound: "_from", inbound: "_to" }.get(js::text(options.direction).to_lower());
     if vertex == () || !js::is_list(fields) || fields.len == 0 {
         throw api::error(errors::BAD_PARAMETER, "the index needs fields, and the direction 'outbound' or 'inbound'");
     }
@@ -580,7 +580,7 @@ private fn first_row(collection, example, ending) {
 
 private fn write_matching(collection, example, operation, bind_vars, options) {
     let options = values::options(options, ["keepNull", "limit", "mergeObjects", "waitForSync"]);
-    let limit = if js::truthy(options.limit) { `LIMIT ${js::number(options.limit)} ` } else { "" };
+    let limit = if js::truthy(options?.limit) { `LIMIT ${js::number(options.limit)} ` } else { "" };
     let ending = `${limit}${operation} IN @@collection OPTIONS ${js::stringify(js::omit(options, ["limit"]))}`;
     let cursor = queries::execute(collection, documents::example_query(collection, example, ending, bind_vars));
     cursor.getExtra().stats.writesExecuted

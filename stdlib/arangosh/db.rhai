@@ -462,7 +462,7 @@ private fn change_document(method, id, arguments) {
 }
 
 private fn collection_of_index(index) {
-    let id = js::text(if js::is_object(index) { index.id } else { index });
+    let id = js::text(if js::is_object(index) { index?.id } else { index });
     if !id.contains("/") {
         throw api::error(errors::ARANGO_INDEX_HANDLE_BAD);
     }

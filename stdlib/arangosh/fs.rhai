@@ -271,5 +271,5 @@ private fn content_of(content) {
 
 /// `encoding` is a name, or an object with one.
 private fn encoding_name(encoding) {
-    if type_of(encoding) == "string" { encoding } else { values::options(encoding, ["encoding"]).encoding }
+    if type_of(encoding) == "string" { encoding } else { values::options(encoding, ["encoding"])?.encoding }
 }

@@ -45,6 +45,6 @@ fn properties(changes) {
 }
 
 private fn parts_for(scope) {
-    let is_all = if js::is_object(scope) { js::truthy(scope.all) } else { scope == true };
+    let is_all = if js::is_object(scope) { js::truthy(scope?.all) } else { scope == true };
     if is_all { #{ query: #{ all: true } } } else { #{} }
 }
