@@ -42,20 +42,20 @@ fn request(options) {
     }
 
     let given = values::options(options, global::OWN_OPTIONS + global::DOWNLOAD_OPTIONS);
-    if !(given.encoding in [(), "utf-8", "utf8"]) {
+    if !(given?.encoding in [(), "utf-8", "utf8"]) {
         throw errors::of_kind("argument.invalid", `the encoding must be "utf-8" or null, not "${given.encoding}"`);
     }
 
     let content = content_of(given);
-    let download = js::assign(js::pick(given, global::DOWNLOAD_OPTIONS), credentials_of(given.auth), #{
-        followRedirects: given.followRedirect,
-        headers: content.headers + values::headers(given.headers),
+    let download = js::assign(js::pick(given, global::DOWNLOAD_OPTIONS), credentials_of(given?.auth), #{
+        followRedirects: given?.followRedirect,
+        headers: content.headers + values::headers(given?.headers),
         maxRedirects: given.maxRedirects ?? global::MAX_REDIRECTS,
-        returnBodyAsBuffer: js::is_null(options.encoding),
+        returnBodyAsBuffer: js::is_null(options?.encoding),
     });
     let native = downloads::native_options(download) + #{ body: content.body };
 
-    response_of(http::request(given["method"] ?? "GET", url_of(given), native), given.json != false)
+    response_of(http::request(given["method"] ?? "GET", url_of(given), native), given?.json != false)
 }
 
 /// Sends a GET request, like `request`.
@@ -101,22 +101,22 @@ private fn with_method(method, url, options) {
 
 /// The URL; `qs` replaces its query.
 private fn url_of(options) {
-    let url = options.url ?? options.uri;
+    let url = options.url ?? options?.uri;
     if !js::truthy(url) {
         throw js::error("the request has no URL");
     }
 
-    let query = form_text(options.qs);
+    let query = form_text(options?.qs);
     if query == "" { url } else { `${url.split("?")[0]}?${query}` }
 }
 
 /// The body, and the header with its type.
 private fn content_of(options) {
-    if js::truthy(options.json) {
+    if js::truthy(options?.json) {
         return typed_body("application/json", if "body" in options { js::serialize(options.body) } else { "" });
     }
 
-    let body = js::plain(options.body);
+    let body = js::plain(options?.body);
     switch type_of(body) {
         "string" => typed_body("text/plain; charset=utf-8", body),
         "blob" => typed_body("application/octet-stream", body),
@@ -135,7 +135,7 @@ private fn form_text(form) {
 
 private fn credentials_of(auth) {
     let auth = values::options(auth, ["bearer", "jwt", "password", "username"]);
-    let token = auth.jwt ?? auth.bearer;
+    let token = auth.jwt ?? auth?.bearer;
     if token == () { auth } else { #{ jwt: token } }
 }
 

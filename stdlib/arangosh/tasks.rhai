@@ -11,12 +11,12 @@ import "<stdlib>/arangosh/support/api" as api;
 ///
 /// `tasks::register(spec: Object) -> Object`
 fn register(spec) {
-    if js::is_function(spec.command) {
+    if js::is_function(js::property(spec, "command")) {
         // The server expects statements, not a function.
         spec = js::assign(#{}, spec, #{ command: `(${js::text(spec.command)})(params)` });
     }
-    let route = if js::is_nil(spec.id) { "POST /_api/tasks" } else { "PUT /_api/tasks/{id}" };
-    api::send(#{ id: spec.id }, route, #{ body: spec })
+    let route = if js::is_nil(spec?.id) { "POST /_api/tasks" } else { "PUT /_api/tasks/{id}" };
+    api::send(#{ id: spec?.id }, route, #{ body: spec })
 }
 
 /// Returns a task, given by its id or an object with `id`; without one, a list of all.
@@ -30,4 +30,4 @@ fn get(task) { api::send(target_of(task), if js::is_nil(task) { "GET /_api/tasks
 /// `tasks::unregister(task: any) -> Object`
 fn unregister(task) { api::send(target_of(task), "DELETE /_api/tasks/{id}") }
 
-private fn target_of(task) { #{ id: if js::is_object(task) { task.id } else { task } } }
+private fn target_of(task) { #{ id: if js::is_object(task) { task?.id } else { task } } }

@@ -133,7 +133,7 @@ fn uniqid() { servers::agency().unique_id() }
 /// Returns whether `globals::ARANGODB_CLIENT_VERSION` reports a property, such as "asan" or "failure-tests".
 ///
 /// `test_helper_common::versionHas(name: string) -> boolean`
-fn versionHas(name) { build::details()[name] == "true" }
+fn versionHas(name) { build::details()?[name] == "true" }
 
 /// Same as `internal::isEnterprise`.
 ///

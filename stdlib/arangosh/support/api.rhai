@@ -28,9 +28,9 @@ const VELOCYPACK = "application/x-velocypack";
 fn send(target, route) { send(target, route, #{}) }
 fn send(target, route, parts) {
     let words = route.split(" ");
-    let path = path_of(target, words[1]) + values::query(parts.query);
-    let body = if "fields" in parts { values::members(parts.fields) } else { parts.body };
-    let headers = transaction_header(target._transaction) + values::members(parts.headers);
+    let path = path_of(target, words[1]) + values::query(parts?.query);
+    let body = if "fields" in parts { values::members(parts.fields) } else { parts?.body };
+    let headers = transaction_header(target?._transaction) + values::members(parts?.headers);
 
     let response = requests::raw(words[0], path, body, headers);
     if response.error {
@@ -43,7 +43,7 @@ fn send(target, route, parts) {
     if response.parsedBody == () && response.body != () && response.headers["content-type"] == global::VELOCYPACK {
         js::parse_vpack(response.body);
     }
-    if parts.verbatim == true { requests::body_of(response) } else { requests::checked(requests::body_of(response)) }
+    if parts?.verbatim == true { requests::body_of(response) } else { requests::checked(requests::body_of(response)) }
 }
 
 /// Creates a handle whose methods are those of a module; it is bound to the current database unless `_dbName` is given.

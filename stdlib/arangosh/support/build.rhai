@@ -56,7 +56,7 @@ private fn ask_program() {
         }
         throw error;
     }
-    if result.exit != 0 {
+    if result?.exit != 0 {
         throw js::error(`'${program} --version' failed; repair or remove that program: ${result.stderr}`);
     }
 

@@ -19,8 +19,8 @@ const HANDLES = js::map_of([]);
 ///
 /// `kind` is `collection` or `view`.
 fn handle_of(kind, description) {
-    let members = #{ _id: description.id, _name: description.name, _status: description.status };
-    members._type = description.type;
+    let members = #{ _id: description.id, _name: description.name, _status: description?.status };
+    members._type = description?.type;
 
     let known = find(kind, description.name);
     if known != () && known._id == description.id {

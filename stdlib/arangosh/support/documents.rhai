@@ -50,7 +50,7 @@ fn read(collection, selector, options, unless) {
 ///
 /// `documents::change(collection: Object, method: string, selector: any, data: any, options: any) -> any`
 fn change(collection, method, selector, data, options) {
-    let ignores_revisions = js::truthy(options.overwrite);
+    let ignores_revisions = js::truthy(options?.overwrite);
     let query = values::members(js::pick(options, global::WRITE_OPTIONS)) + #{ ignoreRevs: ignores_revisions };
     let parts = #{ query: query, headers: headers_of(options) };
     if js::is_list(selector) {
@@ -116,7 +116,7 @@ fn example_query(collection, example, ending, bind_vars) {
     js::object(#{ query: `${text} ${ending}`, bindVars: bind_vars })
 }
 
-private fn id_of(selector) { if js::is_object(selector) { selector._id ?? selector._key } else { selector } }
+private fn id_of(selector) { if js::is_object(selector) { selector._id ?? selector?._key } else { selector } }
 
 /// Returns the collection handle extended with the selector's `key`, for `api::send`.
 ///
@@ -135,16 +135,16 @@ fn target_of(collection, selector) {
 }
 
 private fn precondition(selector) {
-    let has_revision = js::is_object(selector) && !js::is_nil(selector._rev);
+    let has_revision = js::is_object(selector) && !js::is_nil(selector?._rev);
     if has_revision { #{ "if-match": js::stringify(selector._rev) } } else { #{} }
 }
 
 private fn headers_of(options) {
-    let allows_dirty_reads = if js::truthy(options.allowDirtyReads) { true } else { () };
-    #{ "x-arango-allow-dirty-read": allows_dirty_reads, "x-arango-trx-id": options.transactionId }
+    let allows_dirty_reads = if js::truthy(options?.allowDirtyReads) { true } else { () };
+    #{ "x-arango-allow-dirty-read": allows_dirty_reads, "x-arango-trx-id": options?.transactionId }
 }
 
-private fn unless_silent(response, options) { if js::truthy(options.silent) { true } else { response } }
+private fn unless_silent(response, options) { if js::truthy(options?.silent) { true } else { response } }
 
 /// The documents of a write for a list of selectors, each with the key and revision of its selector.
 private fn with_identities(selectors, documents) {

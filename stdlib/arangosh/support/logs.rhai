@@ -93,7 +93,7 @@ fn merged(participants, changes) {
 /// Asks a coordinator to change the leader in Target; `suffix` is the end of the route.
 fn request_leader(log, method, suffix) {
     let path = `/_db/${log.database}/_api/log/${log.id}/leader${suffix}`;
-    js::value(requests::to_coordinator(log.cluster, method, path, #{ json: #{} }).result)
+    js::value(requests::to_coordinator(log.cluster, method, path, #{ json: #{} })?.result)
 }
 
 /// Returns the `shards` of the collection with a name or an id, and the ids of their logs as `shardsToLogs`.
@@ -136,8 +136,8 @@ private fn missing_part(state) {
 
 /// Checks that a leader has committed an entry in `term` or later. Current keeps the report of a former leader.
 private fn unestablished_leader(state, term) {
-    let leader = state.current.leader;
-    if !is_at_least(leader?.term, term) || leader.leadershipEstablished != true {
+    let leader = state.current?.leader;
+    if !is_at_least(leader?.term, term) || leader?.leadershipEstablished != true {
         `no leader is established in term ${term}`
     }
 }
@@ -148,10 +148,10 @@ private fn late_participant(log, state, servers, term, local_states) {
         let local = state.current.localStatus?[id];
         let problem = if local == () {
             "has not reported yet"
-        } else if term != () && !is_at_least(local.term, term) {
+        } else if term != () && !is_at_least(local?.term, term) {
             `has not reached term ${term}`
-        } else if local_states != () && local.state !in local_states {
-            `is ${local.state}, not ${local_states[0]}`
+        } else if local_states != () && local?.state !in local_states {
+            `is ${local?.state}, not ${local_states[0]}`
         };
         if problem != () {
             return `${store::server_name(log, id)} ${problem}`;

@@ -65,7 +65,7 @@ private fn checked_body(operation, status, body) {
     let message = `'${operation}' failed with status ${status}: ${term::compact(body)}`;
 
     let error = errors::of_kind(kind, message, #{ op: operation, body: body }) + #{ code: status };
-    if type_of(body) == "map" && type_of(body.errorNum) == "i64" {
+    if type_of(body) == "map" && type_of(body?.errorNum) == "i64" {
         error.error_num = body.errorNum;
     }
     throw error;

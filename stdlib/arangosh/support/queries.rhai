@@ -17,7 +17,7 @@ const BODY_MEMBERS = ["query", "bindVars", "batchSize", "cache", "count", "optio
 ///
 /// If `query` is an object with a member `query`, `bind_vars` is omitted and the later arguments move up by one.
 fn body_of(query, bind_vars, cursor_options, options) {
-    if js::is_object(query) && !js::is_function(query.toAQL) {
+    if js::is_object(query) && !js::is_function(query?.toAQL) {
         return with_options(js::pick(query, global::BODY_MEMBERS), bind_vars, cursor_options);
     }
     with_options(js::object(#{ query: query, bindVars: js::defined(bind_vars) }), cursor_options, options)
@@ -60,7 +60,7 @@ fn execute(owner, body) {
 /// Returns the text of an object with the method `toAQL`, and any other query as it is.
 ///
 /// `queries::text_of(query: any) -> any`
-fn text_of(query) { if js::is_object(query) && js::is_function(query.toAQL) { query.toAQL() } else { query } }
+fn text_of(query) { if js::is_object(query) && js::is_function(query?.toAQL) { query.toAQL() } else { query } }
 
 private fn with_options(body, cursor_options, options) {
     body.query = text_of(body.query);

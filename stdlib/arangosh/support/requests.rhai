@@ -23,7 +23,7 @@ fn raw(method, path, body, headers) {
     if !arango::has_credentials() {
         headers.authorization = headers.authorization ?? global::DEFAULT_AUTHORIZATION;
     }
-    let body = encoded_body(body, headers["content-type"]);
+    let body = encoded_body(body, headers?["content-type"]);
 
     let response = switch method {
         "GET" => arango::get_raw(path, headers),

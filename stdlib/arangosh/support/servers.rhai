@@ -101,7 +101,7 @@ fn options() {
         cluster: matching("single", ()).is_empty(),
         coordinators: matching("coordinator", ()).len(),
         dbServers: matching("dbserver", ()).len(),
-        isInstrumented: "true" in [build.asan, build.tsan, build.coverage],
+        isInstrumented: "true" in [build?.asan, build?.tsan, build?.coverage],
         skipServerJS: (build["v8-version"] ?? "none") in ["none", ""],
     })
 }

@@ -13,7 +13,7 @@ import "<stdlib>/arangosh/support/api" as api;
 ///
 /// Errors: 10 without `collections`.
 fn body_of(spec) {
-    if !js::is_object(spec) || !js::is_object(spec.collections) {
+    if !js::is_object(spec) || !js::is_object(spec?.collections) {
         throw api::error(errors::BAD_PARAMETER, "a transaction needs an object with 'collections'");
     }
 
@@ -32,7 +32,7 @@ fn body_of(spec) {
 ///
 /// Errors: 10 without `collections`, or with an `action`.
 fn open(spec) {
-    let id = if js::is_object(spec) { spec._id } else if js::typeof(spec) in ["number", "string"] { spec };
+    let id = if js::is_object(spec) { spec?._id } else if js::typeof(spec) in ["number", "string"] { spec };
     api::handle("transaction", #{ _id: js::text(id ?? begin(body_of(spec))), _done: false })
 }
 
