@@ -79,7 +79,7 @@ heading("End of the tour. `agencysh doc` describes all functions.");
 
 fn show_log() {
     heading("A replicated log");
-    if arango::get("/_api/version?details=true").details["replication2-enabled"] != "true" {
+    if arango::get("/_api/version?details=true").details?["replication2-enabled"] != "true" {
         print("  skipped: this arangod is built without replication version 2");
         return;
     }

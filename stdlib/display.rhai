@@ -151,7 +151,7 @@ private fn replicas(owner, leader, servers) {
 
 private fn job_state(job) {
     let record = job.read();
-    let server = record.server ?? record.fromServer;
+    let server = record.server ?? record?.fromServer;
     record + #{ server: if server != () { store::server_name(job, server) } }
 }
 

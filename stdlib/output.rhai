@@ -20,7 +20,7 @@ fn show(value, text) {
         text = text.map(|line| term::escape(line)).join("\n");
     }
 
-    switch env::options().format {
+    switch env::options()?.format {
         "json" => print(term::escape(json::stringify(value, 2), true)),
         "yaml" => term::write(json::to_yaml(value)),
         _ => if text != "" { print(term::escape(text, true)); }

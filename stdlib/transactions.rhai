@@ -19,8 +19,8 @@ const MAX_SHOWN_LOSSES = 5;
 /// ```
 fn change_lines(changes) {
     changes.map(|change| {
-        let before = json::stringify(change.before);
-        let after = json::stringify(change.after);
+        let before = json::stringify(change?.before);
+        let after = json::stringify(change?.after);
         if after.len > global::MAX_SHOWN_CHARS {
             after = after.sub_string(0, global::MAX_SHOWN_CHARS) + "…";
         }
@@ -116,7 +116,7 @@ private fn show(preview) {
     let escaped = lines.map(|line| term::escape(line));
 
     let shown = ["applied", "failed", "rejected", "changes", "lost"].map(|key| [key, preview[key]]).to_map();
-    switch env::options().format {
+    switch env::options()?.format {
         "json" => print(json::stringify(shown, 2)),
         "yaml" => print(json::to_yaml(shown)),
         _ => print(if lines.is_empty() { "nothing would change" } else { escaped.join("\n") })

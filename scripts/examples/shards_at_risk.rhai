@@ -14,7 +14,7 @@ let at_risk = cluster.shards().filter(|shard| shard.successors.is_empty() && !sh
 let rows = at_risk.map(|shard| #{
     collection: `${shard.database}/${shard.collection}`,
     shard: shard.name,
-    leader: names[shard.leader ?? ""],
+    leader: names.get(shard.leader ?? ""),
     replicas: shard.planned.len,
     complete: shard.complete_copies.len,
 });

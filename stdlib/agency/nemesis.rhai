@@ -170,7 +170,7 @@ private fn draw_step(cluster, key, fault, names, max_seconds) {
 
 private fn can_overlap(active, step) {
     let needs_agency = global::FAULTS[step.fault].needs_agency ?? false;
-    !active.is_empty() && !needs_agency && active.all(|other| other.server != step.server)
+    !active.is_empty() && !needs_agency && active.all(|other| other?.server != step.server)
 }
 
 private fn default_faults(cluster, roles) {
@@ -228,8 +228,8 @@ private fn checked_groups(cluster, schedule) {
     for (given, index) in schedule {
         try {
             let step = checked_step(cluster, given);
-            let is_down = groups[-1].some(|other| takes_down(other) && other.server == step.server);
-            require(!is_down || !takes_down(step), `it overlaps another step that takes ${step.server} down`);
+            let is_down = groups[-1].some(|other| takes_down(other) && other.server == step?.server);
+            require(!is_down || !takes_down(step), `it overlaps another step that takes ${step?.server} down`);
             check_agents_run(cluster, step, groups[-1]);
             groups[-1].push(step + #{ number: index + 1 });
         } catch (caught) {
@@ -238,7 +238,7 @@ private fn checked_groups(cluster, schedule) {
             throw error;
         }
 
-        if given.overlap != true {
+        if given?.overlap != true {
             groups.push([]);
         }
     }
@@ -247,7 +247,7 @@ private fn checked_groups(cluster, schedule) {
 
 /// Throws if a step needs the agency while one of the `active` steps keeps an agent down.
 private fn check_agents_run(cluster, step, active) {
-    if global::FAULTS[step.fault].needs_agency != true {
+    if global::FAULTS[step.fault]?.needs_agency != true {
         return;
     }
 
@@ -260,13 +260,13 @@ private fn check_agents_run(cluster, step, active) {
 /// Returns the step with the names that its servers have in the cluster, which are the same in the next run.
 private fn checked_step(cluster, step) {
     require(type_of(step) == "map", `a step is a map such as #{ fault: "election" }, not ${term::compact(step)}`);
-    check_fault(cluster, step.fault);
+    check_fault(cluster, step?.fault);
     errors::check_options(step, keys_of(step));
     require(is_amount(step.seconds ?? 0), "'seconds' must be a number that is not negative");
     require(type_of(step.overlap ?? false) == "bool", "'overlap' must be true or false");
 
     for field in global::FAULTS[step.fault].fields {
-        let value = step[field];
+        let value = step?[field];
         if step.fault == "move_shard" {
             require(value == () || (type_of(value) == "i64" && value >= 0), `'${field}' must be an integer from 0 up`);
         } else if field == "latency" {
@@ -360,7 +360,7 @@ private fn inject(cluster, step, active, work, limit) {
 private fn move_shard(cluster, step, work, limit) {
     let shards = wait::retry(|| store::planned_shards(cluster, ()), limit);
     let own = shards.filter(|shard| !shard.collection.starts_with("_"));
-    let chosen = at(if own.is_empty() { shards } else { own }, step.shard);
+    let chosen = at(if own.is_empty() { shards } else { own }, step?.shard);
 
     // A shard that is distributed like another moves only with that one.
     let planned = shards.find(|shard| shard.name == chosen?.prototype);
@@ -373,15 +373,15 @@ private fn move_shard(cluster, step, work, limit) {
     let free = servers.filter(|server| server.id !in planned.planned);
 
     // If every server has a replica, only the leadership can move.
-    let from = if free.is_empty() { planned.leader } else { at(planned.planned, step.from) };
-    let to = at(if from == planned.leader { servers.filter(|server| server.id != from) } else { free }, step.to);
+    let from = if free.is_empty() { planned.leader } else { at(planned.planned, step?.from) };
+    let to = at(if from == planned.leader { servers.filter(|server| server.id != from) } else { free }, step?.to);
     if to == () {
         return log::info(`nemesis: nothing is moved: no other DB-server accepts shard ${planned.name}`);
     }
 
     log::info(`nemesis: moving shard ${planned.name} of ${planned.collection} from ${cluster.find(from)} to ${to}`);
     let job = jobs::move_shard(cluster.shard(planned.name), limit + #{ from: from, to: to });
-    if step.overlap != true {
+    if step?.overlap != true {
         let has_ended = || wait::retry(|| job.read(), limit).state in ["Finished", "Failed"];
         wait::retry(|| operation::keep_busy(work, has_ended), limit + #{ label: `${job} to finish`, attempts: 1 });
         job.wait_until_finished(limit);

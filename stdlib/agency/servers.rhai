@@ -184,7 +184,7 @@ private fn during_maintenance(location, action) {
 
 /// Stops a real arangod and lets it upgrade its data. The emulator's servers have nothing to upgrade.
 private fn upgrade_data(server) {
-    let arangod = server.cluster.snapshot().options.arangod;
+    let arangod = server.cluster.snapshot().options?.arangod;
     if arangod == () {
         return;
     }

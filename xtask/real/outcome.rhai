@@ -14,7 +14,7 @@ fn watch(name, server, role) {
     for shard in collection.shards.keys() {
         let roles = #{};
         for (id, index) in collection.shards[shard] { roles[id] = if index == 0 { "leader" } else { "follower" }; }
-        if roles[server.id] != role { continue; }
+        if roles.get(server.id) != role { continue; }
 
         roles[server.id] = "X";
         return #{ title: `${role} of ${name}`, collection: collection.id, id: shard, roles: roles };
@@ -72,9 +72,9 @@ private fn describe(incident) {
 
     let is_locked = agency::current().get(`Supervision/DBServers/${incident.server}`) != ();
     let lines = [if is_locked { "X is locked" } else { "X is not locked" }];
-    lines += describe_jobs(jobs.filter(|job| job.entry.server == incident.server), roles);
+    lines += describe_jobs(jobs.filter(|job| job.entry?.server == incident.server), roles);
     for shard in incident.shards {
-        let facts = describe_shard(shard) + describe_jobs(jobs.filter(|job| job.entry.shard == shard.id), shard.roles);
+        let facts = describe_shard(shard) + describe_jobs(jobs.filter(|job| job.entry?.shard == shard.id), shard.roles);
         lines += facts.map(|fact| `${shard.title}: ${fact}`);
     }
     lines

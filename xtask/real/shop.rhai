@@ -25,7 +25,7 @@ fn send(method, path) { send(method, path, ()) }
 
 fn send(method, path, body) {
     let result = try_send(method, path, body);
-    if type_of(result) == "map" && result.error == true { throw `${method} ${path}: ${result.errorMessage}`; }
+    if type_of(result) == "map" && result?.error == true { throw `${method} ${path}: ${result.errorMessage}`; }
     result
 }
 
@@ -40,7 +40,7 @@ fn try_command(arguments) {
 /// Runs a command that changes the cluster, and has to succeed.
 fn change(arguments) {
     let result = try_command(arguments + ["--yes"]);
-    assert::equal(result.exit, 0, `${arguments.join(" ")}: ${result.stdout}${result.stderr}`);
+    assert::equal(result?.exit, 0, `${arguments.join(" ")}: ${result.stdout}${result.stderr}`);
 }
 
 /// Runs a command that inspects the cluster, and returns its parsed output.
@@ -97,7 +97,7 @@ fn spare_server(shard) {
 fn wait_for_failover(server) {
     let id = server.id;
     let is_replaced = |collections| {
-        let replicated = collections.values().filter(|collection| collection.replicationFactor == 2);
+        let replicated = collections.values().filter(|collection| collection?.replicationFactor == 2);
         replicated.all(|collection| collection.shards.values().all(|servers| servers[0] != id))
     };
     for database in ["_system", "shop"] {

@@ -50,7 +50,7 @@ private fn succeeds(job, deadline) {
     loop {
         let response = shop::coordinator().request("PUT", `/_api/job/${job}`);
         if response.code != 204 {
-            return response.code < 300 && json::parse(response.body).all(|document| document.error != true);
+            return response.code < 300 && json::parse(response.body).all(|document| document?.error != true);
         }
         if time::now() > deadline { return false; }
         time::sleep(0.2);
@@ -108,6 +108,6 @@ fn forecast(server) {
 
 /// Dumps the agency without the id of this machine, which the servers register.
 private fn take_dump() {
-    let host = shop::send("GET", "/_api/version?details=true").details.host;
+    let host = shop::send("GET", "/_api/version?details=true").details?.host;
     dump::agency(cluster::current(), #{ output: fs::temp_dir(), secrets: if host == () { [] } else { [host] } }).archive
 }

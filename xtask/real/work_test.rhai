@@ -92,7 +92,7 @@ private fn clean_out(database, version) {
         return;
     }
 
-    assert::equal(result.exit, 0, result.stderr);
+    assert::equal(result?.exit, 0, result.stderr);
     judge(`clean-out-with-replication-${version}`, "After all other healthy work, a DB-server was cleaned out.");
 }
 

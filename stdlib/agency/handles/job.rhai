@@ -52,7 +52,7 @@ fn wait_until_finished(options) {
         switch record.state {
             "Finished" => outstanding_effect(job.cluster, record) ?? true,
             "Failed" => throw failure(job, record),
-            _ => `${record.type} is in ${record.state}`,
+            _ => `${record?.type} is in ${record.state}`,
         }
     };
     let agency = job.cluster.agency();
@@ -62,8 +62,8 @@ fn wait_until_finished(options) {
 private fn paths(job) { store::JOB_STATES.map(|state| `Target/${state}/${job.id}`) }
 
 private fn failure(job, record) {
-    let message = `${job} (${record.type}) failed: ${record.reason ?? "the supervision gave no reason"}`;
-    errors::of_kind("jobs.failed", message, #{ id: job.id, job: record, reason: record.reason })
+    let message = `${job} (${record?.type}) failed: ${record.reason ?? "the supervision gave no reason"}`;
+    errors::of_kind("jobs.failed", message, #{ id: job.id, job: record, reason: record?.reason })
 }
 
 /// Returns which effect of a finished job is still missing, or `()` if none is.

@@ -103,7 +103,7 @@ fn append(payload, options) {
 /// Errors: `cluster.no_leader`; `agency.bad_response` if there is no such entry; those of `server.request`.
 fn entry(index, options) {
     let fetch = |log| requests::to_server(established_leader(log), "GET", route(log, `entry/${index}`), #{});
-    reading(this, options, fetch).result.payload
+    reading(this, options, fetch).result?.payload
 }
 
 /// Adds a DB-server as a follower.
@@ -135,7 +135,7 @@ fn remove_participant(server, options) {
     change_part(this, "Target", options, |log, target| {
         let id = participant_id(log, target.participants, server);
         target.participants.remove(id);
-        if target.leader == id {
+        if target?.leader == id {
             target.remove("leader");
         }
         target
@@ -315,10 +315,10 @@ private fn change_part(log, part, options, appointed, change) {
 }
 
 private fn check_feasible(log, target, appointed) {
-    let in_quorum = target.participants.values().filter(|own| own.allowedInQuorum != false).len();
+    let in_quorum = target.participants.values().filter(|own| own?.allowedInQuorum != false).len();
     let problem = if in_quorum < target.config.writeConcern {
         `its write concern needs ${target.config.writeConcern} participants that are allowedInQuorum; add one first`
-    } else if appointed != () && target.participants[target.leader].allowedAsLeader == false {
+    } else if appointed != () && target.participants[target.leader]?.allowedAsLeader == false {
         `${appointed} is not allowedAsLeader; change that with set_flags first`
     };
     if problem != () {

@@ -83,7 +83,7 @@ fn checked(log, part, spec) {
 
 /// Throws unless a Target or Plan belongs to this log.
 fn check_id(log, part, spec) {
-    if type_of(spec) != "map" || spec.id != log.id {
+    if type_of(spec) != "map" || spec?.id != log.id {
         throw bad_spec(log, part, `must be a map with the id ${log.id}, not ${term::compact(spec)}`);
     }
 }
@@ -91,7 +91,7 @@ fn check_id(log, part, spec) {
 /// Throws unless the attributes have the expected types. `types` maps paths such as "currentTerm.term" to type names.
 fn check_types(log, part, spec, types) {
     for path in types.keys() {
-        let value = path.split(".").reduce(|parent, name| if type_of(parent) == "map" { parent[name] }, spec);
+        let value = path.split(".").reduce(|parent, name| if type_of(parent) == "map" { parent?[name] }, spec);
         if type_of(value) != types[path] {
             throw bad_spec(log, part, `needs ${path} of type ${types[path]}, not ${term::compact(value)}`);
         }

@@ -18,7 +18,7 @@ fn paths(log) { ["Target", "Plan", "Current"].map(|part| path(log, part)) }
 
 /// Reads `target`, `plan` and `current` in one request; a missing one is `()`.
 fn read_parts(log) {
-    let root = log.cluster.agency().read(paths(log)).arango;
+    let root = log.cluster.agency().read(paths(log))?.arango;
     let id = `${log.id}`;
     #{
         target: root?.Target?.ReplicatedLogs?[log.database]?[id],
@@ -42,7 +42,8 @@ fn read_part(log, part) {
 fn status_of(log) {
     let model = model::read(log.cluster, paths(log) + shard_paths(`/${log.database}`));
     if model.get(`Plan/Databases/${log.database}`) != () {
-        model.logs().get(0) ?? if model.get(path(log, "Target")) != () { #{ problem: "it is not in the Plan" } }
+        let unplanned = #{ problem: "it is not in the Plan", leader: (), term: (), readable: false };
+        model.logs().get(0) ?? if model.get(path(log, "Target")) != () { unplanned }
     }
 }
 
