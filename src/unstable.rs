@@ -13,7 +13,8 @@ pub use {
         to_json, to_plain,
     },
     agencysh_os::{OwnerProcess, lock},
-    agencysh_runtime::script::{ScriptError, stdlib::PRELUDE},
+    agencysh_runtime::script::ScriptError,
+    agencysh_runtime::source::stdlib::PRELUDE,
     agencysh_store::path::{absolute_path, segments},
     agencysh_testing::{
         Event, FileTags, Glob, Observer, Selection, TestRun, TestSettings, TestShard, validate_isolation_check,

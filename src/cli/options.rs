@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use agencysh_runtime::FinalSymlink;
-use agencysh_runtime::script::translation::is_javascript;
+use agencysh_runtime::source::translation::is_javascript;
 use clap::{ArgMatches, Args, ColorChoice, ValueEnum};
 use rhai::Dynamic;
 

@@ -8,7 +8,7 @@ use agencysh_cluster::{Cluster, LaunchOptions};
 use agencysh_natives::agency::AgencyTarget;
 use agencysh_natives::{from_json, open_source, source_error};
 use agencysh_runtime::script::read_script_bytes;
-use agencysh_runtime::script::translation::is_javascript;
+use agencysh_runtime::source::translation::is_javascript;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_testing::{ClusterRequirements, is_ported_suite};
 

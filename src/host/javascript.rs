@@ -7,7 +7,7 @@ use agencysh_control::RunControl;
 use agencysh_natives::NativeError;
 use agencysh_port::{Finding, SessionNames, Text, TranslateError, Translation};
 use agencysh_runtime::script::lookup::{Lookup, Search};
-use agencysh_runtime::script::translation::{Form, TranslatedScript};
+use agencysh_runtime::source::translation::{Form, TranslatedScript};
 
 use super::{ErrorName, Host, HostError, ScriptError};
 
@@ -18,7 +18,7 @@ pub(crate) struct TranslatedEntry {
     pub(crate) undeclared_names: Vec<String>,
 }
 
-/// The [`Translator`](agencysh_runtime::script::translation::Translator) of all hosts.
+/// The [`Translator`](agencysh_runtime::script::resolver::Translator) of all hosts.
 pub(super) fn translate(
     name: &str,
     source: &str,

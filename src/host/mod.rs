@@ -53,7 +53,8 @@ use agencysh_runtime::script::debugger::Debugger;
 use agencysh_runtime::script::interpreter::Interpreter;
 
 pub(crate) use agencysh_natives::{ErrorName, Permission, PermissionError, Permissions};
-pub(crate) use agencysh_runtime::script::{ScriptError, ScriptFileError, read_script, read_script_from, stdlib};
+pub(crate) use agencysh_runtime::script::{ScriptError, ScriptFileError, read_script, read_script_from};
+pub(crate) use agencysh_runtime::source::stdlib;
 pub(crate) use agencysh_runtime::{Limits, MAX_CALL_DEPTH};
 pub use builder::HostBuilder;
 pub(crate) use error::SettingsError;

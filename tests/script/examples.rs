@@ -4,7 +4,7 @@ use agencysh::{Host, Permissions, Script};
 use agencysh_cluster::LaunchOptions;
 use agencysh_natives::reference::{NativeDoc, find, reference};
 use agencysh_natives::required_permissions;
-use agencysh_runtime::script::stdlib;
+use agencysh_runtime::source::stdlib;
 use agencysh_test_support::parallel::check_all;
 use axum::Router;
 use axum::extract::{Path, Request};

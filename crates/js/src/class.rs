@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_macros::natives;
 use agencysh_os::lock;
-use agencysh_runtime::script::translation::FunctionOrigin;
+use agencysh_runtime::source::translation::FunctionOrigin;
 use rhai::{Dynamic, ImmutableString};
 
 use crate::coercion::{to_string, type_of};

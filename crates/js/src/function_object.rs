@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_os::lock;
 use agencysh_runtime::link::{LinkedFunction, written_name};
-use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
-use agencysh_runtime::script::translation::FunctionOrigin;
+use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
+use agencysh_runtime::source::translation::FunctionOrigin;
 use rhai::{Dynamic, FnPtr, ImmutableString, Map};
 
 use crate::class::Class;

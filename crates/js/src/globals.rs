@@ -7,9 +7,9 @@ use agencysh_macros::natives;
 use agencysh_runtime::NativeContext;
 use agencysh_runtime::link;
 use agencysh_runtime::script::lookup::ShellModule;
-use agencysh_runtime::script::sources::Sources;
-use agencysh_runtime::script::translation::Form;
 use agencysh_runtime::script::{ExitRequest, resolver};
+use agencysh_runtime::source::Sources;
+use agencysh_runtime::source::translation::Form;
 use rhai::{Dynamic, EvalAltResult};
 
 use crate::builtins::{self, builtin};

@@ -4,7 +4,7 @@ use std::any::TypeId;
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use agencysh_runtime::link::CLOSURE_PREFIX;
+use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::{DataHandle, link};
 use rhai::{Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared};

@@ -9,7 +9,7 @@ use agencysh_runtime::link::{self, Export, File, LinkedFunction};
 use agencysh_runtime::lock;
 use agencysh_runtime::script::lookup::{INSTALLATION_ADVICE, ShellModule, installed_names};
 use agencysh_runtime::script::resolver::{self, Required};
-use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
+use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, Engine, ImmutableString, Token};
 
 use crate::coercion::to_string;

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::path::PathBuf;
 
 use agencysh_runtime::script::ScriptError;
-use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
+use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
 use agencysh_syntax::tokens::{TokenKind, tokenize};
 use rhai::{EvalAltResult, Position};

@@ -1,9 +1,10 @@
 //! Converts errors of the engine to script errors with location, stack trace and hint.
 
 use agencysh_runtime::EngineError;
-use agencysh_runtime::link::{CLOSURE_PREFIX, written_name};
-use agencysh_runtime::script::stdlib::SOURCE_PREFIX;
+use agencysh_runtime::link::written_name;
+use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::{Frame, Location, ScriptError};
+use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{EvalAltResult, Position};
 
 use crate::diagnostic::Source;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use agencysh_natives::reference::{NativeDoc, constants, reference};
 use agencysh_runtime::DataHandle;
-use agencysh_runtime::script::stdlib;
+use agencysh_runtime::source::stdlib;
 use agencysh_runtime::tree::{ArrayTree, MapTree};
 use agencysh_syntax::index::{Declaration, DeclarationKind, Target};
 use rhai::{Dynamic, Engine, FnNamespace, FuncInfo};

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use agencysh_natives::handle;
 use agencysh_natives::reference::{NativeDoc, Signature, constants, functions_of, namespaces};
-use agencysh_runtime::script::stdlib;
+use agencysh_runtime::source::stdlib;
 use agencysh_syntax::cursor::{self, CursorContext, Receiver};
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex, Target};
 use agencysh_syntax::tokens::KEYWORDS;

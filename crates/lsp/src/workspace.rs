@@ -6,7 +6,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use agencysh_runtime::script::{read_script_bytes, stdlib};
+use agencysh_runtime::script::read_script_bytes;
+use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::{DeclarationKind, ScriptIndex, Target};
 use lsp_types::Location;
 use url::Url;

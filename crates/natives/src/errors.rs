@@ -8,7 +8,7 @@ use agencysh_runtime::failures::ErrorId;
 use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::ExitRequest;
-use agencysh_runtime::script::sources::Sources;
+use agencysh_runtime::source::Sources;
 use agencysh_runtime::tree::expand_trees;
 use agencysh_runtime::{EngineError, NativeContext, check_keys};
 use rhai::Module;

@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{LazyLock, OnceLock};
 
 use agencysh_runtime::handle::HandleType;
-use agencysh_runtime::link::CLOSURE_PREFIX;
 use agencysh_runtime::options;
-use agencysh_runtime::script::stdlib;
+use agencysh_runtime::rewrite::CLOSURE_PREFIX;
+use agencysh_runtime::source::stdlib;
 use rhai::Engine;
 
 use super::{NAMESPACES, arangosh_names, declared_options, errors};

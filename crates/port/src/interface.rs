@@ -8,7 +8,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use agencysh_js::gaps::may_have_more_parameters;
 use agencysh_js::member_name;
-use agencysh_runtime::script::stdlib;
+use agencysh_runtime::source::stdlib;
 use agencysh_syntax::index::{Declaration, DeclarationKind, ScriptIndex};
 
 /// The directory of arangosh's modules in the standard library.

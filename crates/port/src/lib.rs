@@ -48,7 +48,7 @@ use std::sync::Arc;
 
 use agencysh_control::{RunControl, Stop};
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
-use agencysh_runtime::script::translation::{Form, FunctionOrigin};
+use agencysh_runtime::source::translation::{Form, FunctionOrigin};
 pub use entry::{global_entry, is_valid, split_entries};
 pub use parser::has_open_end;
 

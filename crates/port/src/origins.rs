@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use agencysh_js::private_members;
-use agencysh_runtime::script::translation::FunctionOrigin;
+use agencysh_runtime::source::translation::FunctionOrigin;
 
 use crate::operator::BinaryOp;
 use crate::source::Edit;

@@ -7,7 +7,7 @@ use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
 use agencysh_runtime::script::lookup::{Files, Importer, Lookup, Search, normalized};
-use agencysh_runtime::script::translation::Form;
+use agencysh_runtime::source::translation::Form;
 
 use crate::exports::Cycle;
 use crate::interface::{Interface, Module};

@@ -5,7 +5,7 @@ use std::path::{Path as FilePath, PathBuf};
 use agencysh_runtime::script::lookup::{
     Found, Inclusion, Lookup, ShellModule, comes_with_arangosh, has_extension, is_file_path, normalized, without_js,
 };
-use agencysh_runtime::script::stdlib;
+use agencysh_runtime::source::stdlib;
 
 use crate::interface::Module;
 use crate::operator::BinaryOp;

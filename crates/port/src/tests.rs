@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use agencysh_control::RunControl;
 use agencysh_runtime::script::lookup::{Files, Lookup, Search};
-use agencysh_runtime::script::translation::Form;
+use agencysh_runtime::source::translation::Form;
 
 use crate::{SessionNames, Text, TranslateError, TranslatedFile, Translation};
 use crate::{split_entries, translate, translate_text};

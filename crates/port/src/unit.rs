@@ -5,7 +5,7 @@ use std::path::Path as FilePath;
 
 use agencysh_js::globals;
 use agencysh_runtime::script::lookup::{Lookup, is_file_path};
-use agencysh_runtime::script::translation::Form;
+use agencysh_runtime::source::translation::Form;
 
 use crate::emit::{self, Analysis};
 use crate::exports::{self, Cycle, Exports};

@@ -11,6 +11,7 @@ use super::error::{ErrorName, NativeError};
 use super::permissions::Permissions;
 use super::random;
 use crate::limits::Limits;
+use crate::link::Linker;
 use crate::lock;
 use crate::log::{LogLevels, log_on_this_thread};
 use crate::script::resolver::Resolver;
@@ -44,8 +45,9 @@ pub struct NativeContext {
     pub(super) permissions: Permissions,
     /// This is a field rather than an extension because a field is faster to access.
     pub(super) random: random::RandomSource,
-    /// Weak, since the resolver and its modules refer to this context.
+    /// Weak, since the resolver, the linker and their modules refer to this context.
     pub(super) resolver: OnceLock<Weak<Resolver>>,
+    pub(super) linker: OnceLock<Weak<Linker>>,
     extensions: Mutex<Vec<Arc<dyn std::any::Any + Send + Sync>>>,
 }
 
@@ -67,12 +69,12 @@ impl NativeContext {
 
     /// Returns the resolver of the host that makes this call.
     pub(super) fn resolver_of(call: &NativeCallContext) -> Option<Arc<Resolver>> {
-        Self::resolver_in(call.tag()?)
+        call.tag()?.read_lock::<Arc<Self>>()?.resolver.get()?.upgrade()
     }
 
-    /// Returns the resolver of the host whose runs have `tag`.
-    pub(super) fn resolver_in(tag: &Dynamic) -> Option<Arc<Resolver>> {
-        tag.read_lock::<Arc<Self>>()?.resolver.get()?.upgrade()
+    /// Returns the linker of the host whose runs have `tag`.
+    pub(super) fn linker_in(tag: &Dynamic) -> Option<Arc<Linker>> {
+        tag.read_lock::<Arc<Self>>()?.linker.get()?.upgrade()
     }
 
     /// Returns the context of the runs that have `tag`.
@@ -217,6 +219,7 @@ impl NativeContextBuilder {
             permissions: self.permissions.unwrap_or_else(Permissions::all),
             random,
             resolver: OnceLock::new(),
+            linker: OnceLock::new(),
             extensions: Mutex::new(self.extensions),
         });
         run.control.set_log(Arc::clone(run.extension::<LogLevels>().queue()));

@@ -2,18 +2,22 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`script`] | the engine with its limits, compilation, imports, the standard library |
+//! | [`script`] | the engine with its limits, compilation, imports |
+//! | [`link`] | lexical scope across modules |
 //! | [`rewrite`] | the pass that adapts a syntax tree before it runs |
+//! | [`source`] | the texts of scripts: the standard library, translated JavaScript |
 //! | [`prelude`] | names that most files of built-in functions use |
 //! | [`argument`], [`options`], [`convert`], [`dispatch`] | arguments, options, JSON, the module of a namespace |
 //! | `context`, `permissions`, `limits` | state, permissions and resource limits of a run |
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
 //! | `callbacks` | faster calls of closures by `map`, `filter` and similar functions |
-//! | [`link`], [`tree`] | lexical scope across modules; read-only views of large JSON |
+//! | [`tree`] | read-only views of large JSON |
 //! | [`handle`], `data_handle` | opaque values, such as servers; values that refer to shared data |
 //!
-//! Start with [`script`]. The context of a run, its errors and its permissions refer to each other: the context holds
+//! Start with [`script`]. Each of the first four modules uses only those below it.
+//!
+//! The context of a run, its errors and its permissions refer to each other: the context holds
 //! the permissions and the importer, a check of a permission returns an error, and an error takes its trace from the
 //! context.
 
@@ -69,7 +73,9 @@ pub mod printing;
 pub mod random;
 pub mod rewrite;
 pub mod script;
+mod script_error;
 mod sorting;
+pub mod source;
 pub mod standard_functions;
 mod suggestion;
 pub mod tree;

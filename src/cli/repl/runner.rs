@@ -10,7 +10,7 @@ use agencysh_client::{AgencyClient, ClientError, truncated};
 use agencysh_logging::secrets::{mask_endpoint, mask_source};
 use agencysh_natives as natives;
 use agencysh_os::atomic_file;
-use agencysh_runtime::script::translation::is_javascript;
+use agencysh_runtime::source::translation::is_javascript;
 use rhai::Dynamic;
 
 use super::command::{self, Action, ReplCommand, expand_path};

@@ -10,7 +10,7 @@ use agencysh_natives::cluster::Clusters;
 use agencysh_natives::test::{SKIPPED_KIND, TestRegistry};
 use agencysh_natives::{NativeContext, NativeError, cluster_error};
 use agencysh_os::lock;
-use agencysh_runtime::script::translation::is_javascript;
+use agencysh_runtime::source::translation::is_javascript;
 use agencysh_testing::{ClusterRequirements, Code, Completion, HostFactory, HostResult, ScriptHost, ServerRequest};
 use rhai::{AST, EvalAltResult, Position};
 use serde_json::{Map, Value};

@@ -7,8 +7,9 @@ use agencysh_natives::MAX_PRINT_ARGUMENTS;
 use agencysh_natives::handle::{method_names, type_named};
 use agencysh_natives::language_reference::language_reference;
 use agencysh_natives::reference::{Signature, functions_of, reference};
-use agencysh_runtime::link::{CLOSURE_PREFIX, written_name};
+use agencysh_runtime::link::written_name;
 use agencysh_runtime::nearest;
+use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_syntax::index::ScriptIndex;
 
 use super::{handles, javascript, values};

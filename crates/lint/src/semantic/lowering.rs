@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use agencysh_runtime::link::CLOSURE_PREFIX;
+use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use rhai::{
     AST, ASTFlags, Expr, FlowControl, FnCallExpr, FnPtr, Ident, Position, ScriptFuncDef, ScriptFuncPayload, Shared,
     Stmt, StmtBlock,

@@ -14,7 +14,7 @@ use std::any::TypeId;
 use agencysh_logging::secrets::MASK;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::rewrite::has_secret_argument;
-use agencysh_runtime::script::sources::Sources;
+use agencysh_runtime::source::Sources;
 use rhai::Module;
 
 /// An optional message that precedes the description of the failure.

@@ -15,7 +15,7 @@ use agencysh_cluster::Cluster;
 use agencysh_runtime::dispatch::method_arities;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::resolver::add_library_functions;
-use agencysh_runtime::script::stdlib;
+use agencysh_runtime::source::stdlib;
 use agencysh_runtime::tree::MapTree;
 use agencysh_runtime::{call, nearest};
 use rhai::Module;

@@ -6,8 +6,8 @@ use agencysh_runtime::failures::{ErrorId, Failures, RecordedFailure};
 use agencysh_runtime::link::CurrentLine;
 use agencysh_runtime::prelude::*;
 use agencysh_runtime::script::debugger::pause_at_failure;
-use agencysh_runtime::script::sources::Sources;
 use agencysh_runtime::script::{ExitRequest, ScriptError};
+use agencysh_runtime::source::Sources;
 use rhai::EvalAltResult;
 
 use super::sequence::{self, Step, Suite};

@@ -1,6 +1,6 @@
 //! Declarations of variables and functions.
 
-use agencysh_runtime::script::translation::Form;
+use agencysh_runtime::source::translation::Form;
 
 use super::Emitter;
 use super::jumps::FrameKind;

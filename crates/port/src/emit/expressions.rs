@@ -2,7 +2,7 @@
 
 use agencysh_js::builtin;
 use agencysh_js::globals::may_be_predefined;
-use agencysh_runtime::script::translation::Form;
+use agencysh_runtime::source::translation::Form;
 
 use super::Emitter;
 use super::calls::MAX_ARGUMENTS;

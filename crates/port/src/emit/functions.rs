@@ -1,6 +1,6 @@
 //! Functions and closures.
 
-use agencysh_runtime::script::translation::{FunctionOrigin, ORIGIN_PARAMETER};
+use agencysh_runtime::source::translation::{FunctionOrigin, ORIGIN_PARAMETER};
 
 use super::Emitter;
 use super::effects::is_listed;

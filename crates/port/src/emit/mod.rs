@@ -43,7 +43,7 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
-use agencysh_runtime::script::translation::{Form, FunctionOrigin};
+use agencysh_runtime::source::translation::{Form, FunctionOrigin};
 use jumps::{Frame, Tail};
 
 use crate::exports::Exports;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rhai::{ImmutableString, Position};
 
 use crate::failures::ErrorId;
-use crate::script::translation::{FunctionOrigin, TranslatedScript};
+use crate::source::translation::{FunctionOrigin, TranslatedScript};
 
 /// A tracked function, or the top level of a file.
 #[derive(Debug)]

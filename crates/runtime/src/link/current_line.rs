@@ -14,12 +14,12 @@ use rhai::{
     ScriptFuncPayload, Stmt, StmtBlock,
 };
 
+use super::FailedLocals;
 use super::call_stack::{CallStack, Site, StackFrame, TrackedCode, frames_of};
-use super::{CLOSURE_PREFIX, FailedLocals};
 use crate::failures::{ErrorId, Failures};
-use crate::rewrite::node;
-use crate::script::stdlib::SOURCE_PREFIX;
-use crate::script::translation::{FunctionOrigin, TranslatedScript};
+use crate::rewrite::{CLOSURE_PREFIX, node};
+use crate::source::stdlib::SOURCE_PREFIX;
+use crate::source::translation::{FunctionOrigin, TranslatedScript};
 use crate::{EngineResult, lock};
 
 /// Functions of the library `js` that stand for tests of a value. They neither fail nor run a script.

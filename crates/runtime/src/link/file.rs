@@ -10,10 +10,10 @@ use rhai::{
     Module, Position, Scope, ScriptFuncDef, ScriptFuncPayload, Shared, Span,
 };
 
-use super::{CLOSURE_PREFIX, Imports, NOT_RUN, VisibleNames, hidden_methods, resolver_of};
-use crate::rewrite::node;
-use crate::script::sources::Sources;
-use crate::script::translation::TranslatedScript;
+use super::{Imports, NOT_RUN, VisibleNames, hidden_methods, linker_of};
+use crate::rewrite::{CLOSURE_PREFIX, node};
+use crate::source::Sources;
+use crate::source::translation::TranslatedScript;
 use crate::{EngineResult, lock};
 
 /// The name of the library variable that holds the number of its file. It is not a valid identifier in scripts.
@@ -106,7 +106,7 @@ impl File {
         let mut functions = Vec::new();
         let mut overloads = HashMap::<_, Vec<usize>>::new();
         for (index, function) in ast.iter_fn_def().enumerate() {
-            let enter = move |context: &mut EvalContext| resolver_of(context)?.linker.enter(context, number, index);
+            let enter = move |context: &mut EvalContext| linker_of(context)?.enter(context, number, index);
             let gateway = with_body(function, node::body(Span::NONE, enter));
 
             // The names of closures are unique already.

@@ -6,7 +6,7 @@ use rhai::{Caches, Dynamic, EvalContext, FnPtr, ImmutableString, Module, NativeC
 
 use super::file::is_gateway_name;
 use super::{File, NOT_RUN, file_number};
-use crate::script::translation::FunctionOrigin;
+use crate::source::translation::FunctionOrigin;
 use crate::{EngineResult, NativeContext, lock};
 
 /// A function or closure of a linked file, resolved for a call from a built-in function.
@@ -31,8 +31,8 @@ impl<'a> LinkedFunction<'a> {
 
     /// As [`Self::find`], but the caller need not be linked. In that case, the function cannot call its closures.
     pub(crate) fn find_for_any_caller(call: &NativeCallContext, pointer: &'a FnPtr, arguments: usize) -> Option<Self> {
-        let resolver = NativeContext::resolver_of(call)?;
-        let files = lock(&resolver.linker.files);
+        let linker = NativeContext::linker_in(call.tag()?)?;
+        let files = lock(&linker.files);
         let caller = file_number(call.global_runtime_state()).and_then(|number| files.get(number));
 
         // The closures of a module that has been reloaded have the same names in both versions.
@@ -133,23 +133,21 @@ pub fn call_new_gateway(
     if !is_gateway_name(name) {
         return Ok(None);
     }
-    let Some(resolver) = NativeContext::resolver_in(context.tag()) else {
+    let Some(linker) = NativeContext::linker_in(context.tag()) else {
         return Ok(None);
     };
 
     let count = arguments.len().saturating_sub(usize::from(is_method));
-    let has_gateway = lock(&resolver.linker.files)
-        .owner(name)
-        .is_some_and(|(file, overloads)| {
-            overloads
-                .iter()
-                .any(|number| file.function(*number).params.len() == count)
-        });
+    let has_gateway = lock(&linker.files).owner(name).is_some_and(|(file, overloads)| {
+        overloads
+            .iter()
+            .any(|number| file.function(*number).params.len() == count)
+    });
     if !has_gateway || file_number(context.global_runtime_state()).is_none() {
         return Ok(None);
     }
 
-    resolver.linker.refresh(context.global_runtime_state_mut());
+    linker.refresh(context.global_runtime_state_mut());
 
     // The caller's cache may remember that the function is missing.
     let mut caches = Caches::new();

@@ -10,7 +10,7 @@ use super::file::{take_argument, with_body};
 use crate::EngineResult;
 use crate::handle::HandleType;
 use crate::rewrite::node;
-use crate::script::stdlib::SOURCE_PREFIX;
+use crate::source::stdlib::SOURCE_PREFIX;
 
 /// Returns the functions of a file that would hide a method, each with the type that has the method.
 pub(super) fn find(ast: &AST) -> impl Iterator<Item = (&'static HandleType, &Shared<ScriptFuncDef>)> {

@@ -12,7 +12,7 @@ use std::sync::OnceLock;
 use rhai::{Dynamic, Engine, EvalAltResult, FnNamespace, FuncRegistration, Module, NativeCallContext, Position};
 
 use crate::rewrite::{Signature, Survey};
-use crate::script::stdlib::SOURCE_PREFIX;
+use crate::source::stdlib::SOURCE_PREFIX;
 use crate::{DataHandle, EngineResult, dispatch};
 
 thread_local! {

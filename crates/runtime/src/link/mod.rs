@@ -30,8 +30,7 @@ use rhai::{
 
 use crate::rewrite::node::{self, Purpose};
 use crate::rewrite::{Destination, Evidence, SyntaxTree};
-use crate::script::resolver::Resolver;
-use crate::script::sources::Sources;
+use crate::source::Sources;
 use crate::{EngineResult, NativeContext, lock};
 use file::FILE_NUMBER;
 use method_positions::MethodPositions;
@@ -45,9 +44,6 @@ pub use function::{LinkedFunction, call_new_gateway};
 pub(crate) use locals::Locals;
 pub use locals::{FailedLocals, VisibleNames};
 pub use method_positions::take_method_position;
-
-/// Prefix of the engine's names for closures.
-pub const CLOSURE_PREFIX: &str = "anon$";
 
 /// The number of the running script among the files.
 const SCRIPT: usize = 0;
@@ -465,9 +461,9 @@ impl Linker {
     }
 }
 
-/// Returns the resolver, and with it the linker, of the run in which a node is evaluated.
-fn resolver_of(context: &EvalContext) -> EngineResult<Arc<Resolver>> {
-    NativeContext::resolver_in(context.tag()).ok_or_else(|| NativeContext::missing().into_engine_error(Position::NONE))
+/// Returns the linker of the run in which a node is evaluated.
+fn linker_of(context: &EvalContext) -> EngineResult<Arc<Linker>> {
+    NativeContext::linker_in(context.tag()).ok_or_else(|| NativeContext::missing().into_engine_error(Position::NONE))
 }
 
 /// The number of the file whose code runs in `global`, if it is linked.
@@ -478,8 +474,8 @@ fn file_number(global: &GlobalRuntimeState) -> Option<usize> {
 /// Returns the file in which the call of a built-in function is written, if it is linked.
 pub fn calling_file(call: &NativeCallContext) -> Option<Arc<File>> {
     let number = file_number(call.global_runtime_state())?;
-    let resolver = NativeContext::resolver_of(call)?;
-    lock(&resolver.linker.files).get(number).cloned()
+    let linker = NativeContext::linker_in(call.tag()?)?;
+    lock(&linker.files).get(number).cloned()
 }
 
 /// Inserts a statement that records the state of a file at its start, and after its exports and imports.
@@ -504,7 +500,7 @@ fn record_statement(file: &Arc<File>, event: Event) -> Stmt {
         Purpose::Link,
         Position::NONE,
         move |context| {
-            resolver_of(context)?.linker.record(context, &file, &event);
+            linker_of(context)?.record(context, &file, &event);
             Ok(Dynamic::UNIT)
         },
     )))

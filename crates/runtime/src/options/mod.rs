@@ -23,7 +23,7 @@ use std::sync::{Arc, OnceLock};
 use crate::argument::{as_float, as_integer, type_with_article};
 use crate::handle::HandleType;
 use crate::prelude::*;
-use crate::script::stdlib;
+use crate::source::stdlib;
 
 pub use call::{CallOptions, check_keys};
 

@@ -12,7 +12,7 @@ use agencysh_os::atomic_file::parent_folder;
 
 use super::{FinalSymlink, Permissions, resolve_symlinks};
 use crate::script::lookup::has_extension;
-use crate::script::translation::is_javascript;
+use crate::source::translation::is_javascript;
 use crate::{NativeContext, NativeError, lock};
 
 /// The real path for each pinned absolute path.

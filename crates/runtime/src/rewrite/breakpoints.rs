@@ -11,7 +11,7 @@ use super::node;
 use crate::link::Locals;
 use crate::prelude::*;
 use crate::script::debugger::{self, PauseReason};
-use crate::script::sources::Sources;
+use crate::source::Sources;
 
 pub(super) const NAME: &str = "breakpoint";
 

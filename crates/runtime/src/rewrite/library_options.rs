@@ -11,7 +11,7 @@ use super::{node, visit};
 use crate::argument::{as_float, as_integer, type_with_article};
 use crate::options::{self, Declarations, OptionsComment};
 use crate::prelude::*;
-use crate::script::stdlib;
+use crate::source::stdlib;
 use crate::{into_plain, tree};
 
 const PARAMETER: &str = "options";

@@ -52,6 +52,9 @@ pub use operands::{Comparison, Operands};
 pub use secrets::has_secret_argument;
 pub(crate) use survey::{Signature, Survey};
 
+/// Prefix of the engine's names for closures.
+pub const CLOSURE_PREFIX: &str = "anon$";
+
 /// A parsed text.
 pub struct SyntaxTree {
     statements: Vec<Stmt>,

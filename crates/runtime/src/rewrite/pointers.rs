@@ -9,8 +9,9 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use rhai::{EvalAltResult, Expr, ScriptFuncDef, ScriptFuncPayload, StmtBlock};
 
 use super::node;
-use crate::link::{self, CLOSURE_PREFIX};
+use crate::link;
 use crate::prelude::*;
+use crate::rewrite::CLOSURE_PREFIX;
 
 /// The pointers to the closures of a file, by the names that Rhai gave them.
 pub(super) struct Closures(HashMap<ImmutableString, FnPtr>);

@@ -11,8 +11,8 @@ use rhai::{EvalContext, Expr, FnCallExpr, Position, ScriptFuncDef};
 
 use super::node;
 use super::visit::{self, Part};
-use crate::link::CLOSURE_PREFIX;
 use crate::prelude::*;
+use crate::rewrite::CLOSURE_PREFIX;
 
 /// The keys under which some expressions read their values.
 #[derive(Clone, Default)]

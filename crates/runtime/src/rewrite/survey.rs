@@ -6,8 +6,8 @@ use rhai::{ASTFlags, Expr, FnCallExpr, ImmutableString, Module, Namespace, Scrip
 
 use super::breakpoints;
 use super::visit::{self, Part};
-use crate::link::CLOSURE_PREFIX;
-use crate::script::stdlib;
+use crate::rewrite::CLOSURE_PREFIX;
+use crate::source::stdlib;
 
 /// A name, and a number of parameters without the receiver.
 pub(crate) type Signature = (ImmutableString, usize);

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex};
 use rhai::{Engine, EvalAltResult};
 
 use super::ScriptError;
-use super::sources::Sources;
 use crate::NativeContext;
 use crate::prelude::*;
+use crate::source::Sources;
 
 /// How a script has asked to end its run; clones share it.
 ///

@@ -6,10 +6,10 @@ use rhai::{AST, ASTFlags, Engine, EvalAltResult, Expr, FnAccess, ParseError, Pos
 
 use super::engine::{self, ReplInput};
 use super::resolver::{ModuleSearch, Resolver};
-use super::sources::Sources;
 use crate::NativeContext;
 use crate::link::Role;
 use crate::rewrite::node::{self, Purpose};
+use crate::source::Sources;
 
 /// Result of a compilation.
 pub type CompileResult = Result<AST, Box<EvalAltResult>>;
@@ -38,6 +38,7 @@ impl Interpreter {
         let repl_input = ReplInput::default();
         let resolver = Arc::new(Resolver::new(search, Arc::clone(&context), repl_input.clone()));
         context.resolver.get_or_init(|| Arc::downgrade(&resolver));
+        context.linker.get_or_init(|| Arc::downgrade(&resolver.linker));
         let engine = engine::build(&context, &resolver);
 
         // The sources live in the context, because `errors::text` looks up locations in them.

@@ -5,8 +5,9 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::sync::LazyLock;
 
-use super::translation::is_javascript;
-use super::{ScriptFileError, read_script_bytes, stdlib, strip_bom_and_shebang};
+use super::{ScriptFileError, read_script_bytes, strip_bom_and_shebang};
+use crate::source::stdlib;
+use crate::source::translation::is_javascript;
 use crate::{NativeError, with_causes};
 
 /// The beginnings of our modules that are only fallbacks: ArangoDB's test support, and its graphs.

@@ -9,22 +9,28 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::SystemTime;
 
+use agencysh_control::RunControl;
 use agencysh_os::atomic_file::parent_folder;
 use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, ParseError, Position, Scope, Shared};
 
 use super::engine::ReplInput;
-use super::lookup::{Found, Inclusion, has_extension, is_file_path, shortest_path};
+use super::lookup::{Found, Inclusion, Lookup, has_extension, is_file_path, shortest_path};
 use super::parser::Parser;
-use super::sources::Sources;
-use super::translation::{Form, Translator};
-use super::{script_text, stdlib};
+use super::script_text;
 use crate::link::{Linker, Prepared, Role};
+use crate::source::Sources;
+use crate::source::stdlib;
+use crate::source::translation::{Form, TranslatedScript};
 use crate::{ErrorName, NativeContext, NativeError, lock, with_causes};
 
 pub use javascript::{execute, load};
 pub use lazy::add_library_functions;
 pub(super) use lazy::register_prelude;
 pub use require::{INSTALLED_PREFIX, Required, is_installed, require};
+
+/// Translates a text, whose name in errors comes first. It reads no other code, but asks which modules exist. The host
+/// provides this function, as the translator depends on this crate.
+pub type Translator = fn(&str, &str, &Form, &Lookup<'_>, &RunControl) -> Result<TranslatedScript, NativeError>;
 
 /// Called with an importing script and a file.
 pub type ImportHook = Arc<dyn Fn(&Path, &Path) + Send + Sync>;

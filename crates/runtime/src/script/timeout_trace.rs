@@ -12,8 +12,8 @@ use agencysh_control::Stop;
 use rhai::{EvalAltResult, Position};
 
 use super::Location;
-use super::sources::Sources;
 use crate::prelude::{Call, lock};
+use crate::source::Sources;
 use crate::{NativeContext, NativeError};
 
 /// Operations allowed after the deadline, enough to reach a variable in each of many nested `catch` blocks.

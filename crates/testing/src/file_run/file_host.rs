@@ -5,7 +5,7 @@ use std::path::Path;
 
 use agencysh_cluster::{IncidentKind, IncidentMonitor};
 use agencysh_natives::test::{SuiteCounts, TestSuite};
-use agencysh_runtime::script::sources::Sources;
+use agencysh_runtime::source::Sources;
 use serde_json::Value;
 
 use crate::discovery::newer_original;

@@ -6,7 +6,7 @@ use agencysh_client::http::{LostResponse, RequestOutcome, RequestRecord};
 use agencysh_natives::cluster::activity::{Activity, NotableRequest, Recording, Step};
 use agencysh_runtime::link::ScriptLine;
 use agencysh_runtime::script::Location;
-use agencysh_runtime::script::sources::Sources;
+use agencysh_runtime::source::Sources;
 
 use super::names::ServerNames;
 use super::transactions::{DecidedTransaction, Explainer, OwnTransaction};

@@ -13,7 +13,7 @@ use crate::prelude::*;
 use crate::script::lookup::{
     CheckedFiles, Files, Found, Importer, Inclusion, Lookup, Search, absolute_file, shortest_path,
 };
-use crate::script::translation::{Form, TranslatedScript};
+use crate::source::translation::{Form, TranslatedScript};
 
 /// Stands between a file and a number in the name of a text that the file evaluates, as in `main.js#eval7`.
 const EVAL_SUFFIX: &str = "#eval";

@@ -8,7 +8,7 @@ use rhai::{Engine, FuncRegistration, Module, Shared};
 use crate::dispatch::add_function;
 use crate::link::{File, LinkedFunction};
 use crate::prelude::*;
-use crate::script::stdlib;
+use crate::source::stdlib;
 
 /// Makes the modules of [`stdlib::PRELUDE`] namespaces of an engine. An import with the same alias hides one.
 pub(crate) fn register_prelude(engine: &mut Engine) {

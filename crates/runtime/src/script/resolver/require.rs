@@ -8,11 +8,12 @@ use rhai::NativeCallContext;
 use super::javascript::{caller_of, read_permitted};
 use super::{ModuleSource, Resolver};
 use crate::link::File;
+use crate::script::abort;
 use crate::script::lookup::{
     Found, INSTALLATION_ADVICE, Inclusion, ShellModule, comes_with_arangosh, has_extension, is_file_path,
 };
-use crate::script::translation::Form;
-use crate::script::{abort, stdlib};
+use crate::source::stdlib;
+use crate::source::translation::Form;
 use crate::{EngineResult, NativeError, lock};
 
 /// Precedes a name for [`require`] that means ArangoDB's file, although we have a module of that name.

@@ -4,16 +4,9 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-use agencysh_control::RunControl;
 use rhai::ScriptFuncDef;
 
-use super::error::{Location, ScriptError};
-use super::lookup::Lookup;
-use crate::NativeError;
-
-/// Translates a text, whose name in errors comes first. It reads no other code, but asks which modules exist. The host
-/// provides this function, as the translator depends on this crate.
-pub type Translator = fn(&str, &str, &Form, &Lookup<'_>, &RunControl) -> Result<TranslatedScript, NativeError>;
+use crate::script_error::{Location, ScriptError};
 
 /// How a text is run, which decides where its top-level names live, and whether it has a value.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -105,7 +105,7 @@ pub fn public_module_names() -> Vec<String> {
 }
 
 /// Returns the module that an import of `path` may have meant: the path has a typo, or lacks the directory.
-pub(super) fn similar_module(path: &str) -> Option<String> {
+pub(crate) fn similar_module(path: &str) -> Option<String> {
     let name = module_name(path);
     let mut modules = public_module_names();
     modules.extend(IMPORTABLE_NAMESPACES.map(str::to_owned));
@@ -158,8 +158,8 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::link::{CLOSURE_PREFIX, Linker, Role};
-    use crate::rewrite::SyntaxTree;
+    use crate::link::{Linker, Role};
+    use crate::rewrite::{CLOSURE_PREFIX, SyntaxTree};
 
     #[test]
     fn the_public_functions_are_those_that_the_loader_finds() {

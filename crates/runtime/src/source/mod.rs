@@ -1,13 +1,16 @@
 //! Source texts of all scripts and modules that a host has compiled.
 
+pub mod stdlib;
+pub mod translation;
+
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
 use rhai::{AST, Position};
 
-use super::error::{Location, ScriptError};
-use super::translation::TranslatedScript;
 use crate::lock;
+use crate::script_error::{Location, ScriptError};
+use translation::TranslatedScript;
 
 /// Source texts by the name that errors use for them.
 #[derive(Debug, Default)]
@@ -28,7 +31,7 @@ struct Source {
 
 impl Sources {
     /// Stores a source text before it is compiled.
-    pub(super) fn add_text(&self, name: &str, text: &str) {
+    pub(crate) fn add_text(&self, name: &str, text: &str) {
         let source = Source {
             text: text.into(),
             ..Source::default()
@@ -53,7 +56,7 @@ impl Sources {
 
     /// Returns whether the source called `name` is neither translated nor a part of the standard library.
     pub fn is_users_rhai(&self, name: &str) -> bool {
-        !name.starts_with(super::stdlib::SOURCE_PREFIX) && !self.is_translated(name)
+        !name.starts_with(stdlib::SOURCE_PREFIX) && !self.is_translated(name)
     }
 
     /// Maps a location to the user's file: for a translated script, to the corresponding line of the JavaScript.
@@ -97,7 +100,7 @@ impl Sources {
     }
 
     /// Stores the functions of the source called `name`.
-    pub(super) fn add_functions(&self, name: &str, ast: &AST) {
+    pub(crate) fn add_functions(&self, name: &str, ast: &AST) {
         if let Some(source) = lock(&self.texts).get_mut(name) {
             let functions = ast.iter_fn_def().map(|function| {
                 (
