@@ -96,6 +96,12 @@ impl Module {
         Some(Self { path, interface })
     }
 
+    /// The path under which a script finds it. That of an internal module has a prefix.
+    pub(crate) fn import_path(&self) -> String {
+        let is_internal = self.interface.is_library && stdlib::is_internal(&self.path);
+        format!("{}{}", if is_internal { stdlib::SOURCE_PREFIX } else { "" }, self.path)
+    }
+
     /// The last part of its path.
     pub(crate) fn name(&self) -> &str {
         self.path.rsplit('/').next().unwrap_or_default()
@@ -138,7 +144,9 @@ impl Interface {
         for constant in index.exports().filter(|declaration| !declaration.is_function()) {
             let tokens: Vec<&str> = constant.value.clone().map(|at| index.token(at)).collect();
             let member = match tokens[..] {
-                ["js", "::", "require", "(", path, ")"] => Member::Module(path.trim_matches('"').to_owned()),
+                ["js", "::", "require", "(", path, ")"] => {
+                    Member::Module(stdlib::module_name(path.trim_matches('"')).to_owned())
+                }
                 ["js", "::", "builtin", "(", path, ")"] => Member::Builtin(path.trim_matches('"').to_owned()),
                 _ => continue,
             };

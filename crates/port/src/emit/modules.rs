@@ -75,11 +75,11 @@ impl<'a> Emitter<'a> {
     pub(super) fn insert_imports(&mut self, script: &mut Block, heading: usize) {
         let aliases = std::mem::take(&mut self.out.aliases);
         let mut imports = self.block(|this| {
-            let of_library = aliases
-                .into_iter()
-                .filter(|(path, _)| Module::library(path).is_some_and(|module| module.path == *path));
-            for (path, alias) in of_library {
-                this.push(StmtKind::Import { path, alias });
+            for (path, alias) in aliases {
+                if let Some(module) = Module::library(&path).filter(|module| module.path == path) {
+                    let path = module.import_path();
+                    this.push(StmtKind::Import { path, alias });
+                }
             }
         });
         let state = self.block(Self::declare_state);
@@ -352,5 +352,5 @@ fn skip_while(script: &Block, start: usize, is_skipped: impl Fn(&StmtKind) -> bo
 
 /// A module as an object of `js`.
 fn object_of(module: &Module) -> rhai::Expr {
-    js("require", [rhai::Expr::string(&module.path)])
+    js("require", [rhai::Expr::string(module.import_path())])
 }
