@@ -35,8 +35,7 @@ impl<'a> Emitter<'a> {
                 .collect(),
             None => vec![Some(literal)],
         };
-        let is_list = matches!(literal.kind, ExprKind::Array(_));
-        let uses = references.into_iter().map(|expr| self.plain_use(expr?, is_list));
+        let uses = references.into_iter().map(|expr| self.plain_use(expr?, literal));
         let Some(uses) = uses.collect::<Option<Vec<_>>>() else {
             return false;
         };
@@ -80,7 +79,8 @@ impl<'a> Emitter<'a> {
         (is_local && self.scopes.bindings[id].is_constant()).then_some(id)
     }
 
-    fn plain_use(&self, expr: &'a Expr, is_list: bool) -> Option<PlainUse<'a>> {
+    fn plain_use(&self, expr: &'a Expr, literal: &Expr) -> Option<PlainUse<'a>> {
+        let is_list = matches!(literal.kind, ExprKind::Array(_));
         let user = match self.scopes.parent(expr) {
             Parent::Stmt(stmt) if is_list && matches!(stmt.kind, StmtKind::ForEach { of: true, .. }) => {
                 return Some(PlainUse::Loop(stmt.span));
@@ -94,7 +94,7 @@ impl<'a> Emitter<'a> {
             (ExprKind::Member { optional: true, .. }, _) => None,
             (ExprKind::Member { name, .. }, Some((call, args))) if is_list => self.plain_method_use(call, name, args),
             (ExprKind::Member { name, .. }, None) => {
-                (is_list == (name == "length") && !self.scopes.is_written(user)).then_some(PlainUse::Read)
+                (has_member(literal, name) && !self.scopes.is_written(user)).then_some(PlainUse::Read)
             }
             (ExprKind::Call { .. }, _) if is_list && self.loop_of(user).is_some() => Some(PlainUse::Loop(user.span)),
             (ExprKind::Call { callee, .. }, _) if is_list => {
@@ -146,6 +146,16 @@ fn flat_values(literal: &Expr) -> Option<Vec<&Expr>> {
     };
 
     values.filter(|values| !values.iter().any(|value| is_nested(value)))
+}
+
+/// Returns whether a literal has a member of its own. Any other is inherited or `undefined`, which a map cannot tell.
+fn has_member(literal: &Expr, name: &str) -> bool {
+    let is_member =
+        |property: &Property| matches!(property, Property::Value { key: Key::Name(key), .. } if key == name);
+    match &literal.kind {
+        ExprKind::Object(properties) => name != "length" && properties.iter().any(is_member),
+        _ => name == "length",
+    }
 }
 
 fn is_nested(value: &Expr) -> bool {
