@@ -1,4 +1,4 @@
-//! Lists the public functions of the standard library and the comments that declare their options.
+//! Lists the public functions of the standard library and their options.
 //!
 //! Every start of a host needs those lists, and parsing the modules would take longer than all the rest of it.
 
@@ -7,36 +7,38 @@
     reason = "permissions apply to scripts, not to the build"
 )]
 
+mod option_notation;
+
 use std::path::Path;
 use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=stdlib");
 
-    let (mut modules, mut comments) = (Vec::new(), Vec::new());
+    let (mut modules, mut signatures) = (Vec::new(), Vec::new());
     for folder in ["", "agency/", "agency/handles/", "agency/support/", "db/"] {
         for entry in fs::read_dir(format!("stdlib/{folder}"))? {
             let entry = entry?;
             if let Some(name) = entry.file_name().to_string_lossy().strip_suffix(".rhai") {
                 let module = format!("{folder}{name}");
-                let functions = read_module(&module, &fs::read_to_string(entry.path())?, &mut comments);
+                let functions = read_module(&module, &fs::read_to_string(entry.path())?, &mut signatures)?;
                 modules.push(format!("({module:?}, &{functions:?})"));
             }
         }
     }
 
     let output = env::var("OUT_DIR").map_err(io::Error::other)?;
-    for (file, mut entries) in [("public_functions.rs", modules), ("option_comments.rs", comments)] {
+    for (file, mut entries) in [("public_functions.rs", modules), ("options.rs", signatures)] {
         entries.sort();
         fs::write(Path::new(&output).join(file), format!("&[{}]", entries.join(",\n")))?;
     }
     Ok(())
 }
 
-/// Returns the name and the number of parameters of each public function, and adds to the `OptionsComment`s.
+/// Returns the name and the number of parameters of each public function, and adds to `signatures` if it has options.
 ///
 /// It reads only comments and the lines that begin with `fn`. A test compares the result with the loader's.
-fn read_module(module: &str, source: &str, comments: &mut Vec<String>) -> Vec<(String, usize)> {
+fn read_module(module: &str, source: &str, signatures: &mut Vec<String>) -> io::Result<Vec<(String, usize)>> {
     let header = source.lines().filter_map(|line| line.strip_prefix("//!"));
     let module_comment: String = header
         .filter(|line| line.starts_with(" Option `"))
@@ -64,10 +66,9 @@ fn read_module(module: &str, source: &str, comments: &mut Vec<String>) -> Vec<(S
                 .any(|mark| comment.contains(mark))
         {
             let function = format!("{module}::{name}");
-            comments.push(format!(
-                "OptionsComment {{ function: {function:?}, comment: {comment:?}, module_comment: {module_comment:?} }}"
-            ));
-            counts = count - usize::from(comment.contains("options?: "))..=count;
+            signatures
+                .push(option_notation::signature(&function, &comment, &module_comment).map_err(io::Error::other)?);
+            counts = count - usize::from(option_notation::is_optional(&comment))..=count;
         }
         functions.extend(
             counts
@@ -77,5 +78,5 @@ fn read_module(module: &str, source: &str, comments: &mut Vec<String>) -> Vec<(S
     }
     functions.sort();
     functions.dedup();
-    functions
+    Ok(functions)
 }

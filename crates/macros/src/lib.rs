@@ -2,6 +2,8 @@
 //!
 //! Any file of `agencysh-natives` shows its use.
 
+mod option_notation;
+
 use proc_macro::TokenStream;
 use quote::{format_ident, quote};
 use syn::{
@@ -25,7 +27,7 @@ use syn::{
 /// unchanged.
 ///
 /// A function with an option map has a parameter of the type `CallOptions`, and declares the options in its doc
-/// comment, as `agencysh_runtime::options` describes. The module's `OPTION_COMMENTS` has those comments.
+/// comment, as `agencysh_runtime::options` describes. The module's `OPTIONS` has them as a table.
 ///
 /// The functions can also be called from Rust. The engine calls wrappers in the inner module `exports`, which add the
 /// function name and position to errors.
@@ -54,11 +56,12 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
                 if function.sig.inputs.iter().any(is_options) {
                     let name = format!("{namespace}::{}", function.sig.ident);
                     let (comment, module_comment) = (comment_of(&function.attrs), comment_of(&attrs));
-                    declarations.push(quote!(::agencysh_runtime::options::OptionsComment {
-                        function: #name,
-                        comment: #comment,
-                        module_comment: #module_comment,
-                    }));
+                    let code = option_notation::signature(&name, &comment, &module_comment);
+                    let code = code.map_err(|message| syn::Error::new_spanned(&function.sig.ident, message));
+                    match code.and_then(|code| syn::parse_str::<Expr>(&code)) {
+                        Ok(signature) => declarations.push(signature),
+                        Err(error) => return error.into_compile_error().into(),
+                    }
                 }
                 exports.push(Item::Fn(export));
                 items.push(Item::Fn(ItemFn {
@@ -91,7 +94,7 @@ pub fn natives(namespace: TokenStream, module: TokenStream) -> TokenStream {
             use super::*;
             #(#items)*
 
-            pub const OPTION_COMMENTS: &[::agencysh_runtime::options::OptionsComment] = &[#(#declarations),*];
+            pub const OPTIONS: &[::agencysh_runtime::options::Signature] = &[#(#declarations),*];
 
             #[::rhai::plugin::export_module(manifest)]
             #[allow(clippy::unwrap_used, unused_variables, reason = "generated")]
@@ -128,12 +131,13 @@ impl ExportedParameters {
                 Type::Reference(reference) if is_named(&reference.elem, "Call") => parse_quote!(&call_context),
                 Type::Reference(reference) if is_named(&reference.elem, "Run") => parse_quote!(run),
                 ty if is_named(ty, "CallOptions") => {
-                    let is_optional = comment_of(&function.attrs).contains("options?: ");
+                    let is_optional = option_notation::is_optional(&comment_of(&function.attrs));
                     let map_type = if is_optional { quote!(Option<Map>) } else { quote!(Map) };
                     exported.parameters.push(parse_quote!(#name: #map_type));
                     parse_quote!({
-                        static DECLARED: ::agencysh_runtime::options::Cache = ::agencysh_runtime::options::Cache::new();
-                        ::agencysh_runtime::CallOptions::new(#name, DECLARED.get(#full_name, crate::OPTION_COMMENTS))?
+                        static DECLARED: ::std::sync::LazyLock<::agencysh_runtime::options::Declarations> =
+                            ::std::sync::LazyLock::new(|| crate::declared_options(#full_name));
+                        ::agencysh_runtime::CallOptions::new(#name, DECLARED.clone())?
                     })
                 }
                 ty if *ty == parse_quote!(Option<&str>) => {

@@ -52,7 +52,11 @@ impl CallOptions {
     /// # Errors
     /// Those of [`check_keys`].
     pub fn with_keys(map: Map, keys: &[&'static str]) -> Result<Self> {
-        Self::new(map, keys.iter().map(|key| Declaration::parse(key, "")).collect())
+        let any = Declaration {
+            types: &["any"],
+            ..Declaration::default()
+        };
+        Self::new(map, keys.iter().map(|name| Declaration { name, ..any }).collect())
     }
 
     /// Takes the options from the place of an omitted argument, as in `increment(path, #{ timeout: 2 })`.

@@ -14,126 +14,165 @@
 //! A default is written in JSON. A function without such lines has those in the comment of its module. Scripts can omit
 //! the map if the signature says `options?: map`. The keys of another map, such as a parameter `config`, are the
 //! options of a function `checked_config` in the same module.
+//!
+//! `#[natives]` and `build.rs` turn the comments into tables. A declaration that does not parse, or that refers to an
+//! unknown function or option, fails the build.
 
 mod call;
 
 use std::fmt;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use crate::argument::{as_float, as_integer, type_with_article};
 use crate::handle::HandleType;
 use crate::prelude::*;
-use crate::source::stdlib;
 
 pub use call::{CallOptions, check_keys};
 
-/// The doc comment of a function that has options.
-pub struct OptionsComment {
+/// A function that has options.
+pub struct Signature {
     /// Its full name, such as `fs::write` or `agency/handles/log::append`.
     pub function: &'static str,
-    /// Its own lines, without `///`.
-    pub comment: &'static str,
-    /// The lines of its module.
-    pub module_comment: &'static str,
+    /// Whether scripts can omit the options.
+    pub is_optional: bool,
+    /// Whether the parameter before the options is an optional map.
+    pub follows_map: bool,
+    /// Its declarations.
+    pub entries: &'static [Entry],
 }
+
+/// A declaration in the comment of a function.
+pub enum Entry {
+    /// One option.
+    Own(Declaration),
+    /// The options of another function.
+    Shared {
+        /// Its full name.
+        function: &'static str,
+        /// Whether `names` are the options that are taken, rather than those that are left out.
+        is_only: bool,
+        /// Some of its options.
+        names: &'static [&'static str],
+    },
+}
+
+/// The functions that have options, by file.
+pub type Tables = &'static [&'static [Signature]];
 
 /// One option of a function.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Declaration {
     /// Its key.
     pub name: &'static str,
-    /// The types of its value, such as `string | blob`.
-    pub types: &'static str,
+    /// The types that its value may have, such as `string` and `blob`.
+    pub types: &'static [&'static str],
     /// Its value in JSON if it is absent or `()`. A default that is not constant is stated in the description.
     pub default: Option<&'static str>,
     /// Its description; may be empty.
-    pub description: String,
+    pub description: &'static str,
 }
 
 /// All options of a function.
 pub type Declarations = Arc<[Declaration]>;
 
-/// Keeps the options of a built-in function once it has been called.
-#[derive(Default)]
-pub struct Cache(OnceLock<Declarations>);
-
-impl Cache {
-    /// Creates an empty cache.
-    pub const fn new() -> Self {
-        Self(OnceLock::new())
-    }
-
-    /// Returns the result of [`declared`].
-    pub fn get(&self, function: &str, built_in: &[&[OptionsComment]]) -> Declarations {
-        Arc::clone(self.0.get_or_init(|| declared(function, built_in)))
-    }
-}
-
-/// Returns the options of a function of the standard library, or of one in `built_in`; none for other functions.
-pub fn declared(function: &str, built_in: &[&[OptionsComment]]) -> Declarations {
-    let mut all = built_in.iter().copied().flatten().chain(stdlib::OPTION_COMMENTS);
-    let Some(found) = all.find(|known| known.function == function) else {
-        return Declarations::default();
-    };
-    let has_own = found.comment.lines().any(begins_declaration);
-    let comment = if has_own { found.comment } else { found.module_comment };
-
+/// Returns the options of a function; none if it is not in `tables`.
+pub fn declared(function: &str, tables: Tables) -> Declarations {
     let mut options = Vec::new();
-    for entry in entries(comment).filter(|entry| begins_declaration(entry)) {
-        // The text alternates between words and code.
-        let code: Vec<&str> = entry.split('`').skip(1).step_by(2).collect();
-        if entry.trim_start().starts_with("Option `") {
-            options.push(Declaration::parse(
-                code[0],
-                entry.splitn(3, '`').last().unwrap_or_default(),
-            ));
-            continue;
+    for entry in entries_of(function, tables) {
+        match entry {
+            Entry::Own(option) => options.push(option.clone()),
+            Entry::Shared {
+                function,
+                is_only,
+                names,
+            } => {
+                let is_taken = |option: &&Declaration| names.contains(&option.name) == *is_only;
+                options.extend(declared(function, tables).iter().filter(is_taken).cloned());
+            }
         }
-
-        let (namespace, _) = function.split_once("::").unwrap_or_default();
-        let (namespace, name) = code[0].split_once("::").unwrap_or((namespace, code[0]));
-        let shared = declared(&format!("{namespace}::{name}"), built_in);
-        let is_selected = |option: &&Declaration| code[1..].contains(&option.name) == entry.contains("` only");
-        options.extend(shared.iter().filter(is_selected).cloned());
     }
     options.into()
 }
 
-/// Returns a doc comment without the lines that declare options.
+/// Fails the evaluation of a constant, with the name of the function, if one refers to options that do not exist.
+///
+/// This and the functions below are written as they are because constants have neither iterators nor `==` on strings.
+pub const fn check_references(tables: Tables) {
+    let mut files = tables;
+    while let [signatures, other_files @ ..] = files {
+        let mut signatures = *signatures;
+        while let [signature, others @ ..] = signatures {
+            let mut entries = signature.entries;
+            while let [entry, rest @ ..] = entries {
+                if let Entry::Shared {
+                    function, mut names, ..
+                } = *entry
+                {
+                    let shared = entries_of(function, tables);
+                    assert!(!shared.is_empty(), "{}", signature.function);
+                    while let [name, further @ ..] = names {
+                        assert!(mentions(shared, name, tables), "{}", signature.function);
+                        names = further;
+                    }
+                }
+                entries = rest;
+            }
+            signatures = others;
+        }
+        files = other_files;
+    }
+}
+
+const fn entries_of(function: &str, mut tables: Tables) -> &'static [Entry] {
+    while let [signatures, other_files @ ..] = tables {
+        let mut signatures = *signatures;
+        while let [signature, others @ ..] = signatures {
+            if is_same(signature.function, function) {
+                return signature.entries;
+            }
+            signatures = others;
+        }
+        tables = other_files;
+    }
+    &[]
+}
+
+/// Returns whether an option is among `entries`, or among those of a function that they refer to.
+const fn mentions(mut entries: &[Entry], name: &str, tables: Tables) -> bool {
+    while let [entry, rest @ ..] = entries {
+        match entry {
+            Entry::Own(option) if is_same(option.name, name) => return true,
+            Entry::Shared { function, .. } if mentions(entries_of(function, tables), name, tables) => return true,
+            _ => entries = rest,
+        }
+    }
+    false
+}
+
+const fn is_same(left: &str, right: &str) -> bool {
+    let (mut left, mut right) = (left.as_bytes(), right.as_bytes());
+    while let ([a, rest_of_left @ ..], [b, rest_of_right @ ..]) = (left, right)
+        && *a == *b
+    {
+        (left, right) = (rest_of_left, rest_of_right);
+    }
+    left.is_empty() && right.is_empty()
+}
+
+/// Returns a doc comment without the lines that declare options, which the reference shows from the tables.
 pub fn without_declarations(comment: &str) -> String {
-    let comment = comment.lines().map(|line| line.trim_start().trim_start_matches("///"));
-    let comment: String = comment.flat_map(|line| [line, "\n"]).collect();
-    let kept = entries(&comment).filter(|entry| !begins_declaration(entry));
-    kept.flat_map(str::lines).map(|line| format!("///{line}\n")).collect()
-}
-
-fn begins_declaration(line: &str) -> bool {
-    line.starts_with(" Option `") || line.starts_with(" Options of `")
-}
-
-/// Splits a comment into lines, but keeps an indented line with the one before it.
-fn entries(comment: &str) -> impl Iterator<Item = &str> {
-    let ends = comment.match_indices('\n').map(|(offset, _)| offset + 1);
-    let ends = ends.filter(|end| !comment[*end..].starts_with("  "));
-    ends.scan(0, |start, end| Some(&comment[std::mem::replace(start, end)..end]))
+    let (mut kept, mut is_declaration) = (String::new(), false);
+    for line in comment.lines().map(|line| line.trim_start().trim_start_matches("///")) {
+        let begins = line.starts_with(" Option `") || line.starts_with(" Options of `");
+        is_declaration = begins || is_declaration && line.starts_with("  ");
+        if !is_declaration {
+            kept += &format!("///{line}\n");
+        }
+    }
+    kept
 }
 
 impl Declaration {
-    /// Reads `name: types = default`, and the text after it.
-    fn parse(code: &'static str, text: &str) -> Self {
-        let (name, rest) = code.split_once(": ").unwrap_or((code, "any"));
-        let (types, default) = rest
-            .split_once(" = ")
-            .map_or((rest, None), |(types, json)| (types, Some(json)));
-        let words: Vec<&str> = text.trim_start_matches([':', '.']).split_whitespace().collect();
-        Self {
-            name,
-            types,
-            default,
-            description: words.join(" "),
-        }
-    }
-
     /// Returns its default, or `()`.
     pub fn default_value(&self) -> Dynamic {
         let value = self.default.and_then(|json| serde_json::from_str(json).ok());
@@ -142,7 +181,7 @@ impl Declaration {
 
     /// Throws `argument.type` unless a value has one of its types.
     pub fn check(&self, value: &Dynamic) -> Result<()> {
-        let types = self.types.split(" | ").map(|name| match name {
+        let types = self.types.iter().map(|&name| match name {
             "any" => (true, "any value"),
             "array" => (value.is_array(), "an array"),
             "blob" => (value.is_blob(), "a blob"),
@@ -181,7 +220,9 @@ impl fmt::Display for Declaration {
         write!(
             formatter,
             "`{}: {}{default}`{separator}{}",
-            self.name, self.types, self.description
+            self.name,
+            self.types.join(" | "),
+            self.description
         )
     }
 }
@@ -190,56 +231,67 @@ impl fmt::Display for Declaration {
 mod tests {
     use super::*;
 
-    const COMMENTS: &[OptionsComment] = &[
-        OptionsComment {
-            function: "a::all",
-            comment: " Text.\n Option `wait: boolean = true`: one\n   `two`.\n Option `to: string | map`.\n End.\n",
-            module_comment: " Option `timeout: seconds`.\n",
-        },
-        OptionsComment {
-            function: "a::plain",
-            comment: " Text.\n",
-            module_comment: " Option `timeout: seconds`.\n",
-        },
-        OptionsComment {
-            function: "b::some",
-            comment: " Options of `a::all` except `wait`.\n Options of `a::all` only `wait`.\n \
-                Options of `a::plain`.\n",
-            module_comment: "",
-        },
-    ];
+    const fn own(name: &'static str, types: &'static [&'static str], default: Option<&'static str>) -> Entry {
+        Entry::Own(Declaration {
+            name,
+            types,
+            default,
+            description: "",
+        })
+    }
+
+    const fn signature(function: &'static str, entries: &'static [Entry]) -> Signature {
+        Signature {
+            function,
+            is_optional: true,
+            follows_map: false,
+            entries,
+        }
+    }
+
+    const fn shared(function: &'static str, is_only: bool, names: &'static [&'static str]) -> Entry {
+        Entry::Shared {
+            function,
+            is_only,
+            names,
+        }
+    }
+
+    const ALL: Signature = signature(
+        "a::all",
+        &[
+            own("wait", &["boolean"], Some("true")),
+            own("to", &["string", "map"], None),
+        ],
+    );
+    const SOME: Signature = signature(
+        "b::some",
+        &[shared("a::all", false, &["wait"]), shared("a::all", true, &["wait"])],
+    );
+    const TABLES: Tables = &[&[ALL], &[SOME]];
 
     #[test]
-    fn options_are_declared_by_the_function_by_another_one_or_by_the_module() {
-        let lines: Vec<String> = declared("b::some", &[COMMENTS])
-            .iter()
-            .map(ToString::to_string)
-            .collect();
+    fn a_function_can_have_the_options_of_another_one() {
+        check_references(TABLES);
+        let lines: Vec<String> = declared("b::some", TABLES).iter().map(ToString::to_string).collect();
+        assert_eq!(lines, ["`to: string | map`", "`wait: boolean = true`"]);
 
-        assert_eq!(
-            lines,
-            [
-                "`to: string | map`",
-                "`wait: boolean = true`: one `two`.",
-                "`timeout: seconds`"
-            ]
-        );
-        assert_eq!(
-            without_declarations(
-                &COMMENTS[0]
-                    .comment
-                    .lines()
-                    .map(|line| format!("///{line}\n"))
-                    .collect::<String>()
-            ),
-            "/// Text.\n/// End.\n"
-        );
+        let comment = "/// Text.\n/// Option `wait: boolean`: one\n///   two.\n/// End.\n";
+        assert_eq!(without_declarations(comment), "/// Text.\n/// End.\n");
+    }
+
+    #[test]
+    fn a_reference_to_an_unknown_function_or_option_is_refused() {
+        const MISSPELT: Signature = signature("b::some", &[shared("a::all", true, &["weit"])]);
+        const WRONG: [Tables; 2] = [&[&[SOME]], &[&[ALL, MISSPELT]]];
+        for tables in WRONG {
+            assert!(std::panic::catch_unwind(|| check_references(tables)).is_err());
+        }
     }
 
     #[test]
     fn a_call_gets_the_defaults_and_only_values_of_the_declared_types() {
-        let call =
-            |key: &str, value| CallOptions::new(Map::from([(key.into(), value)]), declared("a::all", &[COMMENTS]));
+        let call = |key: &str, value| CallOptions::new(Map::from([(key.into(), value)]), declared("a::all", TABLES));
 
         let options = call("wait", Dynamic::UNIT).unwrap();
         assert!(options.is_set("wait").unwrap());

@@ -9,7 +9,7 @@ use rhai::{ASTFlags, EvalContext, Ident, Position, ScriptFuncDef, Stmt};
 
 use super::{node, visit};
 use crate::argument::{as_float, as_integer, type_with_article};
-use crate::options::{self, Declarations, OptionsComment};
+use crate::options::{self, Declarations};
 use crate::prelude::*;
 use crate::source::stdlib;
 use crate::{into_plain, tree};
@@ -18,7 +18,8 @@ const PARAMETER: &str = "options";
 
 /// Applies the rule to the functions of a module of the standard library.
 pub(super) fn apply(module: &str, functions: &mut Vec<ScriptFuncDef>) {
-    for OptionsComment { function, comment, .. } in stdlib::OPTION_COMMENTS {
+    for signature in stdlib::OPTIONS {
+        let function = signature.function;
         let Some(name) = function.strip_prefix(module).and_then(|rest| rest.strip_prefix("::")) else {
             continue;
         };
@@ -29,12 +30,8 @@ pub(super) fn apply(module: &str, functions: &mut Vec<ScriptFuncDef>) {
 
         let mut short = full.clone();
         short.params.pop();
-        let declared = options::declared(function, &[]);
-        let other_map = short
-            .params
-            .last()
-            .filter(|_| comment.contains("?: map, options"))
-            .cloned();
+        let declared = options::declared(function, &[stdlib::OPTIONS]);
+        let other_map = short.params.last().filter(|_| signature.follows_map).cloned();
 
         // The variable takes the place of the parameter, so that the parser's offsets of all variables stay right.
         let known = Declarations::clone(&declared);
@@ -50,7 +47,7 @@ pub(super) fn apply(module: &str, functions: &mut Vec<ScriptFuncDef>) {
         });
 
         let is_taken = |other: &ScriptFuncDef| other.name == name && other.params.len() == short.params.len();
-        if comment.contains("options?: ") && !functions.iter().any(is_taken) {
+        if signature.is_optional && !functions.iter().any(is_taken) {
             define_options(&mut short, None, move |_| completed(None, &declared));
             functions.push(short);
         }
@@ -83,7 +80,7 @@ fn completed(given: Option<Map>, declared: &Declarations) -> Result<Dynamic> {
     let mut map = CallOptions::new(given, Declarations::clone(declared))?.into_map();
     for option in declared.iter() {
         let value = map.entry(option.name.into()).or_default();
-        if let Some(integer) = as_integer(value).filter(|_| option.types == "integer") {
+        if let Some(integer) = as_integer(value).filter(|_| option.types == ["integer"]) {
             *value = integer.into();
         }
     }

@@ -2,7 +2,7 @@
 
 use include_dir::{Dir, include_dir};
 
-use crate::options::OptionsComment;
+use crate::options::Signature;
 use crate::suggestion::nearest;
 
 // This is a symbolic link to the repository's top-level directory, so that `cargo package` copies it into this crate.
@@ -61,8 +61,8 @@ pub fn prelude_module(name: &str) -> Option<&'static str> {
 /// The modules that `build.rs` has read, each with its [`public_functions`].
 static PUBLIC_FUNCTIONS: &[(&str, &[(&str, usize)])] = include!(concat!(env!("OUT_DIR"), "/public_functions.rs"));
 
-/// The comments of the functions that have options, also from `build.rs`.
-pub(crate) static OPTION_COMMENTS: &[OptionsComment] = include!(concat!(env!("OUT_DIR"), "/option_comments.rs"));
+/// The functions that have options, also from `build.rs`.
+pub const OPTIONS: &[Signature] = include!(concat!(env!("OUT_DIR"), "/options.rs"));
 
 /// Returns the name and the number of parameters of each public function of a module of the prelude or of a handle.
 pub fn public_functions(module: &str) -> impl Iterator<Item = (&'static str, usize)> + use<> {

@@ -1,0 +1,143 @@
+//! Reads the options in a doc comment, whose notation `agencysh_runtime::options` describes.
+//!
+//! The build script of that crate includes this file, too, for the standard library.
+
+const TYPES: &str = "any array blob boolean function integer map number seconds string";
+
+/// Returns whether scripts can omit the options of the function that has this comment.
+pub(crate) fn is_optional(comment: &str) -> bool {
+    comment.contains("options?: ")
+}
+
+/// Returns the Rust code of a function's `Signature`, or says which declaration does not parse.
+///
+/// The comments are given without their markers.
+pub(crate) fn signature(function: &str, comment: &str, module_comment: &str) -> Result<String, String> {
+    let mut declarations = declarations(comment);
+    if declarations.is_empty() {
+        declarations = self::declarations(module_comment);
+    }
+
+    let mut entries = Vec::new();
+    for text in &declarations {
+        let entry = match text.strip_prefix("Options of `") {
+            Some(rest) => shared(function, rest),
+            None => text.strip_prefix("Option `").and_then(own),
+        };
+        entries.push(entry.ok_or_else(|| format!("{function} has an invalid declaration of options: {text}"))?);
+    }
+
+    let (is_optional, follows_map) = (is_optional(comment), comment.contains("?: map, options"));
+    Ok(format!(
+        "::agencysh_runtime::options::Signature {{ function: {function:?}, is_optional: {is_optional}, \
+         follows_map: {follows_map}, entries: &[{}] }}",
+        entries.join(", ")
+    ))
+}
+
+/// Returns the declarations in a comment, each with its indented lines.
+fn declarations(comment: &str) -> Vec<String> {
+    let (mut found, mut is_open) = (Vec::<String>::new(), false);
+    for line in comment.lines() {
+        match found.last_mut() {
+            Some(last) if is_open && line.starts_with("  ") => *last += &format!(" {}", line.trim()),
+            _ => {
+                is_open = line.starts_with(" Option `") || line.starts_with(" Options of `");
+                found.extend(is_open.then(|| line.trim().to_owned()));
+            }
+        }
+    }
+    found
+}
+
+/// Reads ``name: types = default`: description``.
+fn own(text: &str) -> Option<String> {
+    let (code, rest) = text.split_once('`')?;
+    let description = if rest == "." { "" } else { rest.strip_prefix(": ")? };
+    let (name, rest) = code.split_once(": ")?;
+    let (types, default) = rest
+        .split_once(" = ")
+        .map_or((rest, None), |(types, json)| (types, Some(json)));
+
+    // A handle has a capital letter.
+    let is_type = |name: &&str| TYPES.split(' ').any(|known| known == *name) || name.starts_with(char::is_uppercase);
+    let types: Vec<&str> = types.split(" | ").collect();
+    (types.iter().all(is_type) && default.is_none_or(is_json)).then(|| {
+        format!(
+            "::agencysh_runtime::options::Entry::Own(::agencysh_runtime::options::Declaration {{ \
+             name: {name:?}, types: &{types:?}, default: {default:?}, description: {description:?} }})"
+        )
+    })
+}
+
+/// Accepts the JSON that defaults need: scalars, `{}`, and arrays of scalars.
+fn is_json(text: &str) -> bool {
+    if let Some(elements) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+        return elements.split_terminator(", ").all(is_json);
+    }
+    let is_string = text.len() > 1 && text.starts_with('"') && text.ends_with('"');
+    is_string || matches!(text, "true" | "false" | "{}") || text.parse::<f64>().is_ok_and(f64::is_finite)
+}
+
+/// Reads ``function` only `a` and `b`.``, or the same with `except`.
+fn shared(user: &str, text: &str) -> Option<String> {
+    let (function, rest) = text.split_once('`')?;
+    let namespace = if function.contains("::") {
+        ""
+    } else {
+        user.split_inclusive("::").next()?
+    };
+
+    // The rest alternates between words and names.
+    let (words, names): (Vec<_>, Vec<_>) = rest.split('`').enumerate().partition(|(index, _)| index % 2 == 0);
+    let words: Vec<&str> = words.into_iter().map(|(_, word)| word.trim()).collect();
+    let is_only = match words[..] {
+        ["."] => false,
+        [first @ ("only" | "except"), ref between @ .., "."]
+            if between.iter().all(|word| matches!(*word, "," | "and")) =>
+        {
+            first == "only"
+        }
+        _ => return None,
+    };
+    let names: Vec<&str> = names.into_iter().map(|(_, name)| name).collect();
+    Some(format!(
+        "::agencysh_runtime::options::Entry::Shared {{ function: \"{namespace}{function}\", \
+         is_only: {is_only}, names: &{names:?} }}"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::signature;
+
+    #[test]
+    fn options_are_declared_by_the_function_by_another_one_or_by_the_module() {
+        let comment =
+            " Text.\n Option `to: string | map = {}`: one\n   `two`.\n Options of `g` only `a` and `b`.\n End.\n";
+        let code = signature("n::f", comment, " Option `timeout: seconds`.\n").unwrap();
+        assert!(
+            code.contains(r#"name: "to", types: &["string", "map"], default: Some("{}"), description: "one `two`.""#)
+        );
+        assert!(code.contains(r#"function: "n::g", is_only: true, names: &["a", "b"]"#) && !code.contains("timeout"));
+        assert!(
+            signature("n::f", " Text.\n", " Option `timeout: seconds`.\n")
+                .unwrap()
+                .contains("timeout")
+        );
+    }
+
+    #[test]
+    fn a_declaration_that_does_not_parse_is_refused() {
+        for line in [
+            " Option `wait`.",
+            " Option `wait: bool`.",
+            " Option `wait: boolean = yes`.",
+            " Option `wait: boolean` waits.",
+            " Options of `g` without `a`.",
+            " Options of `g` except `a.",
+        ] {
+            assert!(signature("n::f", line, "").unwrap_err().contains(line.trim()), "{line}");
+        }
+    }
+}

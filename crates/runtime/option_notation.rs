@@ -1,0 +1,1 @@
+../macros/src/option_notation.rs
