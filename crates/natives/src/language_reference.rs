@@ -57,6 +57,14 @@ const FUNCTIONS_WITHOUT_METADATA: &[(&str, &str)] = &[
         "Returns whether closures share a variable.",
     ),
     ("print(values…) -> ()", "Prints up to 8 values, separated by blanks."),
+    (
+        "range.filter(test: function) -> array",
+        "Returns the numbers of a range such as `(0..9)` for which a function returns true.",
+    ),
+    (
+        "range.map(mapper: function) -> array",
+        "Returns the results of a function for the numbers of a range such as `(0..9)`.",
+    ),
     ("sleep(seconds: integer | float) -> ()", "Waits."),
     (
         "type_of(value: any) -> string",

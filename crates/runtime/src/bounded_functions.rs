@@ -104,10 +104,7 @@ pub(super) fn register(module: &mut Module) {
 
     for (name, descending) in [("order", false), ("order_desc", true)] {
         module.set_native_fn(name, move |ctx: Call, array: &mut Array| {
-            call(&ctx, name, |run| {
-                let mut ordered = array.clone();
-                sort(run, &mut ordered, descending).map(|()| ordered)
-            })
+            ordered(&ctx, name, array.clone(), descending)
         });
     }
 }
@@ -215,7 +212,11 @@ pub(super) fn replace(ctx: &Call, text: &mut Text, old: &str, new: &str) -> Engi
     })
 }
 
-fn collect<T: Into<Dynamic>>(ctx: &Call, func: &'static str, parts: impl Iterator<Item = T>) -> EngineResult<Array> {
+pub(super) fn collect<T: Into<Dynamic>>(
+    ctx: &Call,
+    func: &'static str,
+    parts: impl Iterator<Item = T>,
+) -> EngineResult<Array> {
     call(ctx, func, |run| {
         let mut array = Array::new();
         for part in parts {
@@ -256,6 +257,12 @@ fn compare_numbers(a: &Dynamic, b: &Dynamic) -> Ordering {
 fn compare_strings(a: &Dynamic, b: &Dynamic) -> Ordering {
     let [a, b] = [a, b].map(|value| value.read_lock::<Text>().map(|text| text.clone()));
     a.cmp(&b)
+}
+
+/// Returns the sorted array, for the function `func`.
+pub(super) fn ordered(ctx: &Call, func: &'static str, mut array: Array, descending: bool) -> EngineResult<Array> {
+    call(ctx, func, |run| sort(run, &mut array, descending))?;
+    Ok(array)
 }
 
 /// Sorts an array whose elements have the same type or are numbers.

@@ -5,9 +5,11 @@
 //! forms in turn for every element, and builds an error for each one that does not fit, which takes longer than most
 //! closures do. We look up the parameters of a closure once instead.
 
+use std::ops::{Range, RangeInclusive};
+
 use rhai::{EvalAltResult, Module, Position};
 
-use crate::bounded_functions::changing;
+use crate::bounded_functions::{changing, collect};
 use crate::prelude::*;
 use crate::sorting::wrong_result;
 use crate::standard_functions::start_index;
@@ -15,6 +17,8 @@ use crate::standard_functions::start_index;
 pub(super) fn register(module: &mut Module) {
     module.set_native_fn("map", map);
     module.set_native_fn("filter", filter);
+    register_for_range::<Range<INT>>(module);
+    register_for_range::<RangeInclusive<INT>>(module);
     module.set_native_fn("find", find);
     module.set_native_fn("find", |ctx: Call, array: &mut Array, test: FnPtr| {
         find(ctx, array, test, 0)
@@ -56,6 +60,17 @@ pub(super) fn register(module: &mut Module) {
             EngineResult::Ok(remove(map, verdicts, removes))
         });
     }
+}
+
+fn register_for_range<R: Iterator<Item = INT> + Clone + Send + Sync + 'static>(module: &mut Module) {
+    module.set_native_fn("map", |ctx: Call, range: R, mapper: FnPtr| {
+        let mut numbers = collect(&ctx, "map", range)?;
+        map(ctx, &mut numbers, mapper)
+    });
+    module.set_native_fn("filter", |ctx: Call, range: R, test: FnPtr| {
+        let mut numbers = collect(&ctx, "filter", range)?;
+        filter(ctx, &mut numbers, test)
+    });
 }
 
 /// Converts the result of a predicate. `()` is false, so that an optional flag can be tested.

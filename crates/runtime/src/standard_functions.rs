@@ -6,7 +6,7 @@ use rhai::plugin::*;
 use rhai::{FuncRegistration, Module};
 
 use super::argument::type_with_article;
-use super::bounded_functions::{check_array, check_string, replace};
+use super::bounded_functions::{check_array, check_string, ordered, replace};
 use super::call;
 use super::decimals::fixed;
 use super::dispatch::add_function;
@@ -129,6 +129,50 @@ mod functions {
     #[rhai_fn(name = "flat", pure, return_raw)]
     pub fn flat_levels(ctx: NativeCallContext, array: &mut Array, levels: INT) -> EngineResult<Array> {
         flattened(&ctx, array, levels)
+    }
+
+    /// Returns the sum of an array of numbers; 0 if it is empty.
+    ///
+    /// # Example
+    ///
+    /// ```rhai
+    /// print([1, 2, 3].sum());             // prints "6"
+    /// ```
+    #[rhai_fn(pure, return_raw)]
+    pub fn sum(ctx: NativeCallContext, array: &mut Array) -> EngineResult<Dynamic> {
+        let mut sum = Dynamic::ZERO;
+        for (index, item) in array.iter().enumerate() {
+            if !item.is_int() && !item.is_float() {
+                let message = format!("element {index} must be a number, not {}", type_with_article(item));
+                return call(&ctx, "sum", |_| Err(NativeError::wrong_type(message)));
+            }
+            sum = ctx.call_native_fn("+", (sum, item.clone()))?;
+        }
+        Ok(sum)
+    }
+
+    /// Returns the smallest of an array of numbers or strings; `()` if it is empty.
+    ///
+    /// # Example
+    ///
+    /// ```rhai
+    /// print([2, 1, 3].min());             // prints "1"
+    /// ```
+    #[rhai_fn(return_raw)]
+    pub fn min(ctx: NativeCallContext, array: Array) -> EngineResult<Dynamic> {
+        Ok(ordered(&ctx, "min", array, true)?.pop().unwrap_or_default())
+    }
+
+    /// Returns the largest of an array of numbers or strings; `()` if it is empty.
+    ///
+    /// # Example
+    ///
+    /// ```rhai
+    /// print([2, 1, 3].max());             // prints "3"
+    /// ```
+    #[rhai_fn(return_raw)]
+    pub fn max(ctx: NativeCallContext, array: Array) -> EngineResult<Dynamic> {
+        Ok(ordered(&ctx, "max", array, false)?.pop().unwrap_or_default())
     }
 
     /// Returns the elements in reverse order; `reverse` changes the array itself.
