@@ -25,6 +25,7 @@ const CORE: [&str; 7] = ["agency", "cluster", "server", "shard", "db", "wait", "
 
 const OVERVIEW_END: &str = "
 `agencysh doc NAMESPACE` and `agencysh doc NAMESPACE::NAME` show details.
+`agencysh doc array`, `doc map` and `doc string` show the common functions of those types.
 The modules in `agency/` and `db` need no import: `agency/logs` is `logs::` in scripts.
 Translated scripts also use `js` and `arangosh/*`: see `agencysh doc js` and `agencysh doc arangosh`.
 ";
@@ -134,7 +135,7 @@ pub(super) fn text(name: Option<&str>) -> Option<String> {
             docs.iter().filter(|doc| doc.namespace.starts_with(ARANGOSH_PREFIX)),
         ));
     }
-    if let Some(text) = finding_text(name) {
+    if let Some(text) = common_functions(name).or_else(|| finding_text(name)) {
         return Some(text);
     }
 
@@ -196,6 +197,15 @@ fn properties(name: &str) -> String {
         }
         _ => String::new(),
     }
+}
+
+/// Shows the common functions of `array`, `map` or `string`, each as an example with its value.
+fn common_functions(name: &str) -> Option<String> {
+    let mut pages = include_str!("common_functions.txt").trim_end().split("\n\n");
+    let page = pages.find_map(|page| page.strip_prefix(name)?.strip_prefix(": "))?;
+    Some(format!(
+        "{page}\n\n`agencysh doc NAME()` shows details, and `agencysh doc language` all functions.\n"
+    ))
 }
 
 /// Explains one `doctor` finding. The name `findings` returns the first paragraph of every explanation.

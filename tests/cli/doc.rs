@@ -190,6 +190,23 @@ fn each_method_of_the_agency_manager_is_found_with_and_without_its_object() {
 }
 
 #[test]
+fn the_examples_of_the_common_functions_have_their_values() {
+    for name in ["array", "map", "string"] {
+        let page = agencysh(&["doc", name]).stdout;
+        assert!(page.lines().count() <= 24, "{page}");
+
+        let mut lines = page.lines().take_while(|line| !line.is_empty());
+        let declaration = lines.next().unwrap();
+        let checks = lines.map(|line| {
+            let (code, value) = line.split_at(47);
+            format!("assert::equal({{ {declaration} {code} }}, {value});\n")
+        });
+        let result = agencysh(&["--endpoint", "none", "eval", &checks.collect::<String>()]);
+        assert_eq!((result.code, &*result.stderr), (Some(0), ""));
+    }
+}
+
+#[test]
 fn missing_arangosh_names_show_the_reason() {
     let result = agencysh(&["doc", "ARANGO_QUIET"]);
     assert_eq!(result.code, Some(0));
