@@ -81,7 +81,7 @@ fn call_in_rust(agency: &AgencyClient, name: &str, arguments: &[Value]) -> Resul
 
 fn call_in_rhai(host: &Host, name: &str, arguments: &[Value]) -> Result<Value, String> {
     let call = match name {
-        "update" => "agency.update(a[0], |old| a[1])".to_owned(),
+        "update" => "agency.update(a[0], |old| a[1] ?? old)".to_owned(),
         "wait_until" => "agency.wait_until(a[0], |value| value == a[1])".to_owned(),
         "watch" => "let first; agency.watch(a[0], |value| { first = value; true }); first".to_owned(),
         "transact" => "let r = agency.transact(a[0]); if r.code == 200 { r.results[-1] } else { r.code }".to_owned(),

@@ -86,7 +86,7 @@ fn a_read_only_run_rejects_all_writes() {
         "agency::current().remove(\"Plan\")",
         "agency::current().cas(\"Test/x\", (), 1)",
         "agency::current().increment(\"Plan/Version\")",
-        "agency::current().update(\"Plan/Version\", |v| v)",
+        "agency::current().update(\"Plan/Version\", |v| v + 1)",
         "agency::current().write([[#{ \"Test/x\": 1 }]])",
         "agency::current().transact([[\"/arango\"], [#{ \"/arango/Test/x\": 1 }]])",
         "agency::current().transient([[#{ \"/arango/Test/x\": 1 }]])",

@@ -139,7 +139,8 @@ pub mod natives {
     ///
     /// `agency.set(path: string, value: any, options?: map) -> integer`
     ///
-    /// As for `get`, a path is relative to `/arango` unless it starts with `/`.
+    /// As for `get`, a path is relative to `/arango` unless it starts with `/`. A value never expires: the agency of
+    /// ArangoDB 3.12 ignores a `ttl`.
     /// Errors: `agency.forbidden` (11), `agency.operation_failed` (10), `agency.unknown_outcome` (2003), and as for
     /// `get`.
     /// arangosh equivalent: `agencyMgr.set`.
@@ -353,10 +354,10 @@ pub mod natives {
     ///
     /// `agency.update(path: string, change: function, options?: map) -> any`
     ///
-    /// `change` receives the current value (`()` if there is none) and returns the new one; `()` writes nothing.
-    /// Returns the resulting value.
-    /// Errors: `agency.cas_exhausted` (412) if other clients changed the value during each try until the timeout; as
-    /// for `set`; errors of `change`.
+    /// `change` receives the current value (`()` if there is none) and returns the new one. To write nothing, it
+    /// returns the value unchanged. Returns the resulting value.
+    /// Errors: `argument.invalid` (10) if `change` gets a value and returns `()`; `agency.cas_exhausted` (412) if other
+    /// clients changed the value during each try until the timeout; as for `set`; errors of `change`.
     /// arangosh equivalent: `agencyMgr.casValue` in a loop.
     ///
     /// ```rhai
@@ -373,8 +374,12 @@ pub mod natives {
     ) -> Result<Dynamic> {
         within_timeout(agency, &options, |agency| {
             let value = agency.update(path, |old| match call_with(ctx, &change, old)? {
-                new if new.is_unit() => Ok(None),
-                new => to_json(&new).map(Some),
+                new if !new.is_unit() => Ok(Some(to_json(&new)?).filter(|new| Some(new) != old)),
+                _ if old.is_none_or(serde_json::Value::is_null) => Ok(None),
+                _ => Err(NativeError::bad_parameter(
+                    "the function has returned nothing, and it has only a copy of the value; end it with the new \
+                     value, as in |shop| { shop.coins = 5; shop }",
+                )),
             });
             Ok(value.during("update", path)?.map_or(Dynamic::UNIT, from_json))
         })
