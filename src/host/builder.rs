@@ -338,6 +338,13 @@ impl HostBuilder {
         self
     }
 
+    /// Sets whether scripts read a key that a map or a tree lacks as `()`, as plain Rhai does. By default, that is the
+    /// error `script.unknown_key`.
+    pub fn allow_missing_keys(mut self, allow: bool) -> Self {
+        self.context.allows_missing_keys = allow;
+        self
+    }
+
     /// Creates the host. Connections are opened and embedded agents started on first use.
     ///
     /// # Errors

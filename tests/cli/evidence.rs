@@ -1,8 +1,8 @@
-//! No test passes because a value is missing or of another type, or because an error was caught.
+//! No test passes because a key is missing or a value is of another type, or because an error was caught.
 
 use super::support::{AGENT, Folder, agencysh_in, assert_contains, test};
 
-const VALUES: &str = r#"let health = #{ Status: "FAILED", term: "7" }; let all = [health]; let none = health.none;"#;
+const VALUES: &str = r#"let health = #{ Status: "FAILED", term: "7" }; let all = [health]; let none = ();"#;
 
 /// Runs each body as a test. `Some` has a part of its failure; `None` means that it passes.
 fn assert_verdicts(cases: &[(&str, Option<&str>)]) {
@@ -23,55 +23,71 @@ fn assert_verdicts(cases: &[(&str, Option<&str>)]) {
 }
 
 #[test]
-fn an_assertion_needs_values_that_exist_and_are_alike() {
-    let near = Some("status` is missing (did you mean 'Status'?)");
+fn a_missing_key_fails_a_test_wherever_it_is_read() {
+    let near = Some(r#"has no key \"status\"; did you mean \"Status\"?"#);
     assert_verdicts(&[
         (r#"assert(health.status != "FAILED")"#, near),
-        (r#"assert(!(all[0].status == "FAILED"))"#, near),
-        (r#"assert(all.get(0).status !in ["FAILED"])"#, Some("is missing")),
-        (r#"assert(all.all(|one| one.status != "FAILED"))"#, near),
+        (r#"let is_up = all[0].status != "FAILED"; assert(is_up)"#, near),
+        (r#"assert::soft(|| all.all(|one| one.status != "FAILED"))"#, near),
+        (r#"assert::equal(json::tree(health.to_json()).status, none)"#, near),
+        (r#"wait::poll(|| health.status != "FAILED", #{ timeout: 3 })"#, near),
         (
-            r#"assert(!all.some(|one| one.status == "FAILED" && none != 1))"#,
-            Some("is missing"),
-        ),
-        ("assert::equal(none, all.get(0).status)", near),
-        (
-            r#"assert::equal(json::tree(health.to_json()).status, none)"#,
-            Some("[a] with [b]"),
-        ),
-        (
-            "assert(health.term != 7)",
-            Some("`health.term` is a string and 7 is an integer"),
-        ),
-        (r#"const BAD = "FAILED"; assert(health.status != BAD)"#, near),
-        (
-            r#"assert(all.some(|one| if true { return one.status != "FAILED"; }))"#,
+            r#"agency::current().wait_until("x", |x| health.status == 1, #{ timeout: 3 })"#,
             near,
         ),
-        ("assert(!health.values().contains(7))", Some("no element is")),
+        ("wait::retry(|| { health.status; })", Some("script.unknown_key")),
+        ("assert::throws(|| health.status)", Some("a mistake in the test")),
+        (r#"assert::throws(|| health.status, "script.unknown_key")"#, None),
+        (
+            "assert::equal(health.status, ()); assert(() == health.status); assert::equal(none, none)",
+            None,
+        ),
+        (
+            "let tries = 0; wait::poll(|| { tries += 1; if tries == 3 { health.up = true; } health.up })",
+            None,
+        ),
+        (
+            r#"assert(!agency::current().watch("x", |x| health.status == 1, #{ timeout: 3 }))"#,
+            None,
+        ),
+    ]);
+}
+
+#[test]
+fn an_assertion_does_not_rest_on_a_number_and_its_digits() {
+    let digits = Some("only because a number differs from the string of its digits");
+    assert_verdicts(&[
+        ("assert(health.term != 7)", digits),
+        ("assert(!([7, 1] == [health.term, 1]))", digits),
+        ("assert(7 !in [health.term, 1])", digits),
+        (
+            "assert(#{ id: 7.0, up: true } != #{ id: health.term, up: true })",
+            digits,
+        ),
+        ("let ids = [7]; assert(!(health?.term in ids))", digits),
+        ("assert(!health.values().contains(7))", digits),
+        (r#"assert(!json::tree("[7]").contains(health.term))"#, digits),
+        ("assert(!all.some(|one| one.term == 7))", digits),
         (
             r#"assert(!health.values().contains("GOOD") && !health.Status.contains("x"))"#,
             None,
+        ),
+        (
+            "let own = #{ contains: |x| x == 7 }; assert(!own.contains(7))",
+            Some("is false"),
         ),
         (
             "let keys = [0, 1]; assert(![[1], [1]][keys.shift()].contains(keys.shift()))",
             Some("is false"),
         ),
         (
-            "{ const before = 1; } let before = none; assert(health.term != before)",
-            None,
-        ),
-        ("assert(7 !in [health.term])", Some("no element is")),
-        (
-            "assert::equal(none, ()); assert(none == ()); assert::equal([none], [none])",
+            "assert(health.term != 8); assert(2.5 != 2); assert(7 !in []); assert(7 !in [none, 1])",
             None,
         ),
         (
-            "assert(health.term != none); assert(2.5 != 2); assert(7 !in []); assert(7 !in [none, 1])",
+            r#"assert(health.term != 7 || health.term == "7"); assert(none != "FAILED")"#,
             None,
         ),
-        (r#"assert(none != "FAILED" || health.term == "7")"#, None),
-        (r#"assert(all.all(|one| one.none == () && one.none != 1))"#, None),
         (r#"assert(cluster::current().leader() != "dbserver9")"#, None),
     ]);
 }
@@ -79,9 +95,10 @@ fn an_assertion_needs_values_that_exist_and_are_alike() {
 #[test]
 fn a_test_orders_only_alike_values_unless_it_waits() {
     assert_verdicts(&[
-        ("if health.length > 0 { throw 1; }", Some("did you mean 'len()'?")),
+        ("if health.length > 0 { throw 1; }", Some("did you mean len()?")),
+        ("if health?.lag > 0 { throw 1; }", Some("compares () with an integer")),
         ("try { print(health.term < 9); } catch {}", Some("script.unlike_values")),
-        ("wait::retry(|| none >= none)", Some("script.unlike_values")),
+        ("print(wait::retry(|| none >= none))", Some("script.unlike_values")),
         (
             "let tries = 0; wait::poll(|| { tries += 1; [none].some(|x| x > 1) || tries > 2 })",
             None,
@@ -98,7 +115,7 @@ fn a_predicate_returns_a_boolean_or_nothing() {
         ("all.retain(|one| 1)", refused),
         ("health.filter(|key, value| value)", refused),
         ("assert::soft(|| all.is_empty())", Some("returned false")),
-        ("assert::equal(all.filter(|one| one.flag), [])", None),
+        ("assert::equal(all.filter(|one| one?.flag), [])", None),
         (
             r#"assert::equal(health.drain(|key| key == "term").keys() + health.keys(), ["term", "Status"])"#,
             None,
@@ -141,9 +158,9 @@ fn a_caught_mistake_or_failure_counts_unless_its_kind_is_named() {
 fn run_has_the_rules_for_assertions_but_orders_anything() {
     let folder = Folder::new();
     for (line, code) in [
-        ("assert(none != 1)", 1),
+        ("assert(health.term != 7)", 1),
         (r#"try { assert::fail("no"); } catch {}"#, 1),
-        ("print(health.length > 0)", 0),
+        ("print(health.term > 0)", 0),
     ] {
         folder.file("a.rhai", format!("{VALUES} {line}"));
         let result = agencysh_in(&folder, &["run", "a.rhai"]);

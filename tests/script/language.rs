@@ -31,7 +31,7 @@ fn examples(page: &str) -> Vec<&str> {
 }
 
 #[test]
-fn in_does_not_copy_a_variable_a_constant_or_a_member() {
+fn no_rule_copies_a_variable_a_constant_or_a_member() {
     struct Counted(Arc<Mutex<usize>>);
     impl Clone for Counted {
         fn clone(&self) -> Self {
@@ -58,6 +58,9 @@ fn in_does_not_copy_a_variable_a_constant_or_a_member() {
         "is_known(key) || key in other::MAP",
         "[key].some(|name| same(name) in nested.inner[same(0)])",
         r#"nested.has("a") && 1 in nested.inner[-1].list"#,
+        "assert(!map.contains(key) && !nested.inner[0].contains(key) && 0 < nested.inner[same(0)].list.len)",
+        "[map.b ?? 0, map[key] == (), nested?.inner?[0]?.list?.len(), nested.inner[0].c != ()]",
+        "nested.inner[0][key] = 1; map.c = map.c ?? 1",
     ] {
         let script = format!(
             r#"import "other" as other;
@@ -77,7 +80,7 @@ fn in_does_not_copy_a_variable_a_constant_or_a_member() {
 #[test]
 fn in_gives_the_result_of_a_plain_engine() {
     let plain = Engine::new();
-    let host = Host::builder().build().unwrap();
+    let host = Host::builder().allow_missing_keys(true).build().unwrap();
     let definitions = r#"let list = [1, 2.0, "a", 'b', [3], ()]; const LIST = list; let calls = 0;
         let map = #{ a: 1, list: list, text: "ab", contains: |key| true };
         let next = || { calls += 1; list.pop() }; let name = || { calls += 1; "text" };"#;
@@ -126,6 +129,118 @@ fn in_gives_the_result_of_a_plain_engine() {
 }
 
 #[test]
+fn only_some_forms_allow_a_missing_key() {
+    let host = Host::builder().build().unwrap();
+    for code in [
+        "m.no",
+        "m[`no`]",
+        "m.no.b ?? 1",
+        "m[name][`b`] ?? 1",
+        "m.no.b == ()",
+        "m.no.len() ?? 1",
+        "m.x ?? m.no",
+        "m.no == true",
+        "m?.a[m.no]",
+        "m?.a.get(m.no)",
+        "read(m)?.b",
+        "m?.values().map(|value| value.no)",
+        "m.a.x = m.no",
+        "m.no = m.no",
+        "m.no.b = 1",
+        "m.no.no = 1",
+        "m[name][name] ?? 1",
+        "tree.no.no ?? 1",
+        "m.no += `text`",
+        "m[name] += 1",
+        "name in m.no",
+        "eval(`m.no`)",
+        "tree.a.no",
+        "tree.no.b ?? 1",
+        "#{ a: tree }.a.no",
+    ] {
+        let script = format!(
+            r#"fn read(m) {{ m.no }} let m = #{{ a: #{{ b: 1 }} }}; let tree = json::tree(m.to_json()); let name = "no";
+            try {{ {code}; }} catch (error) {{ return [error.kind, error.context.key, m.len()]; }}"#
+        );
+        let caught = host.eval(&script).unwrap().value.to_string();
+        assert_eq!(caught, r#"["script.unknown_key", "no", 1]"#, "{code}");
+    }
+
+    let allowed = r#"let tree = json::tree(`{"a": null}`);
+        [tree.a, tree.b ?? 1, tree?.tag, [tree][0][`${1}`] ?? (), tree["b"] == ()]"#;
+    assert_eq!(host.eval(allowed).unwrap().value.to_string(), "[(), 1, (), (), true]");
+}
+
+#[test]
+fn a_host_can_read_a_missing_key_as_unit() {
+    let script = r#"print(#{}.a, json::tree("{}").a);"#;
+    assert_eq!(
+        printed_by(Host::builder().allow_missing_keys(true), script).unwrap(),
+        "null null\n"
+    );
+}
+
+#[test]
+fn a_caught_error_of_the_engine_has_the_members_of_all_errors() {
+    let script = "try { 1.nothing(); } catch (e) { print(e.kind, e.name, e.error_num, e.code, e.context, e.line); }";
+    assert_eq!(
+        printed(script).unwrap(),
+        "script.unknown_function Error null null { } 1\n"
+    );
+}
+
+#[test]
+fn a_closure_can_read_the_map_or_array_with_which_its_chain_begins() {
+    let values = "let m = #{ a: 1, b: 2, list: [1, 2] }; let list = [1, 2];";
+    for (chain, expected) in [
+        ("m.keys().filter(|key| m[key] == 2)", r#"[ "b" ]"#),
+        ("m.list.map(|x| x + m.a)", "[ 2, 3 ]"),
+        ("{ m.get = |f| this.a = 7; m.get(|| m); m.a }", "7"),
+        ("list.map(|x| list.filter(|y| y < x + list.len()).len())", "[ 2, 2 ]"),
+        (
+            "{ let seen = []; list.for_each(|i| seen.push(list[i])); seen }",
+            "[ 1, 2 ]",
+        ),
+    ] {
+        assert_eq!(
+            printed(&format!("{values} print({chain});")).unwrap(),
+            format!("{expected}\n")
+        );
+    }
+
+    for chain in [
+        "list.retain(|x| x < list.len())",
+        "list.for_each(|| this += list.len())",
+        "m.keys().map(|key| m.remove(key))",
+    ] {
+        let script = format!("{values} let f = list.map(|x| list[0]);\n{chain};");
+        let error = printed(&script).unwrap_err();
+        let line = error.location().map(|location| location.line);
+        assert_eq!((error.kind(), line), ("script.data_race", Some(2)), "{chain}");
+    }
+}
+
+#[test]
+fn arrays_have_a_sum_and_extremes_and_ranges_are_mapped() {
+    let script = r#"print([].sum(), [1, 2.5].sum(), [].max(), ["b", "a"].min(), json::tree("[2, 1.5]").max());
+        print((1..=3).map(|i| i * i), (0..4).filter(|i| i % 2 == 1));"#;
+    assert_eq!(printed(script).unwrap(), "0 3.5 null a 2\n[ 1, 4, 9 ] [ 1, 3 ]\n");
+
+    for script in [
+        "[1, `2`].sum()",
+        "[1, `2`].max()",
+        "[1 << 62, 1 << 62].sum()",
+        "(0..1 << 60).map(|i| i)",
+    ] {
+        let limits = agencysh::Limits {
+            array_size: Some(1000),
+            ..Default::default()
+        };
+        assert!(printed_by(Host::builder().limits(limits), script).is_err(), "{script}");
+    }
+}
+
+#[test]
 fn a_closure_can_use_the_handle_with_which_its_chain_begins() {
     for (chain, expected) in [
         (
@@ -138,6 +253,10 @@ fn a_closure_can_use_the_handle_with_which_its_chain_begins() {
         ),
         (r#"agency.update("Shop/a", |old| old + agency.get("Shop/b"))"#, "3"),
         ("tree.keys().map(|key| tree[key])", "[ 1, 2 ]"),
+        (
+            "{ let m = #{ it: agency, n: 1 }; m.it.tree(`Shop`).values().map(|x| x + m.n) }",
+            "[ 2, 3 ]",
+        ),
         (
             "{ [1].for_each(|| this += 1); tree.keys().map(|key| tree[key]) }",
             "[ 1, 2 ]",
@@ -190,7 +309,7 @@ fn programs_give_the_result_of_a_plain_engine() {
         "[10, 20, 30].reduce(|count, _x| (count ?? 0) + 1)",
         "[1, 2].reduce_rev(|text, x, i| `${text}${x}${i}`)",
         "let x = [5, 5, 5]; x.for_each(|i| this *= i); x",
-        "[#{ up: true }, #{}].filter(|server| server.up)",
+        "[#{ up: true }, #{}].filter(|server| server?.up)",
         "let x = [1, 2]; x.map(|| { this += 1; 0 }); x",
         "fn is_big(x) { x > 1 } [1, 2].filter(\"is_big\")",
         "#{ a: 1 }.map(|key, value| value + 1)",
@@ -204,6 +323,11 @@ fn programs_give_the_result_of_a_plain_engine() {
         "fn add(y) { x += y; } let x = 5; add!(1); x",
         "eval(\"let y = 2\"); y",
         "let x = 1; eval(\"x + 1\")",
+        "let m = #{}; let n = 1; eval(`let k = 2; m.a = m.b ?? k; return m; 3`).a + n",
+        "let m = #{ a: #{ list: [] } }; m?.a?.list?.push(1); m.b?.c = 1; m.a[`x${1}`] = m?[`y`]; m",
+        "fn put() { this.a = 1; } const MAP = #{}; try { MAP.put(); } catch { return MAP; }",
+        "let m = #{ a: () }; [m.a, m.b ?? m.c ?? 1, m.b == (), () != m[`b`], m.b?.c, m?.b]",
+        "let m = #{ a: #{ b: [#{}] } }; [m?[`a`].x, m.a.b?[0].x, m?[`a`][`b`][0].x]",
         "if is_def_var(\"z\") { z } else { 0 }",
         "fn f() {} [Fn(\"f\"), f, Fn(\"f\").name, `${f}`]",
         "\"use js\"; 7 / 2",

@@ -24,7 +24,7 @@ fn reading_gives_what_it_gives_for_maps_and_arrays() {
     for code in [
         "t",
         "`${t} ${t.a.list}`",
-        r#"[t.a.list[0], t["a"]["list"][-1], t.tag, t.missing, t.len, t.a.list.len]"#,
+        r#"[t.a.list[0], t["a"]["list"][-1], t.tag, t?.missing, t?.len, t.a.list.len]"#,
         "[t.missing?.x, t.a?.name, t.a.none ?? 1, t.rows?[0]?.n]",
         r#"["a" in t, "none" in t.a, "b" !in t, 1 in t.a.list, #{ n: 2 } in t.rows]"#,
         "let sum = 0; for (row, i) in t.rows { sum += row.n * i; } sum",

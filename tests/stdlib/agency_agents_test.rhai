@@ -43,7 +43,7 @@ fn test_an_election_is_repeated_if_the_old_leader_comes_back() {
 
     // Only the embedded module checks its options, so its source file accepts this mock of a cluster.
     import "../../stdlib/agency/agents.rhai" as unchecked;
-    assert(unchecked::elect_new_leader(#{ cluster: cluster, timeout: 120 }) != old_leader);
+    assert(unchecked::elect_new_leader(#{ cluster: cluster, timeout: 120, meanwhile: () }) != old_leader);
     assert(has_come_back);
 }
 

@@ -367,7 +367,7 @@ fn test_across_an_election_an_operation_takes_effect_once() {
         let others = it.cluster.servers().filter(|server| server != leader);
 
         let error = checked_run(operation, it, #{}, |run| {
-            if operation.all_agents == true {
+            if operation?.all_agents == true {
                 leader.restart();
                 run.call();
             } else if operation.effect != () {

@@ -46,7 +46,7 @@ fn test_a_mistake_in_the_last_step_prevents_the_first() {
     }
 
     for step in mistakes {
-        let kind = if type_of(step) == "map" && step.server == "agent9" { "cluster.unknown_server" };
+        let kind = if type_of(step) == "map" && step?.server == "agent9" { "cluster.unknown_server" };
         let steps = [#{ fault: "kill", server: server, overlap: true }, step];
         let error = assert::throws(|| nemesis::run(steps), kind ?? "argument.invalid");
         assert(error.message.starts_with("step 2 of the schedule: "), error.message);

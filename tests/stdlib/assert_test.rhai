@@ -90,7 +90,7 @@ fn test_differences_are_listed_by_path() {
     assert::equal(differences(#{ a: [1, #{ "b c": 2 }], d: 1 }, #{ a: [1, #{ "b c": 3 }], e: () }), [
         ".a[1][\"b c\"]: 2, expected 3",
         ".d: not expected, but is 1",
-        ".e: missing, expected null",
+        ".e: missing, expected ()",
     ]);
     assert::equal(differences([0, 1, 2], [1, 2]), ["length 3, expected 2", "[0]: not expected, but is 0"]);
     assert::equal(differences(json::tree(`{"a":{"b":1}}`), js::object(#{ a: #{ b: 2 } })), [".a.b: 1, expected 2"]);

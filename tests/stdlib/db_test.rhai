@@ -82,7 +82,7 @@ fn test_mistakes_that_need_no_request() {
 fn test_failed_elements_stay_in_the_result_of_a_list() {
     let orders = db::collection("orders");
     let inserted = orders.insert([#{ _key: "a" }, #{ _key: "a" }, #{ _key: "b" }]);
-    assert::equal(inserted.map(|result| result.errorNum), [(), 1210, ()]);
+    assert::equal(inserted.map(|result| result?.errorNum), [(), 1210, ()]);
 
     orders.update(["a", inserted[2]], [#{ n: 1 }, #{ n: 2 }]);
     assert::equal(orders.get(["b", "none", "a"]).map(|order| order.n ?? order.errorNum), [2, 1202, 1]);

@@ -382,7 +382,7 @@ pub mod natives {
             converted.insert_hidden(IS_ARANGO_ERROR, true.into());
         }
         for key in ["code", "kind", "context"] {
-            if let Some(value) = present(key) {
+            if let Some(value) = present(key).filter(|_| engine_error.is_none()) {
                 converted.insert(key, value);
             }
         }

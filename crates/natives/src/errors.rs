@@ -107,7 +107,8 @@ pub(crate) fn error_map(error: Dynamic) -> Map {
             .with_context("value", error.clone())
             .to_map();
     };
-    if is_error_map(&map) {
+    let is_of_engine = map.get("error").is_some_and(Dynamic::is_string);
+    if is_error_map(&map) && !is_of_engine {
         return map;
     }
 

@@ -36,6 +36,7 @@ pub struct NativeContext {
     pub color: bool,
     /// Makes `print` format values on several lines; scripts can change it.
     pub pretty: bool,
+    pub(super) allows_missing_keys: bool,
     invocation: Mutex<Invocation>,
     output: Mutex<OutputSink>,
     notes: OutputSink,
@@ -161,6 +162,8 @@ pub struct NativeContextBuilder {
     pub color: bool,
     /// Makes `print` format values on several lines.
     pub pretty: bool,
+    /// Reads a key that a map lacks as `()`, as plain Rhai does.
+    pub allows_missing_keys: bool,
     /// Receives the output; `None` discards it.
     pub output: Option<OutputSink>,
     /// Receives notes, each as one line without a newline; `None` discards them.
@@ -211,6 +214,7 @@ impl NativeContextBuilder {
             control: self.control,
             color: self.color,
             pretty: self.pretty,
+            allows_missing_keys: self.allows_missing_keys,
             invocation: Mutex::new(self.invocation),
             output: Mutex::new(self.output.unwrap_or_else(|| Arc::new(|_: &str| {}))),
             notes: self.notes.unwrap_or_else(|| Arc::new(|_: &str| {})),

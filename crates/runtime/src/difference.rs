@@ -33,6 +33,9 @@ pub type Equality<'a> = &'a mut dyn FnMut(&Dynamic, &Dynamic) -> bool;
 
 /// Formats a value on one line, omitting the middle if it is longer than `max_chars` characters.
 pub fn abbreviated(value: &Dynamic, max_chars: usize) -> String {
+    if value.is_unit() {
+        return "()".to_owned();
+    }
     without_middle(&masked(value), max_chars)
 }
 

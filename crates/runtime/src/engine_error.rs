@@ -2,7 +2,7 @@
 
 use rhai::{Dynamic, Position};
 
-use super::{DataHandle, to_plain};
+use super::{DataHandle, ErrorName, NativeError, to_plain};
 
 /// An engine error read from the map that a script has caught.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,6 +38,18 @@ impl EngineError {
             column: number_member(&map, "position").unwrap_or_default(),
         };
         Some(outermost.innermost().unwrap_or(outermost))
+    }
+
+    /// Adds `kind`, `name`, `error_num`, `code` and `context` to the map of an engine error that has just been caught.
+    pub(crate) fn complete(caught: &mut Dynamic) {
+        if let Some(error) = Self::from_caught(caught)
+            && let Ok(mut map) = caught.as_map_mut()
+        {
+            let members = NativeError::without_number(Self::kind_of(&error.message), ErrorName::Error, "").to_map();
+            for (key, value) in members {
+                map.entry(key).or_insert(value);
+            }
+        }
     }
 
     /// For an error inside of a function, Rhai's map has the place of the outermost call. The place of the error

@@ -12,7 +12,7 @@
 //! | [`error`], [`printing`], [`difference`] | errors, values and their differences as text |
 //! | [`standard_functions`], `bounded_functions`, `sorting` | additions to Rhai's functions; limits for them |
 //! | `callbacks` | faster calls of closures by `map`, `filter` and similar functions |
-//! | [`tree`] | read-only views of large JSON |
+//! | [`tree`], [`missing_key`] | read-only views of large JSON; the error of a key that a map or a tree lacks |
 //! | [`handle`], `data_handle` | opaque values, such as servers; values that refer to shared data |
 //!
 //! Start with [`script`]. Each of the first four modules uses only those below it.
@@ -66,6 +66,7 @@ mod large_integer;
 mod limits;
 pub mod link;
 pub mod log;
+pub mod missing_key;
 pub mod options;
 mod permissions;
 pub mod prelude;
@@ -121,6 +122,7 @@ pub fn register(engine: &mut Engine, context: Arc<NativeContext>) {
         tree::register(&mut module);
         large_integer::register(&mut module);
         link::register_functions(&mut module);
+        rewrite::node::register_function(&mut module);
         module.into()
     });
     engine.register_global_module(Shared::clone(&FUNCTIONS));

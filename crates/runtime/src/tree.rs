@@ -9,13 +9,14 @@ use std::sync::Arc;
 use agencysh_store::{Object, Value, equal};
 use rhai::{EvalAltResult, FuncRegistration, Module, Position};
 
-use crate::call;
 use crate::dispatch::add_function;
+use crate::handle::HandleType;
 use crate::large_integer::from_unsigned;
 use crate::prelude::*;
+use crate::{call, missing_key};
 
 /// Functions that only read a map or an array. They are called on the top level of a tree, whose values are trees.
-const READERS: [(&str, &[usize]); 22] = [
+const READERS: [(&str, &[usize]); 25] = [
     ("+", &[1]),
     ("all", &[1]),
     ("contains", &[1]),
@@ -27,6 +28,8 @@ const READERS: [(&str, &[usize]); 22] = [
     ("index_of", &[1, 2]),
     ("join", &[1]),
     ("map", &[1]),
+    ("max", &[0]),
+    ("min", &[0]),
     ("order", &[0, 1]),
     ("order_by", &[1]),
     ("order_desc", &[0]),
@@ -34,6 +37,7 @@ const READERS: [(&str, &[usize]); 22] = [
     ("reduce_rev", &[1, 2]),
     ("reversed", &[0]),
     ("some", &[1]),
+    ("sum", &[0]),
     ("to_debug", &[0]),
     ("to_string", &[0]),
     ("values", &[0]),
@@ -43,6 +47,23 @@ const READERS: [(&str, &[usize]); 22] = [
 /// Functions that change a map or an array.
 const WRITERS: &str = "+= append chop clear dedup drain fill_with for_each insert mixin pad pop push remove retain \
     reverse set shift sort sort_by sort_desc splice split truncate";
+
+/// Returns whether the built-in method that has this name leaves its receiver as it is, unless its callback changes
+/// `this`.
+pub fn is_reader(method: &str) -> bool {
+    const OTHERS: &str =
+        "for_each get is_empty keys len replaced sub_string to_chars to_json to_lower to_map to_upper trimmed";
+    // A method of a handle changes the object behind it, unless maps, arrays or strings have one of the same name.
+    let is_of_handle = HandleType::all().any(|handle| handle.methods.iter().any(|(name, _)| *name == method));
+    READERS.iter().any(|(name, _)| *name == method)
+        || OTHERS.split(' ').any(|name| name == method)
+        || is_of_handle && !is_writer(method) && method != "replace"
+}
+
+/// Returns whether the built-in method that has this name changes its receiver. `split` does so only for an array.
+pub(crate) fn is_writer(method: &str) -> bool {
+    !matches!(method, "for_each" | "split") && WRITERS.split_whitespace().any(|name| name == method)
+}
 
 /// Maximum number of arguments of [`WRITERS`].
 const MAX_WRITER_ARGUMENTS: usize = 3;
@@ -220,14 +241,20 @@ fn add_map_functions(module: &mut Module) {
         Box::new(tree.cast::<MapTree>().keys().into_iter())
     });
 
-    for name in ["index$get$", "get"] {
-        module.set_native_fn(name, |tree: MapTree, key: &str| Ok(tree.member(key)));
-    }
+    module.set_native_fn("get", |tree: MapTree, key: &str| Ok(tree.member(key)));
+    module.set_native_fn("index$get$", |call: Call, tree: MapTree, key: &str| {
+        match tree.0.get(key) {
+            Some(value) => Ok(to_tree(value)),
+            None => missing_key::in_tree(&call, key, tree.0.keys().map(|known| &**known)),
+        }
+    });
     module.set_native_fn("index$set$", |tree: MapTree, key: &str, new: Dynamic| {
         reject_change(&tree.member(key), &new)
     });
-    // Rhai gives every value a `tag` property, which would hide a member of that name.
-    module.set_native_fn("get$tag", |tree: MapTree| Ok(tree.member("tag")));
+    // Rhai gives every value a `tag` property, which would hide such a member. This error makes it try the indexer.
+    module.set_native_fn("get$tag", |_: MapTree| -> EngineResult<Dynamic> {
+        Err(EvalAltResult::ErrorDotExpr(String::new(), Position::NONE).into())
+    });
     module.set_native_fn("set$tag", |tree: MapTree, new: Dynamic| {
         reject_change(&tree.member("tag"), &new)
     });

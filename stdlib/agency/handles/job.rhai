@@ -71,13 +71,13 @@ private fn failure(job, record) {
 /// With replication version 2, arangod can finish a job before a new participant has taken over, and it updates the
 /// shards' lists of servers seconds later.
 private fn outstanding_effect(cluster, record) {
-    if record.type in ["cleanOutServer", "resignLeadership"] {
+    if record?.type in ["cleanOutServer", "resignLeadership"] {
         let stale = store::planned_shards(cluster, ()).filter(|shard| shard.lags_behind_log);
         let shard = stale.find(|shard| record.server in shard.planned);
         return if shard != () { `shard ${shard.name} does not list the servers of its log yet` };
     }
 
-    let id = switch record.type {
+    let id = switch record?.type {
         "reconfigureReplicatedLog" => record.logId,
         "moveShard" => store::log_id_of_shard(cluster, record.database, record.shard),
     };

@@ -104,11 +104,11 @@ fn comparable(response, exchange, variables) {
     let headers = #{};
     if response.status < 300 && "pick" in exchange {
         response.body = responses::pick(response.body, substitute(exchange.pick, variables));
-    } else if response.status < 300 && exchange.setup == true {
+    } else if response.status < 300 && exchange?.setup == true {
         response.body = ();
     } else {
         for name in global::HEADERS {
-            let value = response.headers[name];
+            let value = response.headers?[name];
             if value != () { headers[name] = if name == "x-arango-error-codes" { json::parse(value) } else { value }; }
         }
     }
@@ -116,8 +116,8 @@ fn comparable(response, exchange, variables) {
 
     responses::normalize(response, #{
         mask: exchange.mask ?? [],
-        exact: exchange.exact == true,
-        sort: exchange.sort == true,
+        exact: exchange?.exact == true,
+        sort: exchange?.sort == true,
         has_log_indexes: exchange.to == "leader",
     })
 }
@@ -135,7 +135,7 @@ fn play_scenario(scenario, servers) {
             variables[name] = response.headers[source] ?? responses::pick(response.body, source);
         }
         let actual = comparable(response, exchange, variables);
-        played.push(exchange + #{ actual: actual, unsupported: response.headers["x-agencysh-unsupported"] });
+        played.push(exchange + #{ actual: actual, unsupported: response.headers?["x-agencysh-unsupported"] });
     }
     played
 }
@@ -184,7 +184,7 @@ fn with_recorded_response(exchange) {
     if responses::outcome(recorded) != responses::outcome(exchange.actual) { return exchange; }
 
     let merged = responses::merge(recorded, exchange.actual);
-    if !json::equal(merged, exchange.response) {
+    if !json::equal(merged, exchange?.response) {
         exchange.response = merged;
         exchange.line = `${request_part(exchange.line)},"response":${json::stringify(merged)}}`;
     }
@@ -196,7 +196,7 @@ fn faults(subject, played, exceptions) {
     let unused = exceptions.filter(|line| line.starts_with(subject + "\t"));
     let lines = [];
     for exchange in played {
-        let recorded = exchange.response;
+        let recorded = exchange?.response;
         let difference = if recorded == () { "not recorded" } else { responses::difference(recorded, exchange.actual) };
         if difference == "" { continue; }
 

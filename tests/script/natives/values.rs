@@ -11,7 +11,7 @@ const OPERATIONS: [&str; 40] = [
     "v.values().len()",
     "v.Version",
     "v[\"Version\"] + 1",
-    "v.none",
+    "v.none ?? 1",
     "v?.none?.deeper",
     "\"list\" in v",
     "\"none\" !in v",

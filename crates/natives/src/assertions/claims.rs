@@ -4,7 +4,7 @@ use agencysh_logging::secrets::MASK;
 use agencysh_runtime::difference::{Differences, LONG_VALUE_CHARS, abbreviated, brief, without_middle};
 use agencysh_runtime::failures::{ErrorId, Failures};
 use agencysh_runtime::prelude::*;
-use agencysh_runtime::rewrite::{Comparison, Operands};
+use agencysh_runtime::rewrite::{CONVERSION, Comparison, Operands};
 use agencysh_runtime::{EngineError, into_plain, nearest, to_plain};
 use rhai::EvalAltResult;
 
@@ -72,18 +72,7 @@ fn differences(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> EngineResult
     error.map_or(Ok(differences), Err)
 }
 
-pub(super) fn equal(ctx: &Call, run: &Run, actual: &Dynamic, expected: &Dynamic) -> Result<Option<Failure>> {
-    if expected.is_unit()
-        && let Some(vacuous) = run.extension::<Operands>().take(ctx).pop()
-        && actual.is_unit()
-    {
-        return Ok(Some(
-            Failure::new(describe(ctx, &vacuous))
-                .with("actual", actual)
-                .with("expected", expected),
-        ));
-    }
-
+pub(super) fn equal(ctx: &Call, actual: &Dynamic, expected: &Dynamic) -> Result<Option<Failure>> {
     let differences = differences(ctx, actual, expected)?;
     if differences.is_empty() {
         return Ok(None);
@@ -143,7 +132,7 @@ fn describe(ctx: &Call, comparison: &Comparison) -> String {
         operator,
         right,
         result,
-        vacuous_because,
+        rests_on_digits,
         is_secret,
     } = comparison;
     if *is_secret {
@@ -157,9 +146,8 @@ fn describe(ctx: &Call, comparison: &Comparison) -> String {
         brief(right)
     };
     let headline = format!("{} {operator} {second} is {result}", brief(left));
-    if let Some(reason) = vacuous_because {
-        let [left, right] = [left, right].map(|value| if value.is_unit() { "()".to_owned() } else { brief(value) });
-        return format!("{left} {operator} {right} is {result} only because {reason}");
+    if *rests_on_digits {
+        return format!("{headline} only because a number differs from the string of its digits\n  {CONVERSION}");
     }
 
     let are_unequal = matches!((*operator, *result), ("!=", true) | ("==", false));

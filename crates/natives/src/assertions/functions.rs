@@ -21,8 +21,8 @@ pub(crate) mod natives {
     /// ```rhai
     /// assert::equal(#{ a: [1, 2] }, #{ a: [1, 2.0] });
     /// ```
-    fn equal(ctx: &Call, run: &Run, actual: Dynamic, expected: Dynamic, message: Message) -> Result<()> {
-        conclude(ctx, message, claims::equal(ctx, run, &actual, &expected)?)
+    fn equal(ctx: &Call, actual: Dynamic, expected: Dynamic, message: Message) -> Result<()> {
+        conclude(ctx, message, claims::equal(ctx, &actual, &expected)?)
     }
 
     /// Fails unless a number differs from the expected one by at most a tolerance.

@@ -7,8 +7,8 @@ use agencysh_control::{Backoff, Stop};
 use agencysh_logging::secrets::MASK;
 use agencysh_runtime::failures::Failures;
 use agencysh_runtime::log::{LogLevel, log};
-use agencysh_runtime::masked;
 use agencysh_runtime::prelude::*;
+use agencysh_runtime::{masked, missing_key};
 
 use crate::caught_error::CaughtError;
 use crate::test::{InterruptedWait, TestRegistry};
@@ -38,6 +38,20 @@ impl<T> Attempt<T> {
     }
 }
 
+/// Calls the condition of a wait. A missing key may yet be written, so the message of that error is the inner
+/// `Err`, which only ends the attempt.
+pub(crate) fn condition(run: &Run, call: impl FnOnce() -> Result<Dynamic>) -> Result<Result<Dynamic, String>> {
+    let error = match run.extension::<Failures>().in_condition(call) {
+        Ok(value) => return Ok(Ok(value)),
+        Err(error) => CaughtError::catch(error)?,
+    };
+    if error.kind() == missing_key::KIND {
+        Ok(Err(error.message()))
+    } else {
+        Err(error.into())
+    }
+}
+
 /// Why the latest attempt has not ended the wait.
 enum Obstacle {
     Seen(Dynamic),
@@ -54,6 +68,9 @@ impl Obstacle {
 
     fn text(&self) -> String {
         let reason = self.reason();
+        if reason.is_unit() {
+            return "()".to_owned();
+        }
         reason.clone().into_string().unwrap_or_else(|_| masked(&reason))
     }
 }

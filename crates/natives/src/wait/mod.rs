@@ -14,7 +14,7 @@ use agencysh_runtime::rewrite::has_secret_argument;
 use crate::agency::current_client;
 use crate::declared_options;
 
-pub(crate) use attempts::{Attempt, Wait};
+pub(crate) use attempts::{Attempt, Wait, condition};
 
 /// Returns `policy` with the changes in a map, whose keys are the options of `wait::set_backoff`.
 ///
@@ -83,7 +83,7 @@ pub mod natives {
     /// `wait::poll(check: function, options?: map) -> ()`
     ///
     /// Until then, `check` returns what it sees instead, such as a value or a sentence. A temporary error, such as a
-    /// missing leader, an unreachable server or status 503, also means "not yet".
+    /// missing leader, an unreachable server or status 503, also means "not yet", and so does a missing key.
     /// Option `timeout: seconds = 120`: it also limits the requests and pauses of the function.
     /// Option `label: string`: completes "waiting for …" in errors.
     /// Option `attempts: integer`: the maximum number of calls; no limit by default.
@@ -108,12 +108,10 @@ pub mod natives {
         let check = expect_function(&check)?;
         let is_secret = has_secret_argument(ctx, run);
         wait_with(ctx, run, "the condition", &options)?.until(run, || {
-            let seen: Dynamic = run
-                .extension::<Failures>()
-                .in_condition(|| check.call_within_context(ctx, ()))?;
-            Ok(match seen.as_bool() {
-                Ok(true) => Attempt::Done(()),
-                _ => Attempt::seen(seen, is_secret),
+            Ok(match condition(run, || Ok(check.call_within_context(ctx, ())?))? {
+                Ok(seen) if seen.as_bool() == Ok(true) => Attempt::Done(()),
+                Ok(seen) => Attempt::seen(seen, is_secret),
+                Err(missing) => Attempt::NotYet(missing.into()),
             })
         })
     }

@@ -17,6 +17,7 @@ use rhai::{
 use super::FailedLocals;
 use super::call_stack::{CallStack, Site, StackFrame, TrackedCode, frames_of};
 use crate::failures::{ErrorId, Failures};
+use crate::rewrite::visit::{self, Code, Part};
 use crate::rewrite::{CLOSURE_PREFIX, node};
 use crate::source::stdlib::SOURCE_PREFIX;
 use crate::source::translation::{FunctionOrigin, TranslatedScript};
@@ -124,7 +125,7 @@ pub(super) fn identify(context: &EvalContext, error: &mut EvalAltResult) -> Opti
 }
 
 /// Decides which code of a file is tracked.
-pub(crate) struct Tracking {
+pub(super) struct Tracking {
     line: Arc<CurrentLine>,
     source: ImmutableString,
     translation: Option<Arc<TranslatedScript>>,
@@ -144,14 +145,28 @@ impl Tracking {
         self.translation.is_some() || self.line.is_enabled.load(Ordering::Relaxed)
     }
 
+    /// Adds the nodes to the code that is tracked.
+    pub(super) fn apply(&self, code: &mut Code) {
+        if let Some(tracker) = self.top_level() {
+            tracker.statements(&mut code.statements);
+        }
+        for function in &mut code.functions {
+            if let Some(tracker) = self.function(function) {
+                let mut block = std::mem::take(visit::body(function));
+                tracker.statements(block.statements_mut());
+                function.body = tracker.function_body(block);
+            }
+        }
+    }
+
     /// Returns the tracker for the statements outside of functions, if they are tracked.
-    pub(crate) fn top_level(&self) -> Option<Tracker> {
+    fn top_level(&self) -> Option<Tracker> {
         let is_tracked = self.translation.is_some() || self.line.includes_top_level.load(Ordering::Relaxed);
         self.tracker(None, false).filter(|_| is_tracked)
     }
 
     /// Returns the tracker for a function, if it is tracked.
-    pub(crate) fn function(&self, function: &ScriptFuncDef) -> Option<Tracker> {
+    fn function(&self, function: &ScriptFuncDef) -> Option<Tracker> {
         let origin = self.translation.as_ref().and_then(|script| script.origin_of(function));
         let is_added = self.translation.is_some() && origin.is_none();
 
@@ -175,14 +190,14 @@ impl Tracking {
 }
 
 /// Makes the nodes of one function, or of the top level of a file.
-pub(crate) struct Tracker {
+struct Tracker {
     line: Arc<CurrentLine>,
     code: Arc<TrackedCode>,
 }
 
 impl Tracker {
     /// Returns whether a call needs the line, as all do but operators and tests of variables.
-    pub(crate) fn is_tracked_call(call: &FnCallExpr) -> bool {
+    fn is_tracked_call(call: &FnCallExpr) -> bool {
         let is_test_of_variables = call.is_qualified()
             && call.namespace.root() == "js"
             && VALUE_TESTS.contains(&call.name.as_str())
@@ -190,20 +205,44 @@ impl Tracker {
         !call.is_operator_call() && !is_test_of_variables
     }
 
-    /// Returns an expression that sets the line to `start` while it evaluates `expression`.
-    pub(crate) fn line(&self, expression: Expr, start: Position) -> Expr {
-        node::new(expression.position(), self.evaluator(expression, start, Tracked::Line))
+    fn statements(&self, statements: &mut [Stmt]) {
+        for statement in statements {
+            Part::Statement(statement).children(&mut |child| match child {
+                Part::Statement(inner) => self.statements(std::slice::from_mut(inner)),
+                Part::Expression(expression) => self.line(expression),
+                Part::Target(_) => {}
+            });
+            if let Stmt::TryCatch(flow, _) = statement {
+                self.watch(&mut flow.body);
+            }
+        }
+    }
+
+    /// Makes an expression that is directly in a statement set the line, if it calls anything.
+    fn line(&self, expression: &mut Expr) {
+        if let Expr::Stmt(block) = node::unwrapped(expression) {
+            return self.statements(block.statements_mut());
+        }
+
+        let has_call = Part::Expression(expression).any(|part| match part {
+            Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) => Self::is_tracked_call(call),
+            _ => false,
+        });
+        if has_call {
+            let (position, start) = (expression.position(), expression.start_position());
+            *expression = node::new(position, self.evaluator(expression.take(), start, Tracked::Line));
+        }
     }
 
     /// Makes the block of a `try` note where it fails, since an expression without a call can fail as well.
-    pub(crate) fn watch(&self, block: &mut StmtBlock) {
+    fn watch(&self, block: &mut StmtBlock) {
         let (start, inner) = (block.position(), Expr::Stmt(Box::new(std::mem::take(block))));
         let watched = node::new(start, self.evaluator(inner, start, Tracked::TryBlock));
         *block = Stmt::Expr(Box::new(watched)).into();
     }
 
     /// Returns a body that notes where `block` fails.
-    pub(crate) fn function_body(&self, block: StmtBlock) -> ScriptFuncPayload {
+    fn function_body(&self, block: StmtBlock) -> ScriptFuncPayload {
         let (span, inner) = (block.span(), Expr::Stmt(Box::new(block)));
         node::body(span, self.evaluator(inner, span.start(), Tracked::FunctionBody))
     }

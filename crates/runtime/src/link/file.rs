@@ -438,7 +438,7 @@ impl File {
 }
 
 /// Returns a function with the signature of another one.
-pub(crate) fn with_body(function: &ScriptFuncDef, body: ScriptFuncPayload) -> ScriptFuncDef {
+pub(super) fn with_body(function: &ScriptFuncDef, body: ScriptFuncPayload) -> ScriptFuncDef {
     ScriptFuncDef {
         body,
         name: function.name.clone(),

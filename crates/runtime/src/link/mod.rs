@@ -18,6 +18,7 @@ mod function;
 mod hidden_methods;
 mod locals;
 mod method_positions;
+mod pointers;
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -29,16 +30,15 @@ use rhai::{
 };
 
 use crate::rewrite::node::{self, Purpose};
-use crate::rewrite::{Destination, Evidence, SyntaxTree};
+use crate::rewrite::{SyntaxTree, TextKind};
 use crate::source::Sources;
 use crate::{EngineResult, NativeContext, lock};
+use current_line::Tracking;
 use file::FILE_NUMBER;
 use method_positions::MethodPositions;
 
 pub use call_stack::StackFrame;
 pub use current_line::{CurrentLine, ScriptLine};
-pub(crate) use current_line::{Tracker, Tracking};
-pub(crate) use file::with_body;
 pub use file::{Export, File, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
 pub(crate) use locals::Locals;
@@ -193,35 +193,24 @@ impl Linker {
     pub(crate) fn prepare(
         &self,
         engine: &Engine,
-        tree: SyntaxTree,
+        mut tree: SyntaxTree,
         name: &str,
         role: Role<'_>,
     ) -> Result<Prepared, ParseError> {
         let is_text = matches!(role, Role::Text) || self.is_paused() && matches!(role, Role::Script | Role::Input(_));
-        let destination = Destination {
-            name,
-            instance: if is_text { self.next_number() } else { 0 },
-            session: if let Role::Input(functions) = role {
-                Some(functions)
-            } else {
-                None
-            },
-            library: if let Role::Library(path) = role {
-                Some(path)
-            } else {
-                None
-            },
-            evidence: if !self.sources.is_users_rhai(name) {
-                Evidence::Nowhere
-            } else if self.runs_tests.load(Ordering::Relaxed) {
-                Evidence::InTests
-            } else {
-                Evidence::InAssertions
-            },
-            tracking: Tracking::new(&self.current_line, name, self.sources.translation(name)),
-        };
-        let (mut ast, survey) = tree.rewrite(&destination)?;
+        tree.rewrite(match role {
+            Role::Library(path) => TextKind::Library(path),
+            _ if !self.sources.is_users_rhai(name) => TextKind::Other,
+            _ if self.runs_tests.load(Ordering::Relaxed) => TextKind::Test,
+            _ => TextKind::Script,
+        })?;
+        // The number tells a text from earlier ones of the same name, whose closures can still be called.
+        pointers::apply(&mut tree, (name, if is_text { self.next_number() } else { 0 }));
+        let tracking = Tracking::new(&self.current_line, name, self.sources.translation(name));
+        tracking.apply(&mut tree.code);
 
+        let (mut ast, survey) = tree.into_parts();
+        ast.set_source(name);
         if let Some(functions) = self.method_positions.functions(engine, name, &survey) {
             ast.combine(AST::new_from_module(functions));
         }
@@ -229,7 +218,7 @@ impl Linker {
         Ok(Prepared {
             ast,
             nesting: survey.nesting,
-            needs_linking: destination.tracking.is_enabled() || survey.meets_other_files() || hides_methods,
+            needs_linking: tracking.is_enabled() || survey.meets_other_files() || hides_methods,
         })
     }
 
@@ -499,7 +488,8 @@ fn record_statement(file: &Arc<File>, event: Event) -> Stmt {
     Stmt::Expr(Box::new(node::with_purpose(
         Purpose::Link,
         Position::NONE,
-        move |context| {
+        Vec::new(),
+        move |context, _| {
             linker_of(context)?.record(context, &file, &event);
             Ok(Dynamic::UNIT)
         },
@@ -536,7 +526,7 @@ fn script_library(libraries: &[Shared<Module>]) -> Option<&Module> {
 }
 
 /// Returns the result of `Fn(name)` in code that has this stack of libraries.
-pub(crate) fn named_pointer(libraries: &[Shared<Module>], name: &str) -> EngineResult<FnPtr> {
+fn named_pointer(libraries: &[Shared<Module>], name: &str) -> EngineResult<FnPtr> {
     // As in Rhai, a module can point to a function of the script by its name.
     let mut searched = libraries
         .first()

@@ -3,9 +3,10 @@
 //! Rhai sorts the keys of a map. So if a literal in `js::object(…)` or `js::list(…)` has unsorted keys, each of them
 //! gets a number in front. No script sees such a map: it goes straight to the function, which removes the numbers.
 
-use rhai::{Dynamic, Expr, FnCallExpr, LexError, ParseError};
+use rhai::{Dynamic, Expr, LexError, ParseError};
 
 use super::map_literals::{MAX_POSITION, MapLiterals};
+use super::visit::{Code, Part};
 
 /// Starts a numbered key. Unicode reserves this noncharacter for the internal use of programs.
 const MARKER: char = '\u{FDD0}';
@@ -19,15 +20,22 @@ pub fn written_key(key: &str) -> &str {
     written.unwrap_or(key)
 }
 
-/// Numbers the keys in the arguments of `call`, if that function keeps their order.
-pub(super) fn apply(call: &mut FnCallExpr, literals: &MapLiterals) -> Result<(), ParseError> {
-    let is_of_js = matches!(&call.namespace.path[..], [root] if root.name == "js");
-    if !is_of_js || !matches!(call.name.as_str(), "object" | "list") {
-        return Ok(());
-    }
-    call.args
-        .iter_mut()
-        .try_for_each(|argument| number_keys(argument, literals))
+/// Numbers the keys in the arguments of the functions that keep their order.
+pub(super) fn apply(code: &mut Code, literals: &MapLiterals) -> Result<(), ParseError> {
+    let mut result = Ok(());
+    code.walk_up(&mut |part| {
+        if let Part::Expression(Expr::FnCall(call, _)) = part
+            && matches!(&call.namespace.path[..], [root] if root.name == "js")
+            && matches!(call.name.as_str(), "object" | "list")
+            && result.is_ok()
+        {
+            result = call
+                .args
+                .iter_mut()
+                .try_for_each(|argument| number_keys(argument, literals));
+        }
+    });
+    result
 }
 
 /// Numbers the keys of the unsorted maps in a literal, and in the literals that are its elements or members.

@@ -1,9 +1,9 @@
-//! The members of map literals as they are written.
+//! The members of map literals as they are written, and the places of `?[`.
 //!
 //! This needs tokens. Rhai's parser moves each member with a constant value into a sorted map, so the syntax tree has
 //! neither its position nor its place among the other members.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use rhai::{Dynamic, Expr, Ident, Position, Token};
 
@@ -19,6 +19,8 @@ pub(crate) struct MapLiterals {
     open: Vec<Option<(Position, Vec<Key>)>>,
     /// The latest token that would be a key if a colon followed.
     candidate: Option<Ident>,
+    /// The positions of the tokens `?[`, which the syntax tree does not always show either.
+    pub(super) optional_indexes: HashSet<Position>,
 }
 
 struct Key {
@@ -31,6 +33,7 @@ impl MapLiterals {
     /// Reads the next token of the text.
     pub(crate) fn note(&mut self, token: &Token, pos: Position) {
         match (token, self.open.last_mut()) {
+            (Token::QuestionBracket, _) => drop(self.optional_indexes.insert(pos)),
             (Token::LeftBrace, _) => self.open.push(None),
             (Token::MapStart, outer) => {
                 if let Some(key) = outer.and_then(|outer| outer.as_mut()?.1.last_mut()) {

@@ -3,11 +3,13 @@
 //! Rhai turns `item in container` into `contains(container, item)`. That call copies the container, unless the
 //! operator is `in` and the container is a variable that is neither constant nor captured.
 
+use std::sync::OnceLock;
+
 use rhai::{EvalAltResult, EvalContext, Expr, FnCallExpr, Namespace, OP_CONTAINS, OP_EQUALS, Position};
 
 use super::node::{self, evaluate};
 use super::survey::{Survey, variable_name};
-use super::visit::{self, Part};
+use super::visit::{self, Code, Part};
 use crate::prelude::*;
 
 /// Gets the item, the container and the result of a test.
@@ -24,8 +26,39 @@ pub(super) struct Membership {
     path: Option<(Expr, Vec<Expr>)>,
 }
 
+pub(super) fn apply(code: &mut Code, survey: &Survey) {
+    code.walk_up(&mut |part| {
+        if let Part::Expression(test) = part
+            && let Expr::FnCall(call, _) = test
+            && survey.is_built_in(call, OP_CONTAINS, 2)
+            && is_in_place(call, survey)
+        {
+            replace(test, survey, |context, test| test.test(context, None));
+        }
+    });
+}
+
+/// Replaces a call of `contains` by a node that passes it to `evaluate`.
+pub(super) fn replace(
+    test: &mut Expr,
+    survey: &Survey,
+    evaluate: impl Fn(&mut EvalContext, &Membership) -> EngineResult<Dynamic> + Send + Sync + 'static,
+) {
+    let Expr::FnCall(call, _) = test else { return };
+    let is_in_place = is_in_place(call, survey);
+    // The call is taken apart on first use, when all rules have been applied to its arguments.
+    let parts = OnceLock::new();
+    node::wrap(test, move |context, test| match test {
+        Expr::FnCall(call, position) => evaluate(
+            context,
+            parts.get_or_init(|| Membership::new(call.clone(), *position, is_in_place)),
+        ),
+        other => node::evaluate(context, other),
+    });
+}
+
 /// Returns whether the container of `call` is a variable or a member of one, which may be read after the item.
-pub(super) fn is_in_place(call: &mut FnCallExpr, survey: &Survey) -> bool {
+fn is_in_place(call: &mut FnCallExpr, survey: &Survey) -> bool {
     let is_item_first = is_item_first(call);
     let [container, item] = &mut call.args[..] else {
         return false;
@@ -38,13 +71,12 @@ pub(super) fn is_in_place(call: &mut FnCallExpr, survey: &Survey) -> bool {
 
     // In `list.pop() !in list`, Rhai searches the array as it was before. Any call may lead to a closure.
     let is_changed_by_calls = survey.has_dynamic_names || survey.changed_by_closures.contains(&root);
-    let mut may_change = false;
-    Part::Expression(item).walk(&mut |part| {
+    let may_change = Part::Expression(item).any(|part| {
         let is_call = match &*part {
             Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) => !call.is_operator_call(),
             other => matches!(other, Part::Expression(Expr::InterpolatedString(..))),
         };
-        may_change |= is_call && is_changed_by_calls || survey.changed_variable(part).is_some_and(|name| name == root);
+        is_call && is_changed_by_calls || survey.changed_variable(part).is_some_and(|name| name == root)
     });
     is_item_first || !may_change
 }
@@ -55,8 +87,7 @@ fn is_item_first(call: &FnCallExpr) -> bool {
 }
 
 impl Membership {
-    /// `is_in_place` is the result of [`is_in_place`] from before the arguments were rewritten.
-    pub(super) fn new(call: Box<FnCallExpr>, position: Position, is_in_place: bool) -> Self {
+    fn new(call: Box<FnCallExpr>, position: Position, is_in_place: bool) -> Self {
         let (mut container, item) = (call.args[0].clone(), call.args[1].clone());
         let path = is_in_place.then(|| {
             let parts = visit::chain(&mut container);
@@ -74,10 +105,6 @@ impl Membership {
             item,
             path,
         }
-    }
-
-    pub(super) fn into_node(self) -> Expr {
-        node::new(self.call.position(), move |context| self.test(context, None))
     }
 
     /// Evaluates the operands once and in Rhai's order, and returns the result of `contains`.

@@ -2,21 +2,30 @@
 //!
 //! The trees of the standard library are shared by all hosts, so a node takes its run from the context.
 
+use std::any::TypeId;
 use std::sync::Arc;
 
-use rhai::{CustomExpr, Engine, EvalContext, Expr, Expression, Position, ScriptFuncPayload, Span, Stmt, StmtBlock};
+use rhai::{
+    CustomExpr, Engine, EvalContext, Expr, Expression, FnCallExpr, FuncRegistration, Module, Position, RhaiFunc,
+    ScriptFuncPayload, Span, Stmt, StmtBlock,
+};
 
 use crate::prelude::*;
 
 const KEY: &str = "node$";
 
-type Evaluate = dyn Fn(&mut EvalContext) -> EngineResult<Dynamic> + Send + Sync;
+/// The function that runs the code of [`replace_method`].
+const METHOD: &str = "replaced_method__";
+
+type Evaluate = dyn Fn(&mut EvalContext, &[Expression]) -> EngineResult<Dynamic> + Send + Sync;
 
 /// The kind of a node, for code that cannot look into it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
     /// It returns the same value each time, and has no effect.
     Constant,
+    /// It stands for its only child; see [`wrap`].
+    Wrapper,
     /// It tells the linker about the state of its file.
     Link,
     Other,
@@ -25,12 +34,30 @@ pub(crate) enum Purpose {
 #[derive(Clone)]
 struct Node(Purpose, Arc<Evaluate>);
 
+/// The code of [`replace_method`], which gets the receiver and the argument.
+type Method = Arc<dyn Fn(&Call, &mut Dynamic, Dynamic) -> EngineResult<Dynamic> + Send + Sync>;
+
 pub(crate) fn register(engine: &mut Engine) {
-    let evaluate = |context: &mut EvalContext, _: &[Expression], state: &Dynamic| {
+    let evaluate = |context: &mut EvalContext, children: &[Expression], state: &Dynamic| {
         let node = state.read_lock::<Node>().ok_or("a node has no code")?;
-        (node.1)(context)
+        (node.1)(context, children)
     };
     engine.register_custom_syntax_with_state_raw(KEY, |_, _, _| Ok(None), false, evaluate);
+}
+
+pub(crate) fn register_function(module: &mut Module) {
+    let types = [TypeId::of::<Dynamic>(), TypeId::of::<Dynamic>(), TypeId::of::<Method>()];
+    let call = |call: Option<Call>, arguments: &mut [&mut Dynamic]| match (call, arguments) {
+        (Some(call), [receiver, argument, method]) => method.take().cast::<Method>()(&call, receiver, argument.take()),
+        _ => Ok(Dynamic::UNIT),
+    };
+    let function = RhaiFunc::Method {
+        func: Arc::new(call),
+        has_context: true,
+        is_pure: true,
+        is_volatile: true,
+    };
+    FuncRegistration::new(METHOD).set_into_module_raw(module, types, function);
 }
 
 /// Returns an expression that calls `evaluate`.
@@ -38,16 +65,20 @@ pub(crate) fn new(
     position: Position,
     evaluate: impl Fn(&mut EvalContext) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) -> Expr {
-    with_purpose(Purpose::Other, position, evaluate)
+    with_purpose(Purpose::Other, position, Vec::new(), move |context, _| {
+        evaluate(context)
+    })
 }
 
+/// Returns an expression that calls `evaluate` with `children`, to which later rules are still applied.
 pub(crate) fn with_purpose(
     purpose: Purpose,
     position: Position,
-    evaluate: impl Fn(&mut EvalContext) -> EngineResult<Dynamic> + Send + Sync + 'static,
+    children: Vec<Expr>,
+    evaluate: impl Fn(&mut EvalContext, &[Expression]) -> EngineResult<Dynamic> + Send + Sync + 'static,
 ) -> Expr {
     let custom = CustomExpr {
-        inputs: Default::default(),
+        inputs: children.into_iter().collect(),
         tokens: [KEY.into()].into_iter().collect(),
         state: Dynamic::from(Node(purpose, Arc::new(evaluate))),
         scope_may_be_changed: false,
@@ -56,9 +87,45 @@ pub(crate) fn with_purpose(
     Expr::Custom(Box::new(custom), position)
 }
 
+/// Replaces an expression by a node that passes it to `evaluate`.
+pub(crate) fn wrap(
+    expression: &mut Expr,
+    evaluate: impl Fn(&mut EvalContext, &Expr) -> EngineResult<Dynamic> + Send + Sync + 'static,
+) {
+    let (position, children) = (expression.start_position(), vec![expression.take()]);
+    *expression = with_purpose(Purpose::Wrapper, position, children, move |context, children| {
+        evaluate(context, &children[0])
+    });
+}
+
+/// Returns an expression as it was before [`wrap`].
+pub(crate) fn unwrapped(expression: &mut Expr) -> &mut Expr {
+    match (purpose(expression), expression) {
+        (Some(Purpose::Wrapper), Expr::Custom(custom, _)) => unwrapped(&mut custom.inputs[0]),
+        (_, other) => other,
+    }
+}
+
+/// Makes a method call with one argument call `method` instead. Unlike a node, that gets its receiver without a copy.
+pub(super) fn replace_method(
+    call: &mut FnCallExpr,
+    method: impl Fn(&Call, &mut Dynamic, Dynamic) -> EngineResult<Dynamic> + Send + Sync + 'static,
+) {
+    call.args
+        .push(constant(Position::NONE, Dynamic::from::<Method>(Arc::new(method))));
+    // Only Rhai's parser can compute the hashes by which the function is found.
+    if let Ok(ast) = Engine::new_raw().compile_expression(format!("receiver.{METHOD}(argument, code)"))
+        && let [Stmt::Expr(chain)] = ast.statements()
+        && let Expr::Dot(pair, ..) = &**chain
+        && let Expr::MethodCall(parsed, _) = &pair.rhs
+    {
+        (call.name, call.hashes) = (parsed.name.clone(), parsed.hashes);
+    }
+}
+
 /// Returns an expression with this value. Unlike Rhai's constants, it binds no environment to a function pointer.
 pub(crate) fn constant(position: Position, value: Dynamic) -> Expr {
-    with_purpose(Purpose::Constant, position, move |_| Ok(value.clone()))
+    with_purpose(Purpose::Constant, position, Vec::new(), move |_, _| Ok(value.clone()))
 }
 
 /// Returns the body of a function that calls `evaluate`. The arguments are the last variables of the scope.

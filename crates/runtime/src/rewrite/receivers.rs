@@ -1,49 +1,146 @@
-//! Lets a closure use the handle with which its chain begins, as in `agency.get(path).keys().map(|key| agency.get(…))`.
+//! Lets a closure use the variable with which its chain begins, as in `m.keys().filter(|key| m[key] > 1)`.
 //!
-//! Rhai locks a captured variable for the whole of a chain that begins with it, because a method may change it. The
-//! copies of a handle are all the same object, so such a chain can begin with a copy instead, which locks nothing.
+//! Rhai locks a captured variable for the whole of a chain that begins with it, because a method may change it. Such a
+//! chain can begin with a copy instead, which locks nothing. The copies of a handle are all the same object, so this is
+//! always right for one. A map or an array is copied only if the chain would fail otherwise, and if nothing in the
+//! chain changes it.
 
+use std::collections::{HashMap, HashSet};
 use std::sync::OnceLock;
 
-use rhai::{Expr, Position, Stmt, StmtBlock};
+use rhai::{EvalAltResult, Expr, Position, Stmt, StmtBlock};
 
-use super::survey::Survey;
-use super::{node, visit};
+use super::node;
+use super::survey::{Survey, variable_name};
+use super::visit::{self, Code, Part};
 use crate::handle::HandleType;
 use crate::prelude::*;
 use crate::{DataHandle, tree};
 
-/// Returns the captured variable with which a chain begins, if one of its methods may get a closure.
-pub(super) fn captured_root(chain: &mut Expr, survey: &Survey) -> Option<ImmutableString> {
-    if survey.captured.is_empty() {
-        return None;
+/// The variables that each closure changes, including `this`, by the name of the closure.
+type Changes = HashMap<ImmutableString, HashSet<ImmutableString>>;
+
+pub(super) fn apply(code: &mut Code, survey: &Survey) {
+    let mut changes = Changes::new();
+    for closure in code.closures() {
+        let changed = changes.entry(closure.name.clone()).or_default();
+        for statement in visit::body(closure).statements_mut() {
+            Part::Statement(statement).walk(&mut |part| changed.extend(changed_variable(part, survey)));
+        }
     }
 
-    let parts = visit::chain(chain);
-    let Expr::Variable(variable, ..) = &parts[0] else {
-        return None;
-    };
-    // A function that assigns to `this` has to change the variable, and not a copy.
-    if matches!(&parts[1], Expr::MethodCall(call, _) if survey.may_assign_this(call)) {
-        return None;
-    }
-    let may_get_closure = |part: &&mut Expr| matches!(part, Expr::MethodCall(call, _) if !call.constant_args());
-    let is_captured = variable.2.is_empty() && survey.captured.contains(&variable.1);
-    (is_captured && parts.iter().any(may_get_closure)).then(|| variable.1.clone())
+    code.walk_up(&mut |part| {
+        if let Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) = part
+            && let Some(root) = captured_root(chain, survey)
+        {
+            let reader = reading_method(chain, &root, survey, &changes);
+            replace(chain, root, reader);
+        }
+    });
 }
 
-/// Returns the replacement of a chain that begins with the variable `root`.
-pub(super) fn node(chain: Expr, root: ImmutableString) -> Expr {
+/// Returns the variable that a part of a closure changes. For `this`, a possible change counts, since it would be lost
+/// in the copy. A change of any other variable reaches the original, and so counts only if it is sure.
+fn changed_variable(part: &mut Part<'_>, survey: &Survey) -> Option<ImmutableString> {
+    let name = survey.changed_variable(part)?;
+    let is_writer = |step: &&mut Expr| matches!(step, Expr::MethodCall(call, _) if tree::is_writer(&call.name));
+    let counts = match part {
+        Part::Expression(chain) if name != "this" => {
+            let steps = visit::chain(chain);
+            steps
+                .iter()
+                .find(|step| matches!(step, Expr::MethodCall(..)))
+                .is_some_and(is_writer)
+        }
+        _ => true,
+    };
+    counts.then_some(name)
+}
+
+/// Returns the captured variable with which a chain begins, if one of its methods may get a closure.
+fn captured_root(chain: &mut Expr, survey: &Survey) -> Option<ImmutableString> {
+    let parts = visit::chain(chain);
+    let root = variable_name(parts[0]).filter(|name| survey.captured.contains(name))?;
+    // A function that assigns to `this` has to change the variable, and not a copy.
+    let may_assign = matches!(&parts[1], Expr::MethodCall(call, _) if survey.may_assign_this(call));
+    let is_local = matches!(&parts[0], Expr::Variable(variable, ..) if variable.2.is_empty());
+    (is_local && !may_assign && parts.iter().any(|part| may_get_closure(part))).then_some(root)
+}
+
+fn may_get_closure(step: &Expr) -> bool {
+    matches!(step, Expr::MethodCall(call, _) if !call.constant_args())
+}
+
+/// Returns the first method of a chain, if a closure that is written in it captures `root`, and neither changes that.
+fn reading_method(chain: &mut Expr, root: &str, survey: &Survey, changes: &Changes) -> Option<ImmutableString> {
+    let methods = visit::chain(chain).into_iter().filter_map(|step| match step {
+        Expr::MethodCall(call, _) => Some(call),
+        _ => None,
+    });
+
+    let methods: Vec<_> = methods.collect();
+    let changes_variable =
+        |closure: &str, variable: &str| changes.get(closure).is_some_and(|all| all.contains(variable));
+
+    // Only the first method gets the variable, and its callback the elements as `this`. The others get results.
+    let first = methods.first()?;
+    let may_change_this = |argument: &Expr| match visit::closure(argument) {
+        Some((closure, _)) => changes_variable(&closure, "this"),
+        None => !argument.is_constant() && changes.keys().any(|closure| changes_variable(closure, "this")),
+    };
+    if survey.defines(first) || !tree::is_reader(&first.name) || first.args.iter().any(may_change_this) {
+        return None;
+    }
+
+    let closures = methods
+        .iter()
+        .flat_map(|method| &method.args)
+        .filter_map(visit::closure);
+    let mut capturing = closures
+        .filter(|(_, captured)| captured.iter().any(|variable| variable == root))
+        .peekable();
+    capturing.peek()?;
+    capturing
+        .all(|(closure, _)| !changes_variable(&closure, root))
+        .then(|| first.name.clone())
+}
+
+/// Returns whether a map in a value has a function of this name, which Rhai would prefer to the built-in method.
+fn has_own_method(value: &Dynamic, name: &str) -> bool {
+    let in_map =
+        |map: &Map| map.get(name).is_some_and(Dynamic::is_fnptr) || map.values().any(|part| has_own_method(part, name));
+    value.as_map_ref().is_ok_and(|map| in_map(&map))
+        || value
+            .as_array_ref()
+            .is_ok_and(|array| array.iter().any(|part| has_own_method(part, name)))
+}
+
+fn replace(chain: &mut Expr, root: ImmutableString, reader: Option<ImmutableString>) {
     // It is built on first use, since chains in the arguments of chains would otherwise be copied again and again.
     let from_copy = OnceLock::new();
+    let steps = visit::chain(chain);
+    let method = steps
+        .iter()
+        .find(|step| may_get_closure(step))
+        .map_or(Position::NONE, |step| step.position());
 
-    node::new(chain.position(), move |context| {
-        if context.scope().get(&root).is_some_and(is_handle) {
-            node::evaluate(context, from_copy.get_or_init(|| beginning_with_copy(chain.clone())))
-        } else {
-            node::evaluate(context, &chain)
+    node::wrap(chain, move |context, chain| {
+        let is_read = |value: &Dynamic| reader.as_ref().is_some_and(|name| !has_own_method(value, name));
+        if context
+            .scope()
+            .get(&root)
+            .is_some_and(|value| is_handle(value) || is_read(value))
+        {
+            return node::evaluate(context, from_copy.get_or_init(|| beginning_with_copy(chain.clone())));
         }
-    })
+        node::evaluate(context, chain).map_err(|error| match error.unwrap_inner() {
+            // Rhai gives this error no position if a built-in function has called the closure.
+            EvalAltResult::ErrorDataRace(name, position) if position.is_none() => {
+                EvalAltResult::ErrorDataRace(name.clone(), method).into()
+            }
+            _ => error,
+        })
+    });
 }
 
 /// Trees and the objects of `js` count as handles here, because their copies are the same value, too.

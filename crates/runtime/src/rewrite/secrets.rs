@@ -7,12 +7,11 @@ use std::collections::HashMap;
 use std::sync::Mutex;
 
 use agencysh_logging::secrets::is_secret_name;
-use rhai::{EvalContext, Expr, FnCallExpr, Position, ScriptFuncDef};
+use rhai::{EvalContext, Expr, Position};
 
 use super::node;
-use super::visit::{self, Part};
+use super::visit::{self, Code, Part};
 use crate::prelude::*;
-use crate::rewrite::CLOSURE_PREFIX;
 
 /// The keys under which some expressions read their values.
 #[derive(Clone, Default)]
@@ -23,48 +22,49 @@ pub(super) struct Keys {
     variables: Vec<ImmutableString>,
 }
 
-/// Returns the keys in the last statement of each closure, by its name.
-pub(super) fn results_of_closures(functions: &mut [ScriptFuncDef]) -> HashMap<ImmutableString, Keys> {
+pub(super) fn apply(code: &mut Code) {
+    // The keys under which each closure reads its result.
     let mut results = HashMap::new();
-    for function in functions
-        .iter_mut()
-        .filter(|function| function.name.starts_with(CLOSURE_PREFIX))
-    {
-        let name = function.name.clone();
-        if let Some(last) = visit::body(function).statements_mut().last_mut() {
-            let mut keys = Keys::default();
+    for closure in code.closures() {
+        let keys: &mut Keys = results.entry(closure.name.clone()).or_default();
+        if let Some(last) = visit::body(closure).statements_mut().last_mut() {
             keys.add_part(Part::Statement(last));
-            results.insert(name, keys);
         }
     }
-    results
-}
 
-impl Keys {
-    /// Returns the keys of the values that a call of `assert::…` or `wait::poll` may show; none for other calls.
-    pub(super) fn of_call(call: &mut FnCallExpr, closures: &HashMap<ImmutableString, Self>) -> Self {
-        let mut keys = Self::default();
+    code.walk_up(&mut |part| {
+        let Part::Expression(Expr::FnCall(call, position)) = part else {
+            return;
+        };
+        let mut keys = Keys::default();
         match (
             call.namespace.path.first().map(|root| root.name.as_str()),
             call.name.as_str(),
         ) {
             (Some("assert"), _) => call.args.iter_mut().take(2).for_each(|argument| keys.add(argument)),
-            (Some("wait"), "poll") if !call.args.is_empty() => Part::Expression(&mut call.args[0]).walk(&mut |part| {
-                if let Part::Expression(Expr::DynamicConstant(value, _)) = part
-                    && let Some(pointer) = value.read_lock::<FnPtr>()
-                {
-                    keys = closures.get(pointer.fn_name()).cloned().unwrap_or_default();
-                }
-            }),
-            _ => {}
+            (Some("wait"), "poll") if let Some((name, _)) = call.args.first().and_then(visit::closure) => {
+                keys = results.get(&name).cloned().unwrap_or_default();
+            }
+            _ => return,
         }
+        if let Some(last) = call.args.last_mut() {
+            keys.report_in(last, *position);
+        }
+    });
+}
+
+impl Keys {
+    /// Returns the keys of the operands of a comparison.
+    pub(super) fn of_operands(comparison: &mut Expr) -> Self {
+        let mut keys = Self::default();
+        Part::Expression(comparison).children(&mut |operand| keys.add_part(operand));
         keys
     }
 
     /// Adds the keys of the values from which an expression is made. Of the arguments of a call, only the first is
     /// looked at, and only as a key: the status of `http::get(url, #{ jwt_token: token })` is no secret.
-    pub(super) fn add(&mut self, expression: &mut Expr) {
-        let parts = visit::chain(expression);
+    fn add(&mut self, expression: &mut Expr) {
+        let parts = visit::chain(node::unwrapped(expression));
         if parts.last().is_some_and(|last| is_length(last)) {
             return;
         }
@@ -73,7 +73,7 @@ impl Keys {
             match part {
                 Expr::Property(names, _) => self.has_secret |= is_secret_name(&names.2),
                 Expr::FnCall(call, _) | Expr::MethodCall(call, _) if !call.is_operator_call() => {
-                    call.args.first().into_iter().for_each(|key| self.add_key(key));
+                    call.args.first_mut().into_iter().for_each(|key| self.add_key(key));
                 }
                 index if position > 0 => self.add_key(index),
                 Expr::Variable(variable, ..) => self.has_secret |= is_secret_name(&variable.1),
@@ -89,14 +89,14 @@ impl Keys {
         }
     }
 
-    fn add_key(&mut self, key: &Expr) {
-        match key {
+    fn add_key(&mut self, key: &mut Expr) {
+        match node::unwrapped(key) {
             Expr::StringConstant(name, _) => self.has_secret |= is_secret_name(name),
             Expr::Variable(variable, ..) => self.variables.push(variable.1.clone()),
             // The name of a path is its last segment.
-            Expr::InterpolatedString(parts, _) => parts.last().into_iter().for_each(|last| self.add_key(last)),
+            Expr::InterpolatedString(parts, _) => parts.last_mut().into_iter().for_each(|last| self.add_key(last)),
             Expr::FnCall(call, _) if call.name == "+" => {
-                call.args.last().into_iter().for_each(|last| self.add_key(last))
+                call.args.last_mut().into_iter().for_each(|last| self.add_key(last));
             }
             _ => {}
         }
@@ -112,14 +112,13 @@ impl Keys {
     }
 
     /// Makes the last argument of the call at `position` record whether the call has a secret.
-    pub(super) fn report_in(self, last_argument: &mut Expr, position: Position) {
+    fn report_in(self, last_argument: &mut Expr, position: Position) {
         if !self.has_secret && self.variables.is_empty() {
             return;
         }
 
-        let argument = last_argument.take();
-        *last_argument = node::new(argument.position(), move |context| {
-            let value = node::evaluate(context, &argument)?;
+        node::wrap(last_argument, move |context, argument| {
+            let value = node::evaluate(context, argument)?;
             if let Some(run) = Run::in_tag(context.tag()) {
                 let place = (context.source().map(str::to_owned), position);
                 *lock(&run.extension::<SecretCall>().0) = self.has_secret(context).then_some(place);

@@ -1,16 +1,18 @@
 //! An analysis of a whole text, for the rules and the linker.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
-use rhai::{ASTFlags, Expr, FnCallExpr, ImmutableString, Module, Namespace, ScriptFuncDef, Stmt};
+use rhai::{Expr, FnCallExpr, ImmutableString, Module, Namespace, Stmt};
 
-use super::breakpoints;
-use super::visit::{self, Part};
-use crate::rewrite::CLOSURE_PREFIX;
+use super::CLOSURE_PREFIX;
+use super::visit::{self, Code, Part};
 use crate::source::stdlib;
 
 /// A name, and a number of parameters without the receiver.
 pub(crate) type Signature = (ImmutableString, usize);
+
+/// The function that pauses a script.
+pub(crate) const BREAKPOINT: &str = "breakpoint";
 
 /// Common built-in functions that leave their first argument as it is.
 const READING_FUNCTIONS: [&str; 6] = [rhai::OP_CONTAINS, "get", "is_empty", "keys", "len", "values"];
@@ -34,8 +36,6 @@ pub(crate) struct Survey {
     pub(crate) methods: HashSet<Signature>,
     /// The functions that it defines.
     functions: HashSet<Signature>,
-    /// For each name after `let` or `const`, whether all its declarations are constants with a literal value.
-    pub(super) is_literal_constant: HashMap<ImmutableString, bool>,
     /// The variables that its closures capture.
     pub(super) captured: HashSet<ImmutableString>,
     /// The variables that its closures may change.
@@ -45,7 +45,7 @@ pub(crate) struct Survey {
 }
 
 impl Survey {
-    pub(super) fn of(statements: &mut [Stmt], functions: &mut [ScriptFuncDef]) -> Self {
+    pub(super) fn of(Code { statements, functions }: &mut Code) -> Self {
         let signatures = functions
             .iter()
             .map(|function| (function.name.clone(), function.params.len()));
@@ -62,7 +62,7 @@ impl Survey {
     }
 
     /// Adds the functions of the earlier inputs of a session. The code of other inputs may do anything.
-    pub(super) fn add_session(&mut self, functions: &Module) {
+    pub(crate) fn add_session(&mut self, functions: &Module) {
         (self.has_objects, self.assigns_this) = (true, true);
         for (.., function) in functions.iter_script_fn_info() {
             self.functions.insert((function.name.clone(), function.params.len()));
@@ -78,7 +78,7 @@ impl Survey {
         method.name == "call" || self.assigns_this && self.defines(method)
     }
 
-    fn defines(&self, call: &FnCallExpr) -> bool {
+    pub(super) fn defines(&self, call: &FnCallExpr) -> bool {
         self.functions.contains(&(call.name.clone(), call.args.len()))
     }
 
@@ -89,7 +89,7 @@ impl Survey {
     }
 
     /// Returns whether `call` is a plain call of the built-in function with this name and number of arguments.
-    pub(super) fn is_built_in(&self, call: &FnCallExpr, name: &str, arguments: usize) -> bool {
+    pub(crate) fn is_built_in(&self, call: &FnCallExpr, name: &str, arguments: usize) -> bool {
         call.name == name && call.args.len() == arguments && !call.is_qualified() && !self.defines(call)
     }
 
@@ -112,10 +112,6 @@ impl Survey {
                     self.has_objects |= stdlib::module_name(path).starts_with("arangosh/");
                 }
             }
-            Part::Statement(Stmt::Var(parts, flags, _)) => {
-                let is_literal = flags.contains(ASTFlags::CONSTANT) && parts.1.is_constant();
-                *self.is_literal_constant.entry(parts.0.name.clone()).or_insert(true) &= is_literal;
-            }
             Part::Statement(Stmt::Share(variables)) => {
                 let names = variables.iter().map(|(variable, _)| variable.name.clone());
                 self.captured.extend(names);
@@ -124,7 +120,7 @@ impl Survey {
                 self.add_path(&call.namespace);
                 self.has_dynamic_names |= call.capture_parent_scope
                     || !call.is_qualified() && matches!(call.name.as_str(), "eval" | "is_def_var");
-                self.has_breakpoint |= call.name == breakpoints::NAME;
+                self.has_breakpoint |= call.name == BREAKPOINT;
             }
             Part::Expression(Expr::MethodCall(call, _)) => {
                 self.methods.insert((call.name.clone(), call.args.len()));

@@ -6,14 +6,15 @@ use std::sync::{Arc, Mutex, OnceLock};
 use rhai::packages::{Package, StandardPackage};
 use rhai::{Engine, LexError, Module, Position, Shared, Token};
 
+use super::breakpoints;
 use super::debugger::Debugger;
 use super::exit::{ExitRequest, register_exit};
 use super::resolver::{Resolver, ResolverHandle, register_prelude};
 use super::runtime_checks::RuntimeChecks;
 use crate::link::Linker;
 use crate::log::{LogLevels, log_queued_lines};
-use crate::rewrite::{breakpoints, node};
-use crate::{Limits, MAX_CALL_DEPTH, NativeContext, lock};
+use crate::rewrite::node;
+use crate::{Limits, MAX_CALL_DEPTH, NativeContext, lock, missing_key};
 
 /// Maximum nesting depth of expressions.
 const MAX_EXPRESSION_DEPTH: usize = 256;
@@ -100,6 +101,9 @@ pub(super) fn build(context: &Arc<NativeContext>, resolver: &Arc<Resolver>) -> E
     register_prelude(&mut engine);
     register_exit(&mut engine);
     node::register(&mut engine);
+    if !context.allows_missing_keys {
+        missing_key::register(&mut engine);
+    }
     breakpoints::register(&mut engine, context);
 
     if let Some(max) = context.limits.operations {

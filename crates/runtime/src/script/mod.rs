@@ -7,8 +7,9 @@
 //! | `timeout_trace` | the place at which the deadline has ended a test |
 //! | [`resolver`], [`lookup`], `script_text` | imports; the search for their files; script files |
 //! | `call_state` | calls into a script that waits in a built-in function |
-//! | [`debugger`] | pauses at failures and at `breakpoint()` |
+//! | [`debugger`], `breakpoints` | pauses at failures and at `breakpoint()` |
 
+mod breakpoints;
 mod call_state;
 pub mod debugger;
 pub mod engine;

@@ -16,7 +16,7 @@ use rhai::{Engine, EvalAltResult, GlobalRuntimeState, Module, ModuleResolver, Pa
 use super::engine::ReplInput;
 use super::lookup::{Found, Inclusion, Lookup, has_extension, is_file_path, shortest_path};
 use super::parser::Parser;
-use super::script_text;
+use super::{breakpoints, script_text};
 use crate::link::{Linker, Prepared, Role};
 use crate::source::Sources;
 use crate::source::stdlib;
@@ -145,7 +145,14 @@ impl Resolver {
         // Store the text first, so that a syntax error can show its line.
         self.sources.add_text(name, text);
 
-        let prepare = || self.linker.prepare(engine, self.parser.parse(scope, text)?, name, role);
+        let prepare = || {
+            let mut tree = self.parser.parse(scope, text)?;
+            if let Role::Input(functions) = role {
+                tree.survey.add_session(functions);
+            }
+            breakpoints::apply(&mut tree);
+            self.linker.prepare(engine, tree, name, role)
+        };
         let prepared = if matches!(role, Role::Library(_)) {
             prepared_once(name, prepare)?
         } else {

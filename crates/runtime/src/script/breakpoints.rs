@@ -7,27 +7,32 @@ use std::sync::Arc;
 
 use rhai::{Engine, Expr, Position};
 
-use super::node;
+use super::debugger::{self, PauseReason};
 use crate::link::Locals;
 use crate::prelude::*;
-use crate::script::debugger::{self, PauseReason};
+use crate::rewrite::visit::Part;
+use crate::rewrite::{BREAKPOINT, SyntaxTree, node};
 use crate::source::Sources;
 
-pub(super) const NAME: &str = "breakpoint";
-
-pub(super) fn node(position: Position) -> Expr {
-    node::new(position, move |context| {
-        if let Some(run) = Run::in_tag(context.tag()) {
-            pause(&run, context.source(), position, || Locals::of(context));
+pub(super) fn apply(tree: &mut SyntaxTree) {
+    tree.code.walk_up(&mut |part| {
+        if let Part::Expression(expression) = part
+            && matches!(expression, Expr::FnCall(call, _) if tree.survey.is_built_in(call, BREAKPOINT, 0))
+        {
+            node::wrap(expression, |context, call| {
+                if let Some(run) = Run::in_tag(context.tag()) {
+                    pause(&run, context.source(), call.position(), || Locals::of(context));
+                }
+                Ok(Dynamic::UNIT)
+            });
         }
-        Ok(Dynamic::UNIT)
-    })
+    });
 }
 
 /// Registers the function for the calls that are not rewritten, such as those in `eval`.
-pub(crate) fn register(engine: &mut Engine, run: &Arc<Run>) {
+pub(super) fn register(engine: &mut Engine, run: &Arc<Run>) {
     let run = Arc::clone(run);
-    engine.register_fn(NAME, move |call: Call| {
+    engine.register_fn(BREAKPOINT, move |call: Call| {
         pause(&run, call.call_source(), call.call_position(), Locals::default);
     });
 }

@@ -1,0 +1,278 @@
+//! Lets a failed `assert(a > b)` know the values of `a` and `b`.
+//!
+//! A function only gets the result of its argument. So each comparison in the condition becomes a node, which notes
+//! the operands if the comparison fails. The agency has its ids both as numbers and as strings, so a comparison also
+//! counts as failed if it holds only because `17` differs from `"17"`.
+
+use std::sync::Mutex;
+
+use rhai::{Expr, FnCallExpr, OP_CONTAINS, Position, Stmt, Token};
+
+use super::ordering::Operator;
+use super::secrets::Keys;
+use super::survey::Survey;
+use super::visit::{self, Code, Part};
+use super::{membership, node};
+use crate::prelude::*;
+use crate::{LargeInteger, tree};
+
+/// A comparison that has failed in the condition of an assertion.
+#[derive(Debug, Clone)]
+pub struct Comparison {
+    /// The operand before the operator.
+    pub left: Dynamic,
+    /// `==`, `!=`, `<`, `<=`, `>`, `>=`, `in` or `!in`.
+    pub operator: &'static str,
+    /// The operand after the operator.
+    pub right: Dynamic,
+    /// The result of the operator.
+    pub result: bool,
+    /// Whether the result is the expected one, but only because a number differs from the string of its digits.
+    pub rests_on_digits: bool,
+    /// Whether an operand was read under a secret name.
+    pub is_secret: bool,
+}
+
+/// A comparison with the place at which it is written.
+#[derive(Debug)]
+struct Note {
+    source: Option<String>,
+    assertion: Position,
+    /// Position of the operator.
+    position: Position,
+    comparison: Comparison,
+}
+
+/// The failed comparisons of a host since its last assertion.
+#[derive(Debug, Default)]
+pub struct Operands(Mutex<Vec<Note>>);
+
+impl Operands {
+    /// Returns the failed comparisons in the condition of the assertion `call`, in the order of their evaluation.
+    ///
+    /// If the condition calls a function that has assertions of its own, the comparisons before that call are lost.
+    pub fn take(&self, call: &Call) -> Vec<Comparison> {
+        let mut notes = std::mem::take(&mut *lock(&self.0));
+        notes.retain(|note| note.source.as_deref() == call.call_source() && note.assertion == call.call_position());
+        notes.into_iter().map(|note| note.comparison).collect()
+    }
+}
+
+/// The place of an expression in the condition of an assertion.
+#[derive(Clone, Copy)]
+struct Claim {
+    /// The position of the assertion.
+    assertion: Position,
+    /// The result that the assertion expects: `false` below a `!`.
+    expected: bool,
+}
+
+struct Rule<'a> {
+    survey: &'a Survey,
+    is_in_test: bool,
+    /// The closures whose result is a part of a condition, and that have yet to be visited.
+    closures: Vec<(ImmutableString, Claim)>,
+}
+
+pub(super) fn apply(code: &mut Code, survey: &Survey, is_in_test: bool) {
+    let mut rule = Rule {
+        survey,
+        is_in_test,
+        closures: Vec::new(),
+    };
+    code.walk_up(&mut |part| {
+        if let Part::Expression(Expr::FnCall(call, assertion)) = part
+            && survey.is_built_in(call, "assert", call.args.len())
+            && let Some(condition) = call.args.first_mut()
+        {
+            rule.condition(
+                condition,
+                Claim {
+                    assertion: *assertion,
+                    expected: true,
+                },
+            );
+        }
+    });
+
+    while let Some((name, claim)) = rule.closures.pop() {
+        if let Some(closure) = code.closures().find(|closure| closure.name == name)
+            && let Some(Stmt::Expr(result) | Stmt::Return(Some(result), ..)) =
+                visit::body(closure).statements_mut().last_mut()
+        {
+            rule.condition(result, claim);
+        }
+    }
+}
+
+impl Rule<'_> {
+    /// Replaces the comparisons of a condition, also those below `&&`, `||` and `!`.
+    fn condition(&mut self, condition: &mut Expr, claim: Claim) {
+        if let Some(operator) = Operator::of(condition, self.is_in_test) {
+            return claim.comparison(condition, operator);
+        }
+
+        match node::unwrapped(condition) {
+            Expr::And(parts, _) | Expr::Or(parts, _) => parts.iter_mut().for_each(|part| self.condition(part, claim)),
+            Expr::FnCall(call, _) if call.name == "!" => {
+                let expected = !claim.expected;
+                self.condition(&mut call.args[0], Claim { expected, ..claim });
+            }
+            Expr::FnCall(call, _) if self.survey.is_built_in(call, OP_CONTAINS, 2) => {
+                *condition = node::unwrapped(condition).take();
+                claim.membership(condition, self.survey);
+            }
+            chain => {
+                if let Some(Expr::MethodCall(call, _)) = visit::chain(chain).pop() {
+                    self.method(call, claim);
+                }
+            }
+        }
+    }
+
+    fn method(&mut self, call: &mut FnCallExpr, claim: Claim) {
+        if self.survey.is_built_in(call, OP_CONTAINS, 1) && !claim.expected {
+            claim.search_by_method(call);
+        } else if let ("all" | "some", [argument]) = (call.name.as_str(), &call.args[..]) {
+            // The result of `list.all(f)` and `list.some(f)` rests on those of `f`.
+            self.closures
+                .extend(visit::closure(argument).map(|(name, _)| (name, claim)));
+        }
+    }
+}
+
+impl Claim {
+    fn comparison(self, comparison: &mut Expr, operator: Operator) {
+        let keys = Keys::of_operands(comparison);
+        operator.replace(comparison, move |context, mut left, right| {
+            let value = operator.compare(context, &mut left, right.clone())?;
+            let Ok(result) = value.as_bool() else { return Ok(value) };
+            let are_unequal = matches!((operator.symbol, result), ("!=", true) | ("==", false));
+            let rests_on_digits = result == self.expected && are_unequal && differ_only_in_form(&left, &right);
+            if result == self.expected && !rests_on_digits {
+                return Ok(value);
+            }
+
+            let is_secret = keys.has_secret(context);
+            let comparison = Comparison {
+                left,
+                operator: operator.symbol,
+                right,
+                result,
+                rests_on_digits,
+                is_secret,
+            };
+            Ok(self.fail(&node::call_at(context, operator.symbol, operator.position), comparison))
+        });
+    }
+
+    /// Returns the comparison of a search that has had the wrong result, or whose result rests on digits.
+    fn failed_search(self, item: &Dynamic, container: &Dynamic, is_found: bool) -> Option<Comparison> {
+        let has_other_form = |container: &Dynamic| {
+            let elements = container.as_array_ref();
+            elements.is_ok_and(|elements| elements.iter().any(|element| differ_only_in_form(item, element)))
+        };
+        let rests_on_digits = !is_found
+            && !self.expected
+            && match tree::of_tree(container) {
+                Some(json) => json.as_array().is_some() && has_other_form(&tree::top_level(&json)),
+                None => has_other_form(container),
+            };
+
+        (is_found != self.expected || rests_on_digits).then(|| Comparison {
+            left: item.clone(),
+            operator: "in",
+            right: container.clone(),
+            result: is_found,
+            rests_on_digits,
+            is_secret: false,
+        })
+    }
+
+    /// Replaces `item in container` or `item !in container`, which is the negation of a call of `contains`.
+    fn membership(self, test: &mut Expr, survey: &Survey) {
+        let is_negated = matches!(test, Expr::FnCall(call, _) if call.op_token == Some(Token::NotIn));
+        let (keys, position) = (Keys::of_operands(test), test.position());
+        membership::replace(test, survey, move |context, test| {
+            let failed = std::cell::Cell::new(None);
+            let observe = |item: &Dynamic, container: &Dynamic, result: &Dynamic| {
+                failed.set(
+                    result
+                        .as_bool()
+                        .ok()
+                        .and_then(|is_found| self.failed_search(item, container, is_found)),
+                );
+            };
+            let value = test.test(context, Some(&observe))?;
+            let Some(mut comparison) = failed.take() else {
+                return Ok(value);
+            };
+
+            if is_negated {
+                (comparison.operator, comparison.result) = ("!in", !comparison.result);
+            }
+            comparison.is_secret = keys.has_secret(context);
+            Ok(self.fail(&node::call_at(context, OP_CONTAINS, position), comparison))
+        });
+    }
+
+    /// Replaces the method in `!container.contains(item)`. Its operands are only shown if they are the same number.
+    fn search_by_method(self, method: &mut FnCallExpr) {
+        node::replace_method(method, move |call, container, item| {
+            let own = container
+                .as_map_ref()
+                .ok()
+                .and_then(|map| map.get(OP_CONTAINS)?.clone().try_cast::<FnPtr>());
+            let value = match own {
+                Some(closure) => closure.call_raw(call, Some(container), [item.clone()])?,
+                None => call.call_fn_raw(OP_CONTAINS, true, true, &mut [container, &mut item.clone()])?,
+            };
+            let failed = (value.as_bool() == Ok(false)).then(|| self.failed_search(&item, container, false));
+            Ok(failed.flatten().map_or(value, |comparison| self.fail(call, comparison)))
+        });
+    }
+
+    /// Notes a comparison, and returns the result that fails the claim.
+    fn fail(self, call: &Call, comparison: Comparison) -> Dynamic {
+        if let Ok(run) = Run::of(call) {
+            let (source, position) = (call.call_source().map(str::to_owned), call.call_position());
+            // A condition is evaluated from left to right, so any other notes are left over from a different one.
+            let operands = run.extension::<Operands>();
+            let mut notes = lock(&operands.0);
+            notes.retain(|note| note.source == source && note.position < position);
+            notes.push(Note {
+                source,
+                assertion: self.assertion,
+                position,
+                comparison,
+            });
+        }
+        (!self.expected).into()
+    }
+}
+
+/// Returns whether two unequal values would be equal if each number were the string of its digits.
+fn differ_only_in_form(left: &Dynamic, right: &Dynamic) -> bool {
+    if let (Ok(left), Ok(right)) = (left.as_array_ref(), right.as_array_ref()) {
+        return left.len() == right.len() && left.iter().zip(right.iter()).all(|(a, b)| differ_only_in_form(a, b));
+    }
+    if let (Ok(left), Ok(right)) = (left.as_map_ref(), right.as_map_ref()) {
+        return left.keys().eq(right.keys())
+            && left
+                .values()
+                .zip(right.values())
+                .all(|(a, b)| differ_only_in_form(a, b));
+    }
+
+    let text = |value: &Dynamic| match (LargeInteger::of(value), value.as_float()) {
+        (Some(large), _) => Some(large.0.to_string()),
+        (_, Ok(float)) => float.is_finite().then(|| float.to_string()),
+        _ => (value.is_int() || value.is_string()).then(|| value.to_string()),
+    };
+    match (left.as_immutable_string_ref(), right.as_immutable_string_ref()) {
+        (Ok(left), Ok(right)) => *left == *right,
+        _ if left.is_int() && right.is_int() => left.as_int() == right.as_int(),
+        _ if left.is_bool() || left.is_unit() => left.as_bool() == right.as_bool(),
+        _ => text(left).is_some_and(|left| Some(left) == text(right)),
+    }
+}

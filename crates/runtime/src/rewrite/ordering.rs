@@ -1,0 +1,130 @@
+//! Fails a test that orders unlike values, for which Rhai's `<`, `<=`, `>` and `>=` are always false.
+//!
+//! The rule for assertions uses the same [`Operator`], also for `==` and `!=`.
+
+use rhai::{EvalContext, Expr, Position, Token};
+
+use super::node::{self, Purpose};
+use super::visit::Part;
+use crate::argument::type_with_article;
+use crate::failures::Failures;
+use crate::handle::HandleType;
+use crate::prelude::*;
+use crate::{LargeInteger, tree};
+
+/// The advice for a comparison of a number with a string.
+pub const CONVERSION: &str = "convert one side, for example with parse_int(text) or value.to_string()";
+
+/// One of the six operators that compare, at its place in the text.
+#[derive(Clone, Copy)]
+pub(super) struct Operator {
+    pub(super) symbol: &'static str,
+    pub(super) position: Position,
+    needs_alike: bool,
+}
+
+pub(super) fn apply(part: Part<'_>) {
+    if let Part::Expression(comparison) = part
+        && let Some(operator) = Operator::of(comparison, true).filter(|operator| operator.needs_alike)
+    {
+        operator.replace(comparison, move |context, mut left, right| {
+            operator.compare(context, &mut left, right)
+        });
+    }
+}
+
+impl Operator {
+    /// Returns the operator of a comparison.
+    pub(super) fn of(comparison: &Expr, is_in_test: bool) -> Option<Self> {
+        let Expr::FnCall(call, position) = comparison else {
+            return None;
+        };
+        let token = call.op_token.as_ref()?;
+        let needs_alike = match token {
+            Token::EqualsTo | Token::NotEqualsTo => false,
+            Token::LessThan | Token::LessThanEqualsTo | Token::GreaterThan | Token::GreaterThanEqualsTo => is_in_test,
+            _ => return None,
+        };
+        Some(Self {
+            symbol: token.literal_syntax(),
+            position: *position,
+            needs_alike,
+        })
+    }
+
+    /// Replaces its comparison by a node that passes the values of both operands to `compare`.
+    pub(super) fn replace(
+        self,
+        comparison: &mut Expr,
+        compare: impl Fn(&EvalContext, Dynamic, Dynamic) -> EngineResult<Dynamic> + Send + Sync + 'static,
+    ) {
+        let Expr::FnCall(call, _) = comparison else { return };
+        let operands = std::mem::take(&mut call.args).into_iter().collect();
+        *comparison = node::with_purpose(Purpose::Other, self.position, operands, move |context, operands| {
+            let left = context.eval_expression_tree(&operands[0])?.flatten();
+            let right = context.eval_expression_tree(&operands[1])?.flatten();
+            compare(context, left, right)
+        });
+    }
+
+    /// Applies Rhai's operator, unless a test must not apply it to these values.
+    pub(super) fn compare(
+        self,
+        context: &EvalContext,
+        left: &mut Dynamic,
+        mut right: Dynamic,
+    ) -> EngineResult<Dynamic> {
+        // The loops of a test would otherwise look up the operator in each iteration.
+        match (left.as_int(), self.symbol, right.as_int()) {
+            (Ok(left), "<", Ok(right)) => return Ok((left < right).into()),
+            (Ok(left), "<=", Ok(right)) => return Ok((left <= right).into()),
+            (Ok(left), ">", Ok(right)) => return Ok((left > right).into()),
+            (Ok(left), ">=", Ok(right)) => return Ok((left >= right).into()),
+            _ => {}
+        }
+
+        if self.needs_alike
+            && !are_alike(left, &right)
+            && let Some(run) = Run::in_tag(context.tag())
+            && let failures = run.extension::<Failures>()
+            && !failures.is_in_condition()
+        {
+            let error = failures.insist(&run, self.error(left, &right), context.source(), self.position);
+            return Err(error.into_engine_error(self.position));
+        }
+        node::call_at(context, self.symbol, self.position).call_native_fn_raw(
+            self.symbol,
+            true,
+            &mut [left, &mut right],
+        )
+    }
+
+    fn error(self, left: &Dynamic, right: &Dynamic) -> NativeError {
+        let remedy = if left.is_unit() || right.is_unit() {
+            "if a value may be (), give it a default, as in (value ?? 0), or test for () first"
+        } else {
+            CONVERSION
+        };
+        let [left, right] = [left, right].map(|value| type_with_article(&tree::open_tree(value.clone())));
+        let message = format!(
+            "'{}' is always false here, because it compares {left} with {right}\n  {remedy}",
+            self.symbol
+        );
+        NativeError::without_number("script.unlike_values", ErrorName::TypeError, message)
+    }
+}
+
+fn are_alike(left: &Dynamic, right: &Dynamic) -> bool {
+    // Any other type, such as an object of `js`, may have operators that accept anything.
+    let family = |value: &Dynamic| match value {
+        _ if value.is_int() || value.is_float() || value.is::<LargeInteger>() => Some("number"),
+        // A handle equals its names.
+        _ if value.is_string() || value.is_char() || HandleType::of(value).is_some() => Some("text"),
+        _ if value.is_variant() && tree::of_tree(value).is_none() => None,
+        _ => Some(value.type_name()),
+    };
+    let differ = family(left)
+        .zip(family(right))
+        .is_some_and(|(left, right)| left != right);
+    !(differ || left.is_unit() || right.is_unit())
+}
