@@ -40,13 +40,14 @@ for attempt in ["first", "second"] {
 heading("Watch a path");
 agency.set("Tour/light", "red");
 let next = #{ red: "green", green: "off" };
-agency.watch("Tour/light", |light| {
+let is_off = agency.watch("Tour/light", |light| {
     print(`  the light is ${light}`);
     if light == "off" { return true; }
     // Each change causes the next.
     agency::current().set("Tour/light", next[light]);
     false
 }, #{ timeout: 10 });
+assert(is_off, "the light is still on");
 
 heading("An election");
 let leader = cluster.leader();

@@ -1,5 +1,7 @@
 //! Finds an error that a run is certain to reach, so that the run need not start and stop halfway.
 
+use std::collections::HashSet;
+
 use agencysh_runtime::script::ScriptError;
 
 use crate::diagnostic::{Diagnostic, Source};
@@ -31,7 +33,10 @@ impl Linter<'_> {
         };
 
         let diagnostic = match reached.iter().find(|node| error_at(**node, &names).is_some()) {
-            Some(node) => error_at(*node, &Names::new(self, &source)),
+            Some(node) => {
+                let names = Names::new(self, &source);
+                error_at(*node, &names).map(|first| with_other_errors(first, &script, &names))
+            }
             None => self.late_import_error(&script, &names, end),
         };
         diagnostic.map(|diagnostic| diagnostic.error)
@@ -57,6 +62,31 @@ impl Linter<'_> {
         let mut errors = self.import_errors(names).into_iter();
         errors.find(|error| late.iter().any(|offset| error.range.contains(offset)))
     }
+}
+
+/// Adds the other unknown names of a script to the hint for the `first`, so that one run shows them all.
+pub(crate) fn with_other_errors(mut first: Diagnostic, script: &Script<'_>, names: &Names<'_>) -> Diagnostic {
+    const MAX_OTHERS: usize = 8;
+
+    if names.linter.interpreter.sources.is_translated(&script.source.name) {
+        return first;
+    }
+    let errors = script.nodes().flat_map(|node| rules::unknown_name(node, names));
+    let mut seen = HashSet::from([script.source.index.text.get(first.range.clone())]);
+    let others = errors
+        .filter(|other| seen.insert(script.source.index.text.get(other.range.clone())))
+        .take(MAX_OTHERS);
+    let lines = others.map(|Diagnostic { error, .. }| {
+        let line = error.location.map_or(0, |location| location.line);
+        let hint = error
+            .hint
+            .map(|hint| format!("; {}", hint.lines().next().unwrap_or_default()));
+        format!("also in line {line}: {}{}", error.message, hint.unwrap_or_default())
+    });
+
+    let lines: Vec<String> = first.error.hint.take().into_iter().chain(lines).collect();
+    first.error.hint = (!lines.is_empty()).then(|| lines.join("\n"));
+    first
 }
 
 /// Returns the nodes that every run evaluates unless it fails, and the offset at which a run may first end.

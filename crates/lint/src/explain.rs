@@ -1,15 +1,17 @@
 //! Converts errors of the engine to script errors with location, stack trace and hint.
 
-use agencysh_runtime::EngineError;
+use std::sync::Arc;
+
 use agencysh_runtime::link::written_name;
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::{Frame, Location, ScriptError};
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
+use agencysh_runtime::{EngineError, missing_key};
 use rhai::{EvalAltResult, Position};
 
+use crate::certain::with_other_errors;
 use crate::diagnostic::Source;
 use crate::names::Names;
-use crate::rules::data_race;
 use crate::semantic::Script;
 use crate::{Linter, hints};
 
@@ -52,9 +54,17 @@ impl Linter<'_> {
             }
             None => {
                 let restored = rethrown.map(|rethrown| hints::from_message(rethrown.message));
-                self.explain_at(restored.as_ref().unwrap_or(error), &name, position, &trace)
+                self.explain_at(restored.as_ref().unwrap_or(error), &name, position)
             }
         };
+
+        // A ported file expects the objects of JavaScript, whose missing members are `()`.
+        let uses_js = |text: Arc<str>| Source::new(&name, &*text).index.has_tokens(&["js", "::"]);
+        let is_in_module = explained.kind == missing_key::KIND && name != script;
+        if is_in_module && self.interpreter.sources.text(&name).is_some_and(uses_js) {
+            explained.hint =
+                Some("code that was ported from JavaScript expects js::object(map) in place of a map".into());
+        }
 
         explained.location = user_location(explained.location, &trace);
         explained.trace = trace;
@@ -92,7 +102,7 @@ impl Linter<'_> {
         }
     }
 
-    fn explain_at(&self, error: &EvalAltResult, name: &str, position: Position, trace: &[Frame]) -> ScriptError {
+    fn explain_at(&self, error: &EvalAltResult, name: &str, position: Position) -> ScriptError {
         let sources = &self.interpreter.sources;
         let source = Source::new(name, sources.text(name).as_deref().unwrap_or_default());
         let mut names = Names::new(self, &source);
@@ -100,39 +110,19 @@ impl Linter<'_> {
             names.add_declarations(&Source::new(name, &*text));
         }
 
-        let function = trace.last().map(|frame| frame.function.as_str());
-        let offset = match error {
-            EvalAltResult::ErrorDataRace(..) if position.is_none() => self.find_data_race(&source, function),
-            _ => (!position.is_none()).then(|| source.offset(position)),
-        };
-
-        let mut explained = hints::explain(error, offset.unwrap_or(source.index.text.len()), &names).error;
+        let offset = (!position.is_none()).then(|| source.offset(position));
+        let mut diagnostic = hints::explain(error, offset.unwrap_or(source.index.text.len()), &names);
+        if matches!(error, EvalAltResult::ErrorFunctionNotFound(..))
+            && let Ok(ast) = self.parse(&source.index.text)
+        {
+            diagnostic = with_other_errors(diagnostic, &Script::new(&source, &ast), &names);
+        }
+        let mut explained = diagnostic.error;
         if offset.is_none() || source.index.text.is_empty() {
             explained.location = sources.location(name, position);
         }
         explained
     }
-
-    /// Finds the first call whose closure captures the locked receiver, preferring `function`, and returns its offset.
-    fn find_data_race(&self, source: &Source, function: Option<&str>) -> Option<usize> {
-        let ast = self.parse(&source.index.text).ok()?;
-        let script = Script::new(source, &ast);
-
-        script
-            .nodes()
-            .filter(|call| data_race::locked_variable(*call).is_some())
-            .map(|call| call.offset())
-            .min_by_key(|offset| (function_at(source, *offset) != function, *offset))
-    }
-}
-
-/// Returns the name of the function that contains an offset.
-fn function_at(source: &Source, offset: usize) -> Option<&str> {
-    let function = source
-        .index
-        .functions()
-        .find(|function| function.full_range.contains(&offset))?;
-    Some(&function.name)
 }
 
 /// Returns the innermost location outside the standard library. If there is none, returns the innermost location.

@@ -1,2 +1,2 @@
-let health = #{ DB1: "GOOD" };
-print(health.keys().map(|id| health[id]));
+let lags = [1, 5];
+lags.retain(|lag| lag > lags[0]);

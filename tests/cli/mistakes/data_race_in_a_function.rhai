@@ -1,6 +1,6 @@
 fn work(list) {
-    let all = list.map(|x| x);
-    list.filter(|x| list.len() > 0)
+    let all = list.map(|x| x + list.len());
+    list.retain(|x| list.len() > 0)
 }
-fn other(list) { list.map(|x| list[0]) }
+fn other(list) { list.drain(|x| list[0] > 0) }
 work([1]);

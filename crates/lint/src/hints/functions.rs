@@ -71,10 +71,12 @@ pub(crate) fn hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         .or_else(|| handle_hint(call, names))
         .or_else(|| scripted_hint(call, names))
         .or_else(|| object_hint(call))
+        .or_else(|| unit_hint(call, names))
+        .or_else(|| javascript_hint(call, names))
         .or_else(|| assertion_hint(call, names))
         .or_else(|| built_in_hint(call, names))
-        .or_else(|| module_hint(call, names))
         .or_else(|| javascript::construct_hint(&names.source.index, call.offset))
+        .or_else(|| module_hint(call, names))
         .or_else(|| similar_name(call, names))
 }
 
@@ -105,6 +107,28 @@ fn handle_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
 fn object_hint(call: &FailedCall<'_>) -> Option<Hint> {
     let is_on_object = call.is_method && call.types.first() == Some(&"Object");
     is_on_object.then(|| Hint::new(format!("the value is null, or it has no method '{}'", call.name)))
+}
+
+fn unit_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+    let is_on_unit = call.is_method && call.types.first() == Some(&"()");
+    is_on_unit.then(|| {
+        Hint::new(format!(
+            "{} is ()\n{}",
+            values::receiver(&names.source.index, call.offset),
+            values::UNIT
+        ))
+    })
+}
+
+fn javascript_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
+    let (range, renamed) = (names.source.range_at(call.offset), javascript::snake_case(call.name));
+    let in_snake_case = || {
+        let is_known = renamed != call.name && names.functions().any(|name| name == renamed);
+        is_known.then(|| Hint::did_you_mean(range.clone(), &renamed))
+    };
+    javascript::member_hint(call.name, range.clone())
+        .or_else(in_snake_case)
+        .filter(|_| call.is_method)
 }
 
 /// Returns the hint for an assertion in the style of other test libraries, which have a function for each comparison
@@ -188,9 +212,6 @@ fn built_in_hint(call: &FailedCall<'_>, names: &Names<'_>) -> Option<Hint> {
         return Some(Hint::new(format!(
             "it takes at most {MAX_PRINT_ARGUMENTS} values: print an array of them"
         )));
-    }
-    if receiver == Some("()") && call.is_method {
-        return Some(Hint::new(values::UNIT));
     }
     names.host_function(name)?;
 
@@ -340,7 +361,7 @@ mod tests {
             ("fn shout(s) {} \"x\".shout()", "first argument: shout(s)"),
             ("agency::get(\"x\")", "agency.get(path"),
             ("\"a\".sub_string(1.5)", "string.sub_string("),
-            ("#{}.list.push(1)", "() here"),
+            ("let m = #{ list: () }; m.list.push(1)", "`m.list` is ()"),
             ("fs::remove(1)", "'fs::remove_dir_all' or 'fs::remove_file'?"),
             ("fs::list_dir(1)", "'fs::list' or 'fs::list_tree'?"),
             ("fs::readLines(1)", "mean 'fs::read_lines'?"),

@@ -1,5 +1,7 @@
 //! Hints for JavaScript syntax in a Rhai file. Whole JavaScript files are handled by the translator.
 
+use std::ops::Range;
+
 use agencysh_syntax::index::ScriptIndex;
 
 use super::values::MAP_LOOP;
@@ -75,6 +77,14 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
     ),
     (&["^Object . fromEntries"], "write [[key, value], …].to_map()"),
     (&["^Object"], "maps have methods: map.keys(), map.values()"),
+    (
+        &["^wait_for/waitFor (", "time :: ^wait_for/wait_until/wait"],
+        "wait::poll(|| condition, #{ timeout: 10 }) waits until a function returns true",
+    ),
+    (
+        &["regex :: ^match/exec", ". ^match ("],
+        "write regex::find(text, pattern), or regex::is_match(text, pattern)",
+    ),
     (&["^Date"], "write time::now(), time::iso8601()"),
     (
         &["^db ."],
@@ -90,14 +100,54 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
     ),
 ];
 
-/// Methods and properties whose JavaScript and Rhai names differ by more than their case.
+/// The members of JavaScript's arrays, strings, numbers and objects that differ in Rhai by more than their case. Each
+/// has its name in Rhai, or else what to write instead.
 const MEMBERS: &[(&str, &str)] = &[
+    ("at", "value[index]; a negative index counts from the end"),
+    ("ceil", "ceiling"),
+    ("charAt", "text[index]"),
+    ("charCodeAt", "text[index].to_int()"),
+    ("concat", "a + b"),
     ("every", "all"),
+    ("fill", "list.map(|x| value), or list.pad(length, value)"),
     ("findIndex", "index_of"),
+    ("findLast", "list.reversed().find(test)"),
+    (
+        "findLastIndex",
+        "list.reversed().index_of(test), which counts from the end",
+    ),
+    ("flatMap", "list.map(mapper).flat()"),
+    ("forEach", "for x in list { … }"),
+    ("groupBy", "for x in list { groups[key] = (groups[key] ?? []) + [x]; }"),
     ("has", "contains"),
     ("hasOwnProperty", "contains"),
+    ("includes", "contains"),
+    (
+        "lastIndexOf",
+        "text.last_index_of(part), or list.reversed().index_of(x), which counts from the end",
+    ),
     ("length", "len"),
+    ("localeCompare", "a < b, or list.order()"),
+    ("matchAll", "regex::find_all(text, pattern)"),
+    ("pow", "x ** n"),
+    ("reduceRight", "reduce_rev"),
+    ("replaceAll", "replaced"),
+    ("search", "text.index_of(part), or regex::find(text, pattern)"),
     ("size", "len"),
+    ("slice", "value.extract(start..end), or value.extract(start)"),
+    ("substr", "sub_string"),
+    ("substring", "text.extract(start..end)"),
+    ("toLowerCase", "to_lower"),
+    ("toPrecision", "x.to_fixed(decimals)"),
+    ("toReversed", "reversed"),
+    ("toSorted", "order"),
+    ("toSpliced", "list.splice(start, count, items), which changes the list"),
+    ("toUpperCase", "to_upper"),
+    ("trimEnd", "text.trimmed(), which trims both ends"),
+    ("trimStart", "text.trimmed(), which trims both ends"),
+    ("trunc", "to_int"),
+    ("unique", "list.sort(); list.dedup();"),
+    ("unshift", "list.insert(0, x)"),
 ];
 
 /// Returns the hint for a construct of JavaScript at the offset of an error.
@@ -122,10 +172,21 @@ fn matches(index: &ScriptIndex, error: usize, pattern: &str) -> bool {
     })
 }
 
-/// Returns the Rhai name that corresponds to a JavaScript method or property.
+/// Returns the Rhai name that corresponds to a JavaScript method or property, or what to write instead.
 pub(super) fn member_name(name: &str) -> String {
     let renamed = MEMBERS.iter().find(|(javascript, _)| *javascript == name);
     renamed.map_or_else(|| snake_case(name), |(_, rhai)| (*rhai).to_owned())
+}
+
+/// Returns the hint for one of the [`MEMBERS`], which is written at `range`.
+pub(super) fn member_hint(name: &str, range: Range<usize>) -> Option<Hint> {
+    let is_meant = |javascript: &str| javascript == name || snake_case(javascript) == name;
+    let (_, rhai) = MEMBERS.iter().find(|(javascript, _)| is_meant(javascript))?;
+    Some(if rhai::is_valid_identifier(rhai) {
+        Hint::did_you_mean(range, rhai)
+    } else {
+        Hint::new(format!("in Rhai, write {rhai}"))
+    })
 }
 
 /// Converts a name from camel case.
@@ -178,6 +239,14 @@ mod tests {
             ("JSON.parse(\"1\");", "json::parse"),
             ("Math.max(1, 2);", "max(a, b)"),
             ("Object.keys(#{});", "map.keys()"),
+            ("[1].slice(0, 1);", "extract(start..end)"),
+            ("[1].unshift(0);", "insert(0, x)"),
+            ("[1].flat_map(|x| x);", "map(mapper).flat()"),
+            ("regex::match(`a`, `a`);", "regex::find"),
+            ("time::wait_for(|| true);", "wait::poll"),
+            ("[1].indexOf(0);", "'index_of'"),
+            ("[1].includes(0);", "'contains'"),
+            ("1.5.ceil();", "'ceiling'"),
             ("Date.now();", "time::now()"),
             ("internal::time();", "agencysh doc"),
             ("db._create(\"a\");", "agencysh port"),

@@ -19,8 +19,9 @@ use rhai::{EvalAltResult, ParseErrorType, Position};
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::names::Names;
 
-pub(crate) const DATA_RACE_HINT: &str = "a closure cannot use the variable with which its chain of methods begins\n\
-    split the chain, as in `let keys = map.keys(); keys.map(|key| map[key])`, or use a `for` loop\n\
+pub(crate) const DATA_RACE_HINT: &str = "a closure may only read the variable with which its chain of methods begins, \
+    and only if it is written in that chain and the chain changes nothing\n\
+    store what the closure needs in another variable first, or use a `for` loop\n\
     a closure that is stored in a map reaches that map as `this`";
 
 /// Explains an error at an offset of a script. `error` must be the innermost one, not a call or import wrapper.
@@ -73,6 +74,9 @@ pub(crate) fn explain(error: &EvalAltResult, offset: usize, names: &Names<'_>) -
                 .diagnostic("script.failed", offset, message)
                 .with_hint(handles::key_hint(handle))
         }
+        other if let Some((message, hint)) = values::member_of_unit(other, offset, &source.index) => {
+            source.diagnostic("script.failed", offset, message).with_hint(hint)
+        }
         other => {
             let hint = values::hint(other, offset, names);
             source
@@ -97,6 +101,9 @@ pub(crate) fn from_message(message: String) -> EvalAltResult {
     match message.strip_prefix("Function not found: ") {
         Some(signature) => EvalAltResult::ErrorFunctionNotFound(signature.to_owned(), Position::NONE),
         None if message.contains(" property '") => EvalAltResult::ErrorDotExpr(message, Position::NONE),
+        None if let Some(types) = message.strip_prefix("Indexer unavailable: ") => {
+            EvalAltResult::ErrorIndexingType(types.to_owned(), Position::NONE)
+        }
         None => EvalAltResult::ErrorSystem(String::new(), message.into()),
     }
 }

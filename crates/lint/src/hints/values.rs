@@ -2,7 +2,9 @@
 
 use std::any::TypeId;
 
+use agencysh_logging::secrets::mask_source;
 use agencysh_natives::handle;
+use agencysh_runtime::difference::without_middle;
 use agencysh_runtime::nearest;
 use agencysh_syntax::index::ScriptIndex;
 use rhai::{Array, Blob, EvalAltResult, FLOAT, FnPtr, INT, ImmutableString};
@@ -12,12 +14,67 @@ use crate::diagnostic::{Fix, Hint};
 use crate::names::Names;
 
 pub(super) const CONDITION: &str = "conditions are true or false: write x != 0, x != \"\" or x != (); \
-    x ?? other replaces a missing value";
+    x ?? other replaces ()";
 
 pub(super) const MAP_LOOP: &str = "a loop over a map is written for key in map.keys() { let value = map[key]; … }";
 
-pub(super) const UNIT: &str = "a value is () here: missing keys and paths return (), \
-    and so do methods that change their value in place; x ?? other replaces ()";
+pub(super) const UNIT: &str = "() comes from a null, a missing path, `?.`, or a method that changes its value in \
+    place; x ?? other replaces it";
+
+/// Rewords the engine's error about a member or an element of `()`, so that it names that value.
+pub(super) fn member_of_unit(error: &EvalAltResult, offset: usize, index: &ScriptIndex) -> Option<(String, Hint)> {
+    // The engine has the type only in its message.
+    let (part, operator) = match error {
+        EvalAltResult::ErrorDotExpr(message, _) if message.contains("type '()'") => {
+            (format!("member '{}'", message.split('\'').nth(1)?), "?.")
+        }
+        EvalAltResult::ErrorIndexingType(types, _) if types.starts_with("() [") => ("elements".to_owned(), "?["),
+        _ => return None,
+    };
+    let hint = Hint::new(format!("{UNIT}, and with `{operator}` the result is ()"));
+    Some((format!("{} is (), so it has no {part}", receiver(index, offset)), hint))
+}
+
+/// Quotes the chain before the member, the method or the opening bracket at an offset.
+pub(super) fn receiver(index: &ScriptIndex, offset: usize) -> String {
+    const MAX_CHARS: usize = 60;
+
+    let chain = || {
+        let at = index.token_at(offset);
+        let operator = if matches!(index.token(at), "[" | "?[") {
+            at
+        } else {
+            at.checked_sub(1)?
+        };
+        let last = operator.checked_sub(1)?;
+        let is_name = |at: usize| {
+            rhai::is_valid_identifier(index.token(at))
+                && !matches!(index.token(at), "if" | "in" | "return" | "throw" | "while" | "switch")
+        };
+
+        let mut first = last;
+        loop {
+            let is_bracket = matches!(index.token(first), ")" | "]");
+            if is_bracket {
+                first = index.open_index(first)?;
+            }
+            match first.checked_sub(1) {
+                Some(before) if matches!(index.token(before), "." | "?." | "::") => first = before.checked_sub(1)?,
+                Some(before) if is_bracket && (is_name(before) || matches!(index.token(before), ")" | "]")) => {
+                    first = before
+                }
+                _ => break,
+            }
+        }
+        let text = index
+            .text
+            .get(index.token_range(first).start..index.token_range(last).end)?;
+        Some(mask_source(&text.split_whitespace().collect::<Vec<_>>().join(" ")))
+    };
+    chain().map_or("a value".to_owned(), |text| {
+        format!("`{}`", without_middle(&text, MAX_CHARS))
+    })
+}
 
 /// Returns the hint for an error that has no kind of its own.
 pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> Option<Hint> {
@@ -25,21 +82,15 @@ pub(super) fn hint(error: &EvalAltResult, offset: usize, names: &Names<'_>) -> O
         EvalAltResult::ErrorMismatchDataType(expected, actual, _) => match (expected.as_str(), actual.as_str()) {
             ("bool", _) => CONDITION,
             (_, "()") => UNIT,
+            ("string", "i64") => {
+                "this is a map, whose keys are strings: map.keys() lists them, and map[`${key}`] reads one"
+            }
             ("string", _) => "keys of maps are strings: map[`${key}`]",
             ("i64", "f64") => "indexes are integers: list[x.to_int()]",
             ("i64", "string") => "only maps have keys: the value before the brackets takes an integer index",
             ("char", "string") => "a character is written in single quotes: 'a'",
             _ => return None,
         },
-        // The engine has the type only in its message.
-        EvalAltResult::ErrorDotExpr(message, _) if message.contains("type '()'") => {
-            "the value before the dot is (): maps return that for missing keys; \
-             `?.` returns () for it, and m.key = #{} creates the key"
-        }
-        EvalAltResult::ErrorIndexingType(types, _) if types.starts_with("() [") => {
-            "the value before the brackets is (): maps return that for missing keys; \
-             `?[` returns () for it, and m[\"key\"] = #{} creates the key"
-        }
         // A handle has its own error for a property that is read, so this is an assignment.
         EvalAltResult::ErrorDotExpr(message, _)
             if let Some(handle) = handle::types()
@@ -130,17 +181,34 @@ pub(super) fn operand_hint(operator: &str, types: &[&str]) -> Option<Hint> {
 
 #[cfg(test)]
 mod tests {
-    use crate::testing::assert_hints;
+    use crate::testing::{assert_hints, error_of};
+
+    #[test]
+    fn the_value_that_is_unit_is_named() {
+        for (text, message) in [
+            ("let m = #{ a: () }; m.a.b", "`m.a` is (), so it has no member 'b'"),
+            ("let m = #{ a: () }; m.a.b = 1;", "`m.a` is (), so it has no member 'b'"),
+            (
+                "let m = #{ a: () }; if m[`a`][0] {}",
+                "`m[`a`]` is (), so it has no elements",
+            ),
+            (
+                "let x = 1 + [].get(0).name;",
+                "`[].get(0)` is (), so it has no member 'name'",
+            ),
+            ("fn f() {} print(f()[0].x);", "`f()` is (), so it has no elements"),
+        ] {
+            assert_eq!(error_of(text).message, message);
+        }
+    }
 
     #[test]
     fn hints_name_the_conversion() {
         assert_hints(&[
             ("let x = 1; if x {}", "x != 0"),
             ("let x = 1; !x", "x != 0"),
-            ("let m = #{}; m.a.b", "`?.`"),
-            ("let m = #{}; m[\"a\"][0]", "`?[`"),
-            ("let m = #{}; m.a * 2", "() here"),
-            ("let m = #{}; let key = 1; m[key]", "keys of maps are strings"),
+            ("let m = #{}; m?.a * 2", "() comes from"),
+            ("let m = #{}; let key = 1; m[key]", "whose keys are strings"),
             ("[1].length", "len()"),
             ("for text in [\"a\"] { print(text.name); }", "is a string, not a map"),
             ("let n = 1; n.len", "is an integer, not a map"),

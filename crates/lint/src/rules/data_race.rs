@@ -1,13 +1,17 @@
-//! `map.keys().map(|key| map[key])` fails, because Rhai locks `map` for the whole method chain.
+//! `list.retain(|x| x < list.len())` fails, because Rhai locks `list` for the whole method chain.
 
 use agencysh_natives::handle;
+use agencysh_runtime::tree;
 
 use crate::diagnostic::{Diagnostic, Hint};
 use crate::hints::DATA_RACE_HINT;
 use crate::semantic::{Kind, Node, Variable};
 
 pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
-    let variable = locked_variable(call).filter(|variable| !may_be_handle(call.root(), *variable))?;
+    let variable = locked_variable(call)?;
+    if may_be_handle(call.root(), variable) || is_only_read(call.root(), variable) {
+        return None;
+    }
 
     let message = format!(
         "the closure uses '{}', which is locked during this call",
@@ -18,7 +22,7 @@ pub(super) fn check(call: Node<'_>) -> Option<Diagnostic> {
 }
 
 /// Returns the variable at the start of a method chain, if a closure among the arguments of `call` captures it.
-pub(crate) fn locked_variable(call: Node<'_>) -> Option<Variable<'_>> {
+fn locked_variable(call: Node<'_>) -> Option<Variable<'_>> {
     call.method()?;
     let variable = call.root().variable()?;
 
@@ -26,6 +30,26 @@ pub(crate) fn locked_variable(call: Node<'_>) -> Option<Variable<'_>> {
     closures
         .any(|closure| variable.uses().any(|place| closure.contains(place)))
         .then_some(variable)
+}
+
+/// Returns whether the chain that begins at `root` runs on a copy, because it and its closures only read the variable.
+fn is_only_read(root: Node<'_>, variable: Variable<'_>) -> bool {
+    let steps = root.ancestors().take_while(|step| step.root() == root);
+    let methods: Vec<Node<'_>> = steps.filter(|step| step.method().is_some()).collect();
+    let is_reader = |name| tree::is_reader(name) && root.script.functions_named(name).next().is_none();
+
+    let arguments = methods.iter().flat_map(|method| method.arguments());
+    let closures: Vec<Node<'_>> = arguments
+        .filter(|argument| argument.closure() == Some(*argument))
+        .collect();
+    let is_in_closure = |place: Node<'_>| closures.iter().any(|closure| closure.contains(place));
+
+    let changes_this = |node: Node<'_>| *node.kind() == Kind::This && node.change().is_some();
+    methods
+        .first()
+        .is_some_and(|first| first.method().is_some_and(is_reader) && !first.descendants().any(changes_this))
+        && variable.uses().any(is_in_closure)
+        && !variable.changes().any(|change| is_in_closure(change.node))
 }
 
 /// A chain does not lock a handle, a tree or an object of `js`. `root` is the use of the variable at its start.
@@ -61,10 +85,10 @@ mod tests {
             "warning.data_race",
             &[
                 "let list = [1]; list.retain(|x| x < list.len());",
-                "let m = #{ a: 1 }; print(m.keys().map(|key| m[key]));",
+                "let m = #{ a: 1 }; print(m.keys().map(|key| m.remove(key)));",
                 "let m = #{ list: [1], min: 0 }; let test = |x| x > m.min; m.list.filter(test);",
-                r#"let m = agency::current().get("x"); m.keys().map(|key| m[key]);"#,
-                "fn f(list) { list.map(|x| list[0]) } f([1]);",
+                "let list = [1]; list.for_each(|| this += list.len());",
+                "fn f(list) { list.sort(|a, b| list[0]); list } f([1]);",
             ],
         );
     }
@@ -76,6 +100,8 @@ mod tests {
             r#"let a = agency::current(); a.update("x", |old| a.get("y"));"#,
             r#"fn f(a) { a.get("x").keys().map(|key| a.get(key)) }"#,
             r#"let t = json::tree("{}"); t.keys().map(|key| t[key]);"#,
+            r#"let m = agency::current().get("x"); m.keys().map(|key| m[key]);"#,
+            "fn f(list) { list.map(|x| list[0]) } f([1]);",
             "let list = [1]; map(list, |x| list.len());",
             "let list = [[1]]; list.map(|list| list.len());",
             "let list = [1]; list.push(list.len());",

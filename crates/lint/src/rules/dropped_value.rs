@@ -1,7 +1,7 @@
 //! `lag == 0;` and `agency.cas(…);`: a value that says whether something holds, and that nobody looks at.
 
 use crate::diagnostic::{Diagnostic, Hint};
-use crate::semantic::{Kind, Node};
+use crate::semantic::{Kind, Node, Type};
 
 pub(super) fn comparison(node: Node<'_>) -> Option<Diagnostic> {
     let operator @ ("==" | "!=" | "<" | "<=" | ">" | ">=") = node.operator()? else {
@@ -30,16 +30,76 @@ pub(super) fn conditional_write(call: Node<'_>) -> Option<Diagnostic> {
     };
 
     // The runner looks only for `false` as the value of a test.
-    let ends_test = |test: Node<'_>| {
-        matches!(test.kind(), Kind::Function { name: Some(name) } if name.starts_with("test_"))
-            && test.results().contains(&call)
-    };
-    let is_dropped = call.is_dropped() || name != "cas" && call.function().is_some_and(ends_test);
+    let is_dropped = call.is_dropped() || name != "cas" && ends_test(call);
 
     (is_conditional && is_dropped).then(|| {
         let hint = Hint::new("check the result, or write `let _ignored = …;` if either outcome is right");
         let message = format!("'{name}' reports a failed precondition only in its result, which is not used");
         call.diagnostic("warning.dropped_result", message).with_hint(hint)
+    })
+}
+
+pub(super) fn watch(call: Node<'_>) -> Option<Diagnostic> {
+    let is_watch = call.built_in_call() == Some((None, "watch")) && call.method().is_some();
+    (is_watch && is_ignored(call) && !ends_test(call) && call.arguments().nth(1).is_some_and(is_condition)).then(|| {
+        let hint = Hint::new("use wait_until, which throws at its timeout, or check the result");
+        let message = "'watch' reports a timeout only in its result, which is not used";
+        call.diagnostic("warning.dropped_result", message).with_hint(hint)
+    })
+}
+
+pub(super) fn retried_condition(call: Node<'_>) -> Option<Diagnostic> {
+    let is_retry =
+        matches!(call.kind(), Kind::Call { module: Some(module), name } if module == "wait" && name == "retry");
+    (is_retry && is_ignored(call) && call.arguments().next().is_some_and(is_condition)).then(|| {
+        let hint = Hint::new("wait::poll calls a function until it returns true");
+        let message = "wait::retry repeats a function only after an error, so it does not wait for this condition";
+        call.diagnostic("warning.retried_condition", message).with_hint(hint)
+    })
+}
+
+pub(super) fn error(call: Node<'_>) -> Option<Diagnostic> {
+    let is_error = matches!(call.built_in_call(), Some((Some("errors"), "make" | "of_kind")));
+    (is_error && is_ignored(call)).then(|| {
+        let diagnostic = call.diagnostic("warning.dropped_error", "this error is made, but not thrown");
+        diagnostic.with_hint(Hint::new("write `throw` before it"))
+    })
+}
+
+/// Returns whether an argument is a closure whose result says whether something holds.
+fn is_condition(argument: Node<'_>) -> bool {
+    let results = argument.closure().map(Node::results).unwrap_or_default();
+    // A closure that only ends in `true` or `false` decides nothing.
+    let is_fixed = matches!(&results[..], [only] if matches!(only.kind(), Kind::Literal(_)));
+    let is_verdict = |result: &Node<'_>| {
+        let is_test = matches!(
+            result.built_in_call(),
+            Some((None, "all" | "contains" | "exists" | "is_empty" | "some"))
+        );
+        is_test || result.value_type() == Some(Type::Bool)
+    };
+    let of_helpers = results
+        .iter()
+        .filter_map(|result| result.callee())
+        .flat_map(Node::results);
+    !is_fixed
+        && results
+            .iter()
+            .copied()
+            .chain(of_helpers)
+            .any(|result| is_verdict(&result))
+}
+
+/// Returns whether a value is dropped, or ends a test, or ends a script that is not just an expression.
+fn is_ignored(node: Node<'_>) -> bool {
+    let ends_in_statement = node.script.source.index.text.trim_end().ends_with([';', '}']);
+    node.is_dropped() || ends_test(node) || node.function().is_none() && !node.is_used() && ends_in_statement
+}
+
+fn ends_test(node: Node<'_>) -> bool {
+    node.function().is_some_and(|test| {
+        matches!(test.kind(), Kind::Function { name: Some(name) } if name.starts_with("test_"))
+            && test.results().contains(&node)
     })
 }
 
@@ -78,6 +138,23 @@ mod tests {
                 "fn f(a) { a.write([[#{ k: 1 }, #{ k: 0 }]]); 1 }",
                 "fn test_a(a) { a.write([[#{ k: 1 }, #{ k: 0 }]]); }",
                 "fn f(a, old) { let change = [#{ k: 1 }, old]; a.transact([change]); 1 }",
+                r#"fn f(a) { a.watch("Job", |state| state == "done"); 1 }"#,
+                r#"fn is_done(state) { state == 1 } agency::current().watch("Job", |state| is_done(state));"#,
+                r#"fn f(a) { a.watch("Job", |state| { if state == 1 { return true; } print(state); }); 1 }"#,
+            ],
+        );
+        assert_reported(
+            "warning.retried_condition",
+            &[
+                "fn f(a) { wait::retry(|| a.get(`x`) == 1); 1 }",
+                "fn test_a(a) { wait::retry(|| a.exists(`x`)); }",
+            ],
+        );
+        assert_reported(
+            "warning.dropped_error",
+            &[
+                "fn test_a(x) { if x { errors::of_kind(`a.b`, `c`); } }",
+                "if true { errors::make(10, `c`) }",
             ],
         );
     }
@@ -88,6 +165,9 @@ mod tests {
             "fn f(x) { x == 3; } fn g(x) { if x { x != 1 } else { false } }",
             "fn f(x) { let _ignored = x == 3; while x < 3 { x += 1; } do { x += 1; } until x > 5; }",
             r#"fn f(a) { let _ignored = a.cas("k", 1, 2); if a.cas("k", 1, 2) { print(1); } 1 }"#,
+            r#"fn f(a) { a.watch("x", |x| print(x)); a.watch("x", |x| { print(x); false }); 1 }"#,
+            "fn f(a) { let is_one = wait::retry(|| a.get(`x`) == 1); wait::retry(|| a.get(`x`)); is_one }",
+            "fn made() { errors::of_kind(`a.b`, `c`) } fn f() { throw errors::make(10, `c`); }",
             r#"fn f(a) { a.write([[#{ k: 1 }], [#{ k: 1 }, #{}, "id"]]); 1 }"#,
         ]);
     }

@@ -46,6 +46,10 @@ fn original(variable: Variable<'_>, change: Change<'_>) -> Option<(String, Strin
             "the element".to_owned(),
             format!("change elements by their index: for ({name}, i) in list {{ list[i] = …; }}"),
         ),
+        Kind::Function { name: None } => (
+            "the argument".to_owned(),
+            format!("end the closure with '{name}', so that its caller gets the changed copy"),
+        ),
         Kind::Function { .. } => (
             "the argument".to_owned(),
             format!("return '{name}' and assign the result; or change `this` in a method"),
@@ -126,6 +130,9 @@ mod tests {
                 "let servers = [#{ n: 1 }]; for server in servers { if server.n > 0 { server.n = 0; } }",
                 r#"for server in agency::current().get("x").values() { server.remove("a"); }"#,
                 "for x in [1, 2] { x *= 2; }",
+                r#"agency::current().update("Shop", |shop| { shop.coins = 5; });"#,
+                r#"print(["a"].reduce(|counts, key| { counts[key] = 1; }, #{}));"#,
+                "print([#{ n: 1 }].map(|server| { server.n = 0; }));",
                 "for i in 0..9 { if i == 1 { i += 1; print(i); } }",
                 "let a = [1]; let b = a; b.push(2); print(a);",
                 r#"let plan = json::parse("{}"); let shards = plan.shards; shards.s1 = []; print(plan);"#,

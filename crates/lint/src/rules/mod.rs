@@ -5,7 +5,7 @@
 pub(crate) mod breakpoint;
 mod closure_call;
 mod comparison;
-pub(crate) mod data_race;
+mod data_race;
 mod dropped_value;
 mod escape;
 mod for_each_index;
@@ -40,6 +40,9 @@ const WARNINGS: &[fn(Node<'_>) -> Option<Diagnostic>] = &[
     data_race::check,
     dropped_value::comparison,
     dropped_value::conditional_write,
+    dropped_value::error,
+    dropped_value::retried_condition,
+    dropped_value::watch,
     for_each_index::check,
     handle_as_string::check,
     hidden_variable::check,

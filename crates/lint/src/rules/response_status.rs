@@ -1,4 +1,4 @@
-//! `response.status` is `()`, because the status of an HTTP response is its `code`.
+//! `response.status` fails, because the status of an HTTP response is its `code`.
 
 use crate::diagnostic::{Diagnostic, Fix, Hint};
 use crate::semantic::{Kind, Node};
@@ -23,7 +23,7 @@ pub(super) fn check(member: Node<'_>) -> Option<Diagnostic> {
     } else {
         Hint::new("parse the body: json::parse(response.body)")
     };
-    let message = format!("a response has no '{name}', so this is ()");
+    let message = format!("a response has no '{name}'");
     Some(member.diagnostic("warning.response_status", message).with_hint(hint))
 }
 

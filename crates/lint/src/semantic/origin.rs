@@ -95,10 +95,19 @@ impl Search {
     }
 
     fn receives_plain(&mut self, function: Node<'_>, parameter: usize, depth: usize) -> bool {
-        if let Some(call) = function.parent()
-            && call.method().is_some_and(|method| ITERATING_METHODS.contains(&method))
-        {
-            return self.is_plain(call.child(0), depth + 1);
+        if let Some((call, method)) = function.parent().and_then(|call| Some((call, call.method()?))) {
+            match method {
+                _ if ITERATING_METHODS.contains(&method) => return self.is_plain(call.child(0), depth + 1),
+                "reduce" | "reduce_rev" => {
+                    return match call.arguments().nth(1).filter(|_| parameter == 0) {
+                        Some(start) => self.is_plain(start, depth),
+                        None => self.is_plain(call.child(0), depth + 1),
+                    };
+                }
+                // These get a value from the agency.
+                "update" | "wait_until" | "watch" if !call.script.may_define(method) => return true,
+                _ => {}
+            }
         }
 
         // Without a call in this script, the arguments come from an importer or from the host.

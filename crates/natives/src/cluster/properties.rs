@@ -166,7 +166,7 @@ impl Handle for Shard {
     const DECLARATION: Declaration = Declaration {
         properties: &["cluster", "collection", "database", "name"],
         key_property: Some("name"),
-        alternatives: &[("id", "name")],
+        alternatives: &[("id", "name"), ("move", "jobs::move_shard(shard, #{ from: a, to: b })")],
         ..Declaration::new("Shard", "a shard")
     };
 

@@ -1,0 +1,2 @@
+let health = #{ Status: "FAILED" };
+print(health.status != "FAILED");
