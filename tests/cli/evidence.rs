@@ -2,7 +2,7 @@
 
 use super::support::{AGENT, Folder, agencysh_in, assert_contains, test};
 
-const VALUES: &str = r#"let health = #{ Status: "FAILED", term: "7" }; let all = [health]; let none = ();"#;
+const VALUES: &str = r#"let health = #{ Status: "FAILED", term: "7" }; let all = [health]; let none = health?.none;"#;
 
 /// Runs each body as a test. `Some` has a part of its failure; `None` means that it passes.
 fn assert_verdicts(cases: &[(&str, Option<&str>)]) {
