@@ -86,7 +86,7 @@ fn test_failed_elements_stay_in_the_result_of_a_list() {
 
     orders.update(["a", inserted[2]], [#{ n: 1 }, #{ n: 2 }]);
     assert::equal(orders.get(["b", "none", "a"]).map(|order| order.n ?? order.errorNum), [2, 1202, 1]);
-    assert::equal(orders.remove(["a", "none"]).map(|result| result.errorNum), [(), 1202]);
+    assert::equal(orders.remove(["a", "none"]).map(|result| result?.errorNum), [(), 1202]);
     assert::equal(orders.all().map(|order| order._key), ["b"]);
 }
 
