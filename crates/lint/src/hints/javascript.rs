@@ -64,7 +64,7 @@ const CONSTRUCTS: &[(&[&str], &str)] = &[
         &["^class", "=/(/,/return ^new _ ("],
         "there are no classes: a function returns a map, whose closures use `this`",
     ),
-    (&["^delete"], "map.remove(\"key\") removes a key"),
+    (&["^delete _ ./["], "map.remove(\"key\") removes a key"),
     (
         &["^require", "^module/exports ."],
         "modules are imported: import \"name\" as name; their functions need no export",
