@@ -2,7 +2,7 @@
 //!
 //! Rhai's own error for this lacks the map, and so could not propose a similar key. Its hook for missing keys has the
 //! map, but cannot tell a read from an assignment, nor `m.k` from `m.k ?? 0`. So the chains in which a key may be
-//! missing announce that with an [`Allowance`] while they run (`rewrite::missing_keys`), and all others fail in the
+//! missing announce that with an `Allowance` while they run (`rewrite::missing_keys`), and all others fail in the
 //! hook. A key that is there never reaches this code.
 
 use std::cell::RefCell;
