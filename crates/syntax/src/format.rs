@@ -210,10 +210,18 @@ impl Formatter<'_> {
 
         self.previous_code = Some(token);
         if token.kind == TokenKind::Open {
-            self.brackets.push(Bracket {
-                token,
-                indent: self.line_indent,
-            });
+            // The block after a condition of several lines belongs to the first of them.
+            let first = self
+                .statements
+                .last()
+                .copied()
+                .flatten()
+                .map(|first| first.text(self.text));
+            let mut indent = self.line_indent;
+            if text == "{" && matches!(first, Some("if" | "while" | "for")) {
+                indent = indent.min(self.brackets.last().map_or(0, |outer| outer.indent + 1));
+            }
+            self.brackets.push(Bracket { token, indent });
             self.statements.push(None);
         }
     }
