@@ -519,7 +519,7 @@ pub mod natives {
             .map(|action| call(ctx, &action, None, Vec::new()));
         match outcome {
             // An error that ends the run, such as a timeout, does not count as a thrown exception.
-            Some(Err(problem)) if !problem.unwrap_inner().is_catchable() => Err(problem),
+            Some(Err(problem)) if !crate::error::can_catch(&problem) => Err(problem),
             Some(Err(_)) => Ok(()),
             _ => Err(failure(ctx, "exception", message, "nothing was thrown", &[])),
         }

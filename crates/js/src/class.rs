@@ -11,7 +11,7 @@ use crate::coercion::{to_string, type_of};
 use crate::constructors::{array_of_length, new_regex};
 use crate::convert::{elements_of, is_function, to_js, to_object};
 use crate::function::{Function, call, get_property};
-use crate::function_object::{holder, may_be_constructor};
+use crate::function_object::{holder, is_constructor};
 use crate::methods::call_built_in;
 use crate::null::{is_nil, is_null};
 use crate::object::{Accessor, Content, JsObject, Kind, Properties, define};
@@ -24,9 +24,11 @@ pub(crate) struct Class {
     pub(crate) name: ImmutableString,
     /// Set for a `class` of JavaScript that is run.
     pub(crate) origin: OnceLock<Arc<FunctionOrigin>>,
-    constructor: Option<Dynamic>,
+    pub(crate) constructor: Option<Dynamic>,
     /// True for a function that is used as a class: it can also be called without `new`.
     is_callable: bool,
+    /// True if it only holds the properties of a function pointer.
+    pub(crate) is_holder: bool,
     /// A class, the name of a built-in one, or `()`.
     parent: Dynamic,
     /// The instance fields. Each new object gets a copy of the value, or the result of an [`Initializer`].
@@ -48,6 +50,7 @@ impl Class {
             origin: OnceLock::new(),
             constructor: Some(function.flatten_clone()),
             is_callable: true,
+            is_holder: false,
             parent: Dynamic::UNIT,
             fields: Properties::default(),
             prototype: Mutex::new(prototype),
@@ -56,7 +59,10 @@ impl Class {
 
     /// Creates the object that holds the properties of a function pointer.
     pub(crate) fn object_of_pointer(name: ImmutableString, pointer: &Dynamic) -> JsObject {
-        let class = Arc::new(Self::of_function(name, pointer));
+        let class = Arc::new(Self {
+            is_holder: true,
+            ..Self::of_function(name, pointer)
+        });
         JsObject::new(Kind::Function(Arc::new(Function::Class(class))))
     }
 
@@ -182,6 +188,7 @@ fn define_class(ctx: &Call, name: &Dynamic, parent: &Dynamic, body: Dynamic) -> 
         origin: OnceLock::new(),
         constructor,
         is_callable: false,
+        is_holder: false,
         parent,
         // Each object gets the private methods, before the fields that may call them.
         fields: private_methods.into_iter().chain(fields.into_entries()).collect(),
@@ -196,7 +203,8 @@ fn construct(ctx: &Call, class: &Dynamic, args: Vec<Dynamic>) -> Result {
     let instance = JsObject::new(Kind::Plain);
     let class = &resolved(ctx, class);
 
-    let Some(class) = class_of(class).filter(|_| may_be_constructor(ctx, class)) else {
+    let is_constructor = is_constructor(ctx, class)?;
+    let Some(class) = class_of(class).filter(|_| is_constructor) else {
         if !class.is_string() {
             return construct_other(ctx, class, args);
         }

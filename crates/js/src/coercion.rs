@@ -1,7 +1,7 @@
 //! Type coercion: truthiness, `typeof`, conversion to numbers, strings and primitive values.
 
 use agencysh_runtime::handle;
-use agencysh_runtime::link::written_name;
+use agencysh_runtime::link::function_name;
 use rhai::{Dynamic, FnPtr, INT, ImmutableString};
 
 use crate::convert::{from_number, is_function, to_object};
@@ -211,15 +211,6 @@ pub(crate) fn primitive_to_string(value: &Dynamic) -> ImmutableString {
     match value.read_lock::<FnPtr>() {
         Some(function) => format!("function {}() {{ … }}", function_name(&function)).into(),
         None => handle::label(value).unwrap_or_else(|| value.to_string()).into(),
-    }
-}
-
-/// The name of a function; closures have none.
-pub(crate) fn function_name(function: &FnPtr) -> &str {
-    if function.is_anonymous() {
-        ""
-    } else {
-        written_name(function.fn_name())
     }
 }
 

@@ -86,10 +86,20 @@ pub(crate) fn elements(value: &Dynamic) -> Elements {
         return Box::new(elements);
     }
 
+    // JavaScript would run this loop, so no `catch` may get the error.
+    if JsObject::of(value).is_some_and(|object| is_lazy(&object)) {
+        let message = "a loop over a generator or an iterator needs `for element in js::iterate(value)`";
+        return Box::new(std::iter::once(Err(EvalAltResult::ErrorSystem(
+            String::new(),
+            message.into(),
+        )
+        .into())));
+    }
+
     let message = if is_null(value) {
         "null is not iterable"
     } else {
-        "an object is not iterable: loop over its keys() or values(), or over js::iterate of a generator"
+        "an object is not iterable: loop over its keys() or values()"
     };
     let error = NativeError::without_number("argument.type", ErrorName::TypeError, message);
     Box::new(std::iter::once(Err(error.into_engine_error(Position::NONE))))

@@ -115,6 +115,7 @@ pub(crate) fn clone(value: &Dynamic) -> Dynamic {
             read_only: BTreeSet::new(),
             is_frozen: false,
             private: None,
+            owner: None,
             ..object.content()
         })
         .into(),
@@ -154,6 +155,7 @@ pub(crate) fn clone_deep(value: &Dynamic) -> Dynamic {
             read_only: BTreeSet::new(),
             is_frozen: false,
             private: None,
+            owner: None,
             ..source.content()
         };
         for value in content.properties.values_mut() {

@@ -35,7 +35,7 @@ impl Hash for Key {
             // -0 becomes 0
             (number + 0.0).to_bits().hash(state);
         } else if let Some(function) = self.0.read_lock::<FnPtr>() {
-            function.fn_name().hash(state);
+            crate::equality::function_key(&function).hash(state);
         }
     }
 }

@@ -6,7 +6,6 @@ use agencysh_runtime::{DataHandle, handle};
 use rhai::{Dynamic, FnPtr, ImmutableString};
 
 use crate::coercion::{as_number, to_number, to_primitive, type_of};
-use crate::function_object::ClosureIdentity;
 use crate::null::is_nil;
 use crate::{Call, Result};
 
@@ -22,7 +21,10 @@ pub(crate) fn is_strictly_equal(a: &Dynamic, b: &Dynamic) -> bool {
         return *a == *b;
     }
     if let (Some(a), Some(b)) = (a.read_lock::<FnPtr>(), b.read_lock::<FnPtr>()) {
-        return is_same_function(&a, &b);
+        let mut arguments = a.iter_curry().zip(b.iter_curry());
+        return function_key(&a) == function_key(&b)
+            && a.curry().len() == b.curry().len()
+            && (a.is_anonymous() || arguments.all(|(a, b)| is_strictly_equal(a, b)));
     }
 
     match (a.as_bool(), b.as_bool()) {
@@ -48,29 +50,18 @@ pub(crate) fn is_nan(value: &Dynamic) -> bool {
     value.as_float().is_ok_and(f64::is_nan)
 }
 
-/// Returns whether two functions have the same code and, if they are closures, the same captured variables.
-pub(crate) fn is_same_function(a: &FnPtr, b: &FnPtr) -> bool {
-    if let (Some(a), Some(b)) = (ClosureIdentity::of(a), ClosureIdentity::of(b)) {
-        return std::sync::Arc::ptr_eq(&a, &b);
-    }
-    a.fn_name() == b.fn_name()
-        && a.curry().len() == b.curry().len()
-        && a.iter_curry().zip(b.iter_curry()).all(|(a, b)| is_same_capture(a, b))
-}
-
-/// Rhai passes captured variables as shared, curried arguments; these are compared by identity.
-fn is_same_capture(a: &Dynamic, b: &Dynamic) -> bool {
-    if a.is_shared() && b.is_shared() {
-        address(a) == address(b)
-    } else {
-        is_strictly_equal(a, b)
-    }
-}
-
-/// The address of the value of a shared variable.
-fn address(variable: &Dynamic) -> Option<*const Dynamic> {
-    let value = variable.read_lock::<Dynamic>()?;
-    Some(std::ptr::from_ref::<Dynamic>(&value))
+/// Returns what tells a function pointer from all others, as long as it exists. Each evaluation of a closure has a
+/// name at an address of its own, while all pointers to a `fn` are the same function.
+pub(crate) fn function_key(function: &FnPtr) -> (&str, usize) {
+    let name = function.fn_name();
+    (
+        name,
+        if function.is_anonymous() {
+            name.as_ptr().addr()
+        } else {
+            0
+        },
+    )
 }
 
 fn is_object(value: &Dynamic) -> bool {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use agencysh_macros::natives;
 use agencysh_runtime::failures::ErrorId;
-use agencysh_runtime::link::{CurrentLine, StackFrame};
+use agencysh_runtime::link::{CurrentLine, StackFrame, is_gateway_name};
 use agencysh_runtime::script::abort;
 use agencysh_runtime::{DataHandle, to_plain};
 use agencysh_store::ErrorCode;
@@ -129,27 +129,62 @@ pub(crate) fn range_error(ctx: &Call, message: &str) -> Box<EvalAltResult> {
     thrown(ctx, "RangeError", message)
 }
 
-/// The types of Rhai whose missing members are `undefined` in JavaScript.
-const PRIMITIVE_TYPES: [&str; 6] = ["bool", "char", "f64", "Fn", "i64", "string"];
+/// The message for an `action` such as "read" on a property of a value that has none, in the words of V8.
+pub(crate) fn no_property(action: &str, value: &str, key: &str) -> String {
+    match action {
+        "read" => format!("Cannot read properties of {value} (reading '{key}')"),
+        "set" if matches!(value, "null" | "undefined") => format!("Cannot set properties of {value} (setting '{key}')"),
+        _ => format!("Cannot {action} property '{key}' of {value}"),
+    }
+}
+
+/// For an error of Rhai that a short form of `port` causes in a rare case, returns how to write the exact form.
+pub fn exact_form(message: &str) -> Option<String> {
+    let is_string_index = message.starts_with("Data type incorrect: string (expecting i64");
+    if message.starts_with("Unknown property") || message.starts_with("Indexer unavailable") || is_string_index {
+        let name = message
+            .strip_prefix("Unknown property '")
+            .and_then(|rest| rest.split('\'').next());
+        let key = name.map_or("key".to_owned(), |name| format!("\"{name}\""));
+        Some(format!(
+            "js::property(value, {key}) reads a member of any value, as JavaScript does"
+        ))
+    } else if message.contains("(expecting bool)") || message.starts_with("Function not found: ! (") {
+        Some("js::truthy(value) takes any value as a condition, as JavaScript does".to_owned())
+    } else if message.contains("(expecting Fn)") || is_call_of_pointer(message) {
+        Some("js::invoke(function, …) calls any function with any number of arguments".to_owned())
+    } else if message.starts_with("'this' not bound") {
+        let origin = "js::function(|function__| …, #{ global_this: true })";
+        Some(format!(
+            "in a plain call, {origin} gets the global object as `this`; without that flag it gets ()"
+        ))
+    } else {
+        None
+    }
+}
+
+/// Returns whether Rhai has found no overload for `pointer.call(…)`.
+fn is_call_of_pointer(message: &str) -> bool {
+    let call = message
+        .strip_prefix("Function not found: ")
+        .and_then(|call| call.split_once(" ("));
+    call.is_some_and(|(name, _)| is_gateway_name(name))
+}
 
 /// The message of the `TypeError` that JavaScript throws where Rhai has this error; `None` if it throws none.
-fn type_error_message(message: &str) -> Option<String> {
+pub fn type_error_message(message: &str) -> Option<String> {
     if let Some(signature) = message.strip_prefix("Function not found: ") {
-        return missing_method_message(signature);
+        return missing_method_message(signature).filter(|_| !is_call_of_pointer(message));
     }
 
     let property = message.split('\'').nth(1).unwrap_or_default();
     let is_assignment = message.starts_with("No writable property");
     if message.contains("for type '()'") {
-        let action = if is_assignment { "set" } else { "read" };
-        Some(format!("cannot {action} property '{property}' of undefined"))
-    } else if !is_assignment
-        && PRIMITIVE_TYPES
-            .iter()
-            .any(|name| message.contains(&format!("for type '{name}'")))
-    {
-        // The translator reads a member of such a value directly only if it goes on to use a member of the result.
-        Some(format!("cannot read a property of '{property}', which is undefined"))
+        Some(no_property(
+            if is_assignment { "set" } else { "read" },
+            "undefined",
+            property,
+        ))
     } else if message.starts_with("Indexer unavailable: ()") {
         Some("undefined has no properties".to_owned())
     } else if message.starts_with("For loop expects") {
@@ -169,7 +204,7 @@ fn missing_method_message(signature: &str) -> Option<String> {
     }
 
     let class = match types.split([',', ')', ' ']).next()? {
-        "(" => return Some(format!("cannot read property '{name}' of undefined")),
+        "(" => return Some(no_property("read", "undefined", name)),
         "&str" | "string" | "char" => Some("String"),
         "i64" | "f64" => Some("Number"),
         "array" => Some("Array"),
@@ -188,6 +223,11 @@ pub(crate) fn is_foreign(error: &EvalAltResult) -> bool {
         EvalAltResult::ErrorParsing(..) | EvalAltResult::ErrorStackOverflow(_) => true,
         inner => inner.is_catchable() && type_error_message(&inner.to_string()).is_none(),
     }
+}
+
+/// Returns whether JavaScript's `catch` would get an error. An exit, a timeout and a foreign error end the run instead.
+pub(crate) fn can_catch(error: &EvalAltResult) -> bool {
+    error.unwrap_inner().is_catchable() && !is_foreign(error)
 }
 
 /// Converts a primitive property to a string without running any script code.
@@ -258,7 +298,7 @@ pub mod natives {
     ///
     /// `js::error(message?: any, name?: string) -> Error`
     ///
-    /// It has `name`, `message` and `stack`, and is raised with `throw`.
+    /// It has `name`, `message` and `stack`, and is raised with `throw`. A template is read as by `js::text`.
     /// arangosh equivalent: `new Error(message)`, `new TypeError(message)`.
     ///
     /// ```rhai
@@ -351,15 +391,15 @@ pub mod natives {
         let innermost = message.lines().next().filter(|_| engine_error.is_some());
         let message = innermost.unwrap_or(&message).to_owned();
         let converted = if engine_error.is_some() {
-            type_error_message(&message)
+            super::type_error_message(&message)
         } else {
             Some(message.clone())
         };
         let Some(message) = converted else {
-            let message = format!(
-                "JavaScript has no such error, so no catch gets it: {message}\n\
-                 Read members of strings and numbers with js::property"
-            );
+            let advice = super::exact_form(&message)
+                .map(|advice| format!("\n{advice}"))
+                .unwrap_or_default();
+            let message = format!("JavaScript has no such error, so no catch gets it: {message}{advice}");
             return Err(super::unsupported(ctx, &message));
         };
 

@@ -3,11 +3,12 @@
 use std::sync::{Arc, OnceLock};
 
 use agencysh_macros::natives;
-use agencysh_runtime::link::{LinkedFunction, calling_file};
+use agencysh_runtime::link::{LinkedFunction, calling_file, function_name};
+use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use rhai::{Dynamic, EvalAltResult, FnPtr, ImmutableString, Map, Module};
 
 use crate::class::{Class, call_built_in_class, class_of};
-use crate::coercion::{function_name, to_integer, to_string, type_of};
+use crate::coercion::{to_integer, to_string, type_of};
 use crate::convert::{elements_of, is_function, to_js};
 use crate::function_object::{self, ClosureIdentity};
 use crate::methods::call_method;
@@ -109,8 +110,12 @@ pub(crate) fn call(ctx: &Call, function: &Dynamic, this: Option<&Dynamic>, mut a
 }
 
 /// An error of the `finally` block replaces that of the `try` block, so it stands for the same failure.
+/// Nothing replaces an error that ends the run.
 fn call_finally_block(ctx: &Call, result: &Result, block: &Dynamic) -> Result {
     let mut cleaned = call(ctx, block, None, Vec::new());
+    if result.as_ref().is_err_and(|first| !error::can_catch(first)) {
+        return Ok(Dynamic::UNIT);
+    }
     if let (Err(first), Err(replacement)) = (result, &mut cleaned)
         && !is_skip(first)
     {
@@ -142,11 +147,18 @@ fn call_pointer(ctx: &Call, pointer: &FnPtr, this: Option<&Dynamic>, mut argumen
         {
             collect_rest(&mut arguments, fixed);
         }
-        let mut this = this.cloned().unwrap_or_default();
-        if is_nil(&this) && ClosureIdentity::of(pointer).is_some_and(|identity| identity.origin.has_global_this) {
-            this = crate::globals::object(ctx)?.into();
+        let mut this = Some(this.cloned().unwrap_or_default());
+        if this.as_ref().is_some_and(is_nil) {
+            match ClosureIdentity::of(pointer) {
+                Some(identity) if identity.origin.has_global_this => this = Some(crate::globals::object(ctx)?.into()),
+                // A plain closure does not say whether it was in strict mode, so a use of `this` has to fail.
+                None if pointer.is_anonymous() && !linked.file().name().starts_with(SOURCE_PREFIX) => this = None,
+                _ => {}
+            }
         }
-        return linked.call(ctx, &mut this, arguments.into_iter().map(to_js)).map(to_js);
+        return linked
+            .call(ctx, this.as_mut(), arguments.into_iter().map(to_js))
+            .map(to_js);
     }
 
     // This is a built-in function, or a function in an engine of the embedding program.
@@ -167,7 +179,8 @@ pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
     }
     if let Some(pointer) = function.read_lock::<FnPtr>() {
         return match LinkedFunction::find(ctx, &pointer, 0) {
-            Some(linked) => Some(linked.parameters().len()),
+            Some(linked) if linked.file().name().starts_with(SOURCE_PREFIX) => Some(linked.parameters().len()),
+            Some(linked) => Some(linked.required_parameters()),
             None => parameter_count(ctx, &pointer, 0),
         };
     }
@@ -181,8 +194,11 @@ pub(crate) fn function_length(ctx: &Call, function: &Dynamic) -> Option<usize> {
         Function::Method(method) => Some(method.length()),
         Function::Missing(path) => Some(crate::builtins::length(path)),
         Function::Native(native) => Some(*native.arguments().start()),
-        Function::Variadic { fixed, .. } => Some(*fixed),
-        Function::Class(class) => function_length(ctx, class.function()?),
+        Function::Variadic { function, fixed, .. } => Some(function_length(ctx, function)?.min(*fixed)),
+        Function::Class(class) => class
+            .constructor
+            .as_ref()
+            .map_or(Some(0), |own| function_length(ctx, own)),
         _ => None,
     }
 }
@@ -365,11 +381,14 @@ pub mod natives {
         .into_value()
     }
 
-    /// Gives a function or class the identity, the name, the length and the source that it has in JavaScript.
+    /// Tells what a function or class was in JavaScript, where its Rhai code does not show that.
     ///
     /// `js::function(function: function, origin: map | integer) -> function`
     ///
-    /// The first parameter of a closure is bound to its identity. `origin` may have `name`, `length` and `source`;
+    /// Without it, a function is named after its variable or key, has the length of its parameters up to the first
+    /// `let name = name ?? default`, and is a constructor if its name is capitalized.
+    ///
+    /// The first parameter of a closure is bound to its origin. `origin` may have `name`, `length` and `source`;
     /// `constructor`, if `new` accepts the function; and `global_this`, if `this` is the global object in a plain call.
     /// JavaScript that is run passes an index into its own table instead.
     /// Errors: `TypeError` for any other `origin`.
@@ -486,12 +505,6 @@ pub mod natives {
     fn overriding_finally(ctx: &Call, action: Dynamic, cleanup: Dynamic) -> Result {
         let result = call(ctx, &action, None, Vec::new());
         let replacement = call_finally_block(ctx, &result, &cleanup)?;
-        // `cleanup` must not swallow an exit, a timeout or an interrupt
-        let ends_run = result.as_ref().is_err_and(|error| !error.unwrap_inner().is_catchable());
-        if replacement.is_unit() || ends_run {
-            result
-        } else {
-            Ok(replacement)
-        }
+        if replacement.is_unit() { result } else { Ok(replacement) }
     }
 }

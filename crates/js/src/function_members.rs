@@ -11,10 +11,13 @@ use crate::collection::target_object;
 use crate::properties::{self, INDEX_GETTER, INDEX_SETTER};
 use crate::{add_function, function_object, members};
 
-/// Adds the indexers.
+/// Adds the indexers, and the getter of the name that the function has in JavaScript.
 pub(crate) fn add_indexers(module: &mut Module) {
     let (function, any) = (TypeId::of::<FnPtr>(), TypeId::of::<Dynamic>());
 
+    add_function(module, FuncRegistration::new("get$name"), &[function], |ctx, args| {
+        function_object::property(&ctx, &args[0], "name")
+    });
     add_function(
         module,
         FuncRegistration::new(INDEX_GETTER),
@@ -22,7 +25,7 @@ pub(crate) fn add_indexers(module: &mut Module) {
         |ctx, args| {
             let is_object = function_object::origin(&ctx, &args[0]).is_some()
                 || function_object::existing(&ctx, &args[0]).is_some();
-            if is_object || args[1].to_string() == "prototype" {
+            if is_object || matches!(args[1].to_string().as_str(), "length" | "prototype") {
                 return members::of_any(&ctx, args[0].clone(), &args[1]);
             }
             Err(EvalAltResult::ErrorIndexingType("Fn".to_owned(), ctx.call_position()).into())

@@ -1,29 +1,29 @@
 //! Functions as objects: their source, `name`, `length`, identity and properties.
 //!
-//! A function remains a function pointer of Rhai, so that all Rhai code can call it. A translated closure
-//! carries a [`ClosureIdentity`] as a curried argument. For all other pointers, their file has [`FunctionObjects`].
-//! The object with a function's properties is created only when it is needed.
+//! A function remains a function pointer of Rhai, so that all Rhai code can call it. A closure to which `js::function`
+//! has given an origin carries that in a [`ClosureIdentity`], as a curried argument. Any other function gets its name
+//! and length from its Rhai code, and its file has [`FunctionObjects`]. The object with a function's properties is
+//! created only when it is needed.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use agencysh_os::lock;
-use agencysh_runtime::link::{LinkedFunction, written_name};
+use agencysh_runtime::link::{LinkedFunction, function_name, written_name};
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
 use agencysh_runtime::source::translation::FunctionOrigin;
 use rhai::{Dynamic, FnPtr, ImmutableString, Map};
 
 use crate::class::Class;
-use crate::coercion::function_name;
 use crate::convert::from_len;
-use crate::equality::is_same_function;
+use crate::equality::function_key;
 use crate::function::{Function, function_length, get_property};
 use crate::modules::FileObjects;
 use crate::object::JsObject;
 use crate::recursion::release;
 use crate::{Call, Result, error, properties};
 
-/// Distinguishes the closures that the evaluations of one function expression create.
+/// What one evaluation of `js::function` adds to a closure.
 pub(crate) struct ClosureIdentity {
     pub(crate) origin: Arc<FunctionOrigin>,
     object: OnceLock<JsObject>,
@@ -63,7 +63,8 @@ impl ClosureIdentity {
 /// The objects of a file's functions that have no [`ClosureIdentity`].
 #[derive(Default)]
 pub(crate) struct FunctionObjects {
-    objects: Mutex<Vec<(FnPtr, JsObject)>>,
+    /// By [`function_key`]. Each object keeps its pointer, and so that address, alive.
+    objects: Mutex<HashMap<(String, usize), JsObject>>,
     /// The origins that a standalone script has given to its `fn`s, by their names.
     origins: Mutex<HashMap<String, Arc<FunctionOrigin>>>,
 }
@@ -111,8 +112,8 @@ pub(crate) fn existing(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
 
     let linked = LinkedFunction::find(ctx, &pointer, 0)?;
     let objects = lock(&linked.file().extension::<FileObjects>()?.function_objects.objects);
-    let entry = objects.iter().find(|(known, _)| is_same_function(known, &pointer));
-    entry.map(|(_, object)| object.clone())
+    let (name, address) = function_key(&pointer);
+    objects.get(&(name.to_owned(), address)).cloned()
 }
 
 fn create(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
@@ -123,7 +124,9 @@ fn create(ctx: &Call, function: &Dynamic) -> Option<JsObject> {
     }
 
     let linked = LinkedFunction::find(ctx, &pointer, 0)?;
-    lock(&linked.file().extension::<FileObjects>()?.function_objects.objects).push((pointer.clone(), object.clone()));
+    let (name, address) = function_key(&pointer);
+    let objects = &linked.file().extension::<FileObjects>()?.function_objects.objects;
+    lock(objects).insert((name.to_owned(), address), object.clone());
     Some(object)
 }
 
@@ -172,8 +175,37 @@ pub(crate) fn origin(ctx: &Call, function: &Dynamic) -> Option<Arc<FunctionOrigi
 }
 
 /// Returns false for an arrow function or a method.
-pub(crate) fn may_be_constructor(ctx: &Call, function: &Dynamic) -> bool {
-    origin(ctx, function).is_none_or(|origin| origin.is_constructor)
+///
+/// A closure or `fn` without an origin does not say which it was. It counts as a constructor if its name is
+/// capitalized, and otherwise the run ends.
+pub(crate) fn is_constructor(ctx: &Call, function: &Dynamic) -> Result<bool> {
+    if let Some(origin) = origin(ctx, function) {
+        return Ok(origin.is_constructor);
+    }
+    let Some(pointer) = pointer_in(function) else {
+        return Ok(true);
+    };
+
+    let name = function_name(&pointer);
+    if name.starts_with(char::is_uppercase) || is_native(ctx, &pointer.clone().into()) {
+        return Ok(true);
+    }
+    let message = format!(
+        "it is not known whether the function '{name}' is a constructor: if so, write js::constructor(\"{name}\", …)"
+    );
+    Err(error::unsupported(ctx, &message))
+}
+
+/// The function pointer that a function is, that it passes its arguments to, or whose properties it holds.
+fn pointer_in(function: &Dynamic) -> Option<FnPtr> {
+    if let Some(pointer) = function.read_lock::<FnPtr>() {
+        return Some(pointer.clone());
+    }
+    match &*JsObject::of(function)?.function()? {
+        Function::Class(class) if class.is_holder => pointer_in(class.function()?),
+        Function::Variadic { function, .. } => pointer_in(function),
+        _ => None,
+    }
 }
 
 fn name(ctx: &Call, function: &Dynamic) -> ImmutableString {
@@ -185,8 +217,8 @@ fn name(ctx: &Call, function: &Dynamic) -> ImmutableString {
     }
 
     match JsObject::of(function).and_then(|object| object.function()).as_deref() {
-        Some(Function::Bound { function, .. }) if let Some(origin) = origin(ctx, function) => {
-            format!("bound {}", origin.name).into()
+        Some(Function::Bound { function, .. }) if origin(ctx, function).is_some() || !is_native(ctx, function) => {
+            format!("bound {}", name(ctx, function)).into()
         }
         other => other.map(Function::name).unwrap_or_default(),
     }

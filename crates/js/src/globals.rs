@@ -18,7 +18,8 @@ use crate::convert::{elements_of, to_js};
 use crate::function::get_property;
 use crate::modules::{self, ArangoshModule, FileObjects};
 use crate::object::{JsObject, Kind};
-use crate::{Call, Optional, Result, error, run_of};
+use crate::replacement::Owner;
+use crate::{Call, Optional, Result, error, members, run_of};
 
 /// The module whose exports are the initial values of global variables.
 pub const MODULE: &str = "arangosh/globals";
@@ -80,7 +81,10 @@ pub(crate) fn object(ctx: &Call) -> Result<JsObject> {
     let globals = run_of(ctx)?.extension::<Globals>();
     let object = globals.0.get_or_init(|| {
         let object = JsObject::new(Kind::Plain);
-        object.with(|content| content.module = Some(Arc::new(ArangoshModule::global())));
+        object.with(|content| {
+            content.module = Some(Arc::new(ArangoshModule::global()));
+            content.owner = Some(Owner::Global);
+        });
         object
     });
     Ok(object.clone())
@@ -90,6 +94,9 @@ pub(crate) fn object(ctx: &Call) -> Result<JsObject> {
 pub(crate) fn predefined_value(ctx: &Call, name: &str) -> Result {
     if OWN_NAMES.contains(&name) {
         return object(ctx).map(Into::into);
+    }
+    if name == "ARGUMENTS" {
+        return members::of_any(ctx, modules::require(ctx, "arangosh/internal")?, &name.into());
     }
     if let Some(path) = initial_module(name) {
         return modules::require(ctx, path);

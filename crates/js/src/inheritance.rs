@@ -73,6 +73,7 @@ pub(crate) fn prototype_of(ctx: &Call, value: &Dynamic) -> Result {
 pub(crate) fn set_prototype(ctx: &Call, object: &JsObject, prototype: &Dynamic) -> Result<()> {
     let parent = checked_prototype(ctx, prototype)?;
     properties::check_not_frozen(ctx, object)?;
+    crate::replacement::check_prototype(ctx, object)?;
 
     let mut ancestors = std::iter::successors(parent.clone(), JsObject::prototype);
     if ancestors.any(|ancestor| ancestor == *object) {

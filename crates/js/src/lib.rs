@@ -15,6 +15,7 @@
 //! * `collection`, `iteratee`, `path`: what array methods and `lodash` have in common
 //! * `regex`, `regex_worker`: compiled patterns, and searches that respect the deadline
 //! * `append`: `+=` that extends a string in place
+//! * `replacement`: changes to built-in objects and modules that translated code would not see
 //! * `gaps`: what arangosh has and we lack
 //! * `iteration`, `generator`: values that produce their elements one at a time
 //! * `inspection`, `printing`: an object as the REPL sees it, and as `print` shows it
@@ -84,6 +85,7 @@ mod recursion;
 mod regex;
 mod regex_methods;
 mod regex_worker;
+mod replacement;
 mod string_methods;
 pub mod strings;
 
@@ -93,12 +95,13 @@ mod tests;
 use std::any::TypeId;
 use std::sync::Arc;
 
+use agencysh_runtime::link::MemberAccess;
 use agencysh_runtime::{EngineResult, ErrorName, NativeContext, NativeError, dispatch};
 use rhai::plugin::ModuleManifest;
 use rhai::{Dynamic, Engine, FuncRegistration, Module, NativeCallContext as Call};
 
 pub use builtins::{Builtin, builtin, lodash_name};
-pub use error::thrown_to_error_map;
+pub use error::{exact_form, thrown_to_error_map, type_error_message};
 pub use iteration::ITERATOR_KEY;
 pub use modules::member_name;
 use native::Native;
@@ -155,7 +158,17 @@ fn add_function(
 /// Lets `engine` use objects and call JavaScript's methods.
 ///
 /// It sets the engine's callback for missing functions, which finds the methods that scripts give to their objects.
-pub fn register(engine: &mut Engine) {
+pub fn register(engine: &mut Engine, context: &NativeContext) {
+    if let Some(linker) = context.linker() {
+        linker.set_member_access(MemberAccess {
+            get: |ctx, value, name| members::of_any(ctx, value.flatten_clone(), &name.clone().into()),
+            set: |ctx, object, name, value| match JsObject::of(object) {
+                Some(object) => properties::assign(ctx, &object, &name.clone().into(), value),
+                None => Err(properties::no_properties(ctx, "set", object, name)),
+            },
+            call: methods::call_registered,
+        });
+    }
     properties::register(engine);
     methods::register(engine);
 }

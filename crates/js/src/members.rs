@@ -15,7 +15,7 @@ use crate::modules::{has_own_property, has_property};
 use crate::null::is_nil;
 use crate::object::{Accessor, JsObject, Kind, Properties, array_index, new_array, new_object};
 use crate::properties::{self, no_properties};
-use crate::{Call, Rest, Result, error, inheritance, private_members};
+use crate::{Call, Rest, Result, error, inheritance, private_members, replacement};
 
 /// Fails for `null` and `undefined`, as the functions of `Object` do.
 fn with_properties(ctx: &Call, value: Dynamic) -> Result {
@@ -106,6 +106,7 @@ fn define(ctx: &Call, object: &JsObject, name: ImmutableString, descriptor: &Dyn
         }
     };
 
+    replacement::check(ctx, object, &name, &value)?;
     if is_read_only && !value.is::<Accessor>() {
         object.with(|content| content.read_only.insert(name.clone()));
     } else {

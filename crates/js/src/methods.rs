@@ -1,13 +1,15 @@
 //! Method calls: methods that the script has defined, and those of JavaScript's types.
 
 use std::any::TypeId;
-use std::collections::HashMap;
+use std::cell::Cell;
 use std::sync::LazyLock;
 
 use agencysh_runtime::rewrite::CLOSURE_PREFIX;
 use agencysh_runtime::script::ExitRequest;
 use agencysh_runtime::{DataHandle, link};
-use rhai::{Dynamic, Engine, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared};
+use rhai::{
+    Dynamic, Engine, EvalAltResult, FLOAT, FnPtr, FuncRegistration, INT, ImmutableString, Module, Position, Shared,
+};
 
 use crate::class::class_name;
 use crate::coercion::{as_number, built_in_string, to_string};
@@ -21,23 +23,14 @@ use crate::prototypes::{Method, lacks_method};
 use crate::recursion::Level;
 use crate::{
     Call, MethodResult, Result, add_function, arg, array_like, array_methods, buffer, check_size, collection, date,
-    entries, error, function_object, generator, number, properties, regex_methods, run_of, string_methods,
+    entries, error, function_object, generator, number, properties, regex_methods, string_methods,
 };
 
 /// Entry `n` lists the methods that take at most `n` arguments, separated by spaces.
 type MethodTable = &'static [&'static str];
 
-/// Frequently used object methods. They are registered as functions, which makes their calls faster.
-///
-/// `tag`, `set_tag`, `take`, `exit` and `sleep` are here because they exist for all values, and would hide a method.
-const OBJECT_METHODS: MethodTable = &[
-    "clear entries getTime is_empty keys len pop reverse shift tag take toISOString toString values",
-    "all append at delete every exec exit filter find findIndex flat flatMap forEach get has hasOwnProperty \
-     join lastIndexOf map remove set_tag sleep some sort test",
-    "add includes indexOf index_of reduce reduceRight set slice unshift",
-    "fill",
-    "concat push splice",
-];
+/// The methods of objects that are also called as functions, or that would be hidden by a function for all values.
+const OBJECT_METHODS: MethodTable = &["is_empty keys len tag take values", "exit set_tag sleep"];
 
 /// Methods that Rhai's strings lack.
 const STRING_METHODS: MethodTable = &[
@@ -70,8 +63,10 @@ fn methods_of(table: MethodTable) -> impl Iterator<Item = (&'static str, usize)>
     rows.flat_map(|(count, names)| names.split_whitespace().map(move |name| (name, count)))
 }
 
-static REGISTERED_OBJECT_METHODS: LazyLock<HashMap<&str, usize>> =
-    LazyLock::new(|| methods_of(OBJECT_METHODS).collect());
+thread_local! {
+    /// Rhai calls its hook for missing functions also after a registered one has failed, which must not run twice.
+    static HAS_FAILED: Cell<bool> = const { Cell::new(false) };
+}
 
 /// The methods as functions, which all engines share.
 static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
@@ -91,7 +86,7 @@ static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
             for count in 0..=max {
                 let types = [vec![receiver], vec![TypeId::of::<Dynamic>(); count]].concat();
                 add_function(&mut module, FuncRegistration::new(name), &types, move |ctx, args| {
-                    call_method(&ctx, &args[0], name, &args[1..])
+                    call_method(&ctx, &args[0], name, &args[1..]).inspect_err(|_| HAS_FAILED.set(true))
                 });
             }
         }
@@ -99,12 +94,17 @@ static MODULE: LazyLock<Shared<Module>> = LazyLock::new(|| {
     module.into()
 });
 
-/// Returns whether a method call on an object or function pointer reaches a registered function.
-fn is_registered(receiver: &Dynamic, name: &str, arguments: usize) -> bool {
-    if receiver.is_fnptr() {
-        return methods_of(FUNCTION_METHODS).any(|(known, max)| known == name && arguments <= max);
-    }
-    REGISTERED_OBJECT_METHODS.get(name).is_some_and(|max| arguments <= *max) || properties::is_implicit(name, arguments)
+/// Runs a method for which the calling file has a function. The receiver is the first argument.
+pub(crate) fn call_registered(ctx: &Call, name: &str, args: &mut [&mut Dynamic]) -> Result {
+    let args: Vec<Dynamic> = args.iter_mut().map(|argument| argument.take().flatten()).collect();
+    let not_found = || {
+        let types = args.iter().map(|value| ctx.engine().map_type_name(value.type_name()));
+        let signature = format!("{name} ({})", types.collect::<Vec<_>>().join(", "));
+        EvalAltResult::ErrorFunctionNotFound(signature, ctx.call_position()).into()
+    };
+
+    let result = find_and_call(ctx, &args[0], name, &args[1..]).and_then(|result| result.ok_or_else(not_found));
+    result.inspect_err(|_| HAS_FAILED.set(true))
 }
 
 /// Lets `engine` call the methods of all values.
@@ -113,7 +113,9 @@ pub(crate) fn register(engine: &mut Engine) {
 
     #[allow(deprecated, reason = "rhai marks unstable functions as deprecated")]
     engine.on_missing_function(|name, args, is_method, mut context| {
-        let position = link::take_method_position();
+        if HAS_FAILED.replace(false) {
+            return Ok(None);
+        }
         if let Some(result) = link::call_new_gateway(name, args, is_method, &mut context)? {
             return Ok(Some(result));
         }
@@ -129,8 +131,8 @@ pub(crate) fn register(engine: &mut Engine) {
         if name.starts_with(CLOSURE_PREFIX) {
             return Ok(None);
         }
-        // The engine also calls this hook after a registered function has failed; that function must not run twice.
-        if is_registered(receiver, name, args.len()) {
+        // These are registered, too, and so have failed.
+        if !receiver.is_fnptr() && properties::is_implicit(name, args.len()) {
             return Ok(None);
         }
 
@@ -140,17 +142,13 @@ pub(crate) fn register(engine: &mut Engine) {
         match find_and_call(&ctx, receiver, name, &args) {
             // The run is ending. Let the engine raise its own error: the host uses its position to report our error.
             Err(error) if error.position().is_none() && is_ending(&ctx) => Ok(None),
-            Err(mut error) if error.position().is_none() => {
-                error.set_position(position);
-                Err(error)
-            }
             result => result,
         }
     });
 }
 
 fn is_ending(ctx: &Call) -> bool {
-    run_of(ctx).is_ok_and(|run| run.extension::<ExitRequest>().is_set())
+    crate::run_of(ctx).is_ok_and(|run| run.extension::<ExitRequest>().is_set())
 }
 
 /// `receiver.name(...args)`; a `TypeError` if there is no such method.

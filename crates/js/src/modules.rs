@@ -19,6 +19,7 @@ use crate::function_object::FunctionObjects;
 use crate::json::parse_text;
 use crate::object::{Accessor, JsObject, Kind, Properties};
 use crate::properties::has_own;
+use crate::replacement::Owner;
 use crate::{Call, MethodResult, Result, builtins, error, globals, run_of};
 
 /// The methods that JavaScript gives to all objects and functions.
@@ -309,6 +310,7 @@ pub(crate) fn require(ctx: &Call, path: &str) -> Result {
     let is_new = objects.exports.get().is_none();
     let exports = objects.exports.get_or_init(|| new_exports(&file)).clone();
     if is_new {
+        exports.with(|content| content.owner = Some(Owner::Module(file.name().into())));
         fill_exports(&file);
         file.observe_exports(fill_exports);
     }
@@ -393,6 +395,21 @@ pub mod natives {
         }
 
         super::require(ctx, &to_string(ctx, &path)?)
+    }
+
+    /// Returns whether a script has replaced a member of one of arangosh's modules, and has not restored it.
+    ///
+    /// `js::is_replaced(path: string, name: string) -> boolean`
+    ///
+    /// ```rhai
+    /// js::set_member(js::require("arangosh/internal"), "time", || 0);
+    /// assert(js::is_replaced("arangosh/internal", "time"));
+    /// ```
+    fn is_replaced(ctx: &Call, path: Dynamic, name: Dynamic) -> Result<bool> {
+        let (file, name) = (format!("{SOURCE_PREFIX}{path}.rhai"), to_string(ctx, &name)?);
+        Ok(run_of(ctx)?
+            .linker()
+            .is_some_and(|linker| linker.is_replaced(&file, &name)))
     }
 
     /// Returns the `module` object of the calling file.

@@ -18,6 +18,7 @@ use crate::object_registry;
 use crate::ordered_map::OrderedMap;
 use crate::recursion::release;
 use crate::regex::RegExp;
+use crate::replacement::Owner;
 
 /// The own properties of an object. Accessor properties have an [`Accessor`] as value.
 pub(crate) type Properties = OrderedMap<ImmutableString, Dynamic>;
@@ -41,6 +42,8 @@ pub(crate) struct Content {
     pub(crate) class: Option<JsObject>,
     /// Set for the object of a module below `stdlib/arangosh`.
     pub(crate) module: Option<Arc<ArangoshModule>>,
+    /// Set if a change of its properties has to be checked.
+    pub(crate) owner: Option<Owner>,
     /// The names of the properties that are not enumerable.
     pub(crate) hidden: BTreeSet<ImmutableString>,
     /// The names of the properties that are not writable.

@@ -7,7 +7,7 @@ use agencysh_runtime::to_plain;
 use rhai::{Dynamic, INT, ImmutableString};
 
 use crate::append::{Sum, check_not_rhai_data};
-use crate::coercion::{self, as_exact_integer, to_number, to_primitive, to_string};
+use crate::coercion::{self, as_number, to_number, to_primitive, to_string};
 use crate::convert::{from_data, from_number, to_js};
 use crate::equality::{compare, is_loosely_equal, is_strictly_equal};
 use crate::{Call, JsObject, Result, date};
@@ -42,8 +42,8 @@ pub(crate) fn to_summand(ctx: &Call, value: &Dynamic) -> Result {
 
 /// `a + b`
 pub(crate) fn add(ctx: &Call, a: &Dynamic, b: &Dynamic) -> Result {
-    if let (Some(a), Some(b)) = (as_exact_integer(a), as_exact_integer(b)) {
-        return Ok((a + b).into());
+    if let (Some(a), Some(b)) = (as_number(a), as_number(b)) {
+        return Ok(from_number(a + b));
     }
 
     let (a, b) = (to_summand(ctx, a)?, to_summand(ctx, b)?);
@@ -116,12 +116,14 @@ pub mod natives {
     ///
     /// `js::text(value: any) -> string`
     ///
+    /// If the argument is written as a template, each value in it is converted in this way.
     /// Errors: what the value's own `toString` throws.
     /// arangosh equivalent: `String(value)`.
     ///
     /// ```rhai
     /// assert::equal(js::text([1, [2, ()]]), "1,2,");
     /// assert::equal(js::text(4.0), "4");
+    /// assert::equal(js::text(`${4.0} and ${()}`), "4 and undefined");
     /// ```
     fn text(ctx: &Call, value: Dynamic) -> Result<ImmutableString> {
         to_string(ctx, &value)

@@ -84,7 +84,7 @@ fn own_text(ctx: &Call, object: &JsObject) -> Result<Option<ImmutableString>> {
 
     match to_string(ctx, &object.clone().into()) {
         // As in arangosh, an object whose `toString` throws is shown with its members.
-        Err(problem) if problem.unwrap_inner().is_catchable() && !error::is_foreign(&problem) => Ok(None),
+        Err(problem) if error::can_catch(&problem) => Ok(None),
         // This is what an object inherits from `Object.prototype`.
         Ok(text) if text == "[object Object]" => Ok(None),
         text => text.map(Some),

@@ -21,7 +21,7 @@ use crate::operators::OPERATORS;
 use crate::prototypes::{Method, lacks_method};
 use crate::{
     Call, MAX_ARRAY_LENGTH, Result, add_function, arg, buffer, builtins, check_size, collection, error,
-    function_members, function_object, inheritance, private_members,
+    function_members, function_object, inheritance, private_members, replacement,
 };
 
 /// The engine's name for `object[key] = value`.
@@ -79,8 +79,7 @@ fn on_null(ctx: &Call, name: &str, args: &[Dynamic]) -> Result {
 
 /// The error for a property of a value that cannot have it, such as `null`.
 pub(crate) fn no_properties(ctx: &Call, action: &str, value: &Dynamic, key: &str) -> Box<EvalAltResult> {
-    let value = primitive_to_string(value);
-    error::type_error(ctx, &format!("cannot {action} property '{key}' of {value}"))
+    error::type_error(ctx, &error::no_property(action, &primitive_to_string(value), key))
 }
 
 /// Fails for a frozen object, as JavaScript's strict mode does.
@@ -250,6 +249,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
         return Err(error::unsupported(ctx, &message));
     }
 
+    replacement::check(ctx, object, &name, &value)?;
     if name == "prototype"
         && let Some(class) = class_of(&object.clone().into())
         && let Some(prototype) = JsObject::of(&value)
@@ -270,6 +270,7 @@ pub(crate) fn set(ctx: &Call, object: &JsObject, key: &Dynamic, value: Dynamic) 
 /// `delete object[name]`; in an array, the element becomes `()`.
 pub(crate) fn delete(ctx: &Call, object: &JsObject, name: &str) -> Result<()> {
     check_not_frozen(ctx, object)?;
+    replacement::check(ctx, object, &name.into(), &Dynamic::UNIT)?;
     object.with(|content| match (&mut content.kind, array_index(name)) {
         (Kind::Array(elements), Some(index)) => {
             if let Some(element) = elements.get_mut(index as usize) {
@@ -314,7 +315,7 @@ pub(crate) fn built_in(ctx: &Call, object: &JsObject, name: &str) -> Result {
     }
     if object.function().is_some() {
         let function = object.clone().into();
-        if name == "prototype" && function_object::may_be_constructor(ctx, &function) {
+        if name == "prototype" && function_object::is_constructor(ctx, &function)? {
             return Ok(class_of(&function).map_or(Dynamic::UNIT, |class| class.prototype().into()));
         }
         return function_object::built_in_property(ctx, &function, name);

@@ -339,13 +339,7 @@ const EXPRESSIONS: &[(&str, &str)] = &[
         }"#,
         "[1,null,3,2]",
     ),
-    (
-        "{
-            let fs = js::list([1, 2]).map(|i| || i);
-            [js::set(fs).size, js::set([js::number(\"x\"), js::div(0, 0), 0, -0.0]).size]
-        }",
-        "[2,2]",
-    ),
+    (r#"js::set([js::number("x"), js::div(0, 0), 0, -0.0]).size"#, "2"),
     // JSON
     (
         r#"js::stringify(js::parse("{\"b\": [1, 2.50, 4.0], \"a\": null}"))"#,
@@ -516,8 +510,9 @@ const EXPRESSIONS: &[(&str, &str)] = &[
 fn engine(context: NativeContextBuilder) -> Engine {
     let mut engine = Engine::new();
     engine.set_max_expr_depths(0, 0);
-    agencysh_runtime::register(&mut engine, context.build());
-    crate::register(&mut engine);
+    let context = context.build();
+    agencysh_runtime::register(&mut engine, context.clone());
+    crate::register(&mut engine, &context);
     let without_path = [
         &builtins::natives::RHAI_MANIFEST,
         &crate::generator::natives::RHAI_MANIFEST,

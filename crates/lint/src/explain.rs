@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use agencysh_runtime::link::written_name;
-use agencysh_runtime::rewrite::CLOSURE_PREFIX;
+use agencysh_natives::js;
+use agencysh_runtime::link::{closure_name, written_name};
+use agencysh_runtime::rewrite::{CLOSURE_PREFIX, MAX_POSITION};
 use agencysh_runtime::script::{Frame, Location, ScriptError};
 use agencysh_runtime::source::stdlib::SOURCE_PREFIX;
-use agencysh_runtime::{EngineError, missing_key};
+use agencysh_runtime::{EngineError, ErrorName, NativeError, missing_key};
 use rhai::{EvalAltResult, Position};
 
 use crate::certain::with_other_errors;
@@ -42,10 +43,18 @@ impl Linter<'_> {
             name = source;
         }
 
+        let message = match (&rethrown, error) {
+            (Some(rethrown), _) => rethrown.message.clone(),
+            (None, EvalAltResult::ErrorRuntime(..)) => String::new(),
+            (None, other) => other.to_string(),
+        };
+        let type_error = js::type_error_message(&message).filter(|_| self.interpreter.sources.is_translated(&name));
+
         // Most errors can be explained without analyzing the script, which is slow for large ones.
         let complete = replacement.or_else(|| match error {
             EvalAltResult::ErrorRuntime(value, _) if rethrown.is_none() => Some(hints::thrown::explain(value)),
-            _ => None,
+            _ => type_error
+                .map(|message| NativeError::without_number("script.thrown", ErrorName::TypeError, message).into()),
         });
         let mut explained = match complete {
             Some(mut complete) => {
@@ -58,12 +67,19 @@ impl Linter<'_> {
             }
         };
 
-        // A ported file expects the objects of JavaScript, whose missing members are `()`.
         let uses_js = |text: Arc<str>| Source::new(&name, &*text).index.has_tokens(&["js", "::"]);
-        let is_in_module = explained.kind == missing_key::KIND && name != script;
-        if is_in_module && self.interpreter.sources.text(&name).is_some_and(uses_js) {
+        let sources = &self.interpreter.sources;
+        let is_ported = || sources.is_users_rhai(&name) && sources.text(&name).is_some_and(uses_js);
+        // A ported file expects the objects of JavaScript, whose missing members are `()`.
+        if explained.kind == missing_key::KIND && name != script && is_ported() {
             explained.hint =
                 Some("code that was ported from JavaScript expects js::object(map) in place of a map".into());
+        } else if let Some(exact) = js::exact_form(&message).filter(|_| js::type_error_message(&message).is_none())
+            && is_ported()
+        {
+            explained.hint = Some(explained.hint.map_or(exact.clone(), |hint| format!("{hint}\n{exact}")));
+        } else if position.line() == Some(MAX_POSITION) {
+            explained.hint = Some("the error may be in a later line: they are counted only up to here".into());
         }
 
         explained.location = user_location(explained.location, &trace);
@@ -83,10 +99,11 @@ impl Linter<'_> {
                 EvalAltResult::ErrorInFunctionCall(name, reported, inner, _) => {
                     let reported = if reported.is_empty() { &source } else { reported };
                     let defining = sources.repl_input_defining(reported, written_name(name));
-                    let shown = if name.starts_with(CLOSURE_PREFIX) {
-                        "a closure"
-                    } else {
-                        written_name(name)
+                    let shown = match closure_name(name) {
+                        _ if !name.starts_with(CLOSURE_PREFIX) => written_name(name),
+                        _ if !sources.is_translated(reported) => "a closure",
+                        "" => "an anonymous function",
+                        own => own,
                     };
                     (shown.to_owned(), inner, defining.unwrap_or_else(|| reported.clone()))
                 }
@@ -94,10 +111,15 @@ impl Linter<'_> {
                 _ => return (error, source, trace),
             };
 
-            trace.push(Frame {
-                function,
-                location: sources.location(&source, error.position()),
-            });
+            let is_added = matches!(error, EvalAltResult::ErrorInFunctionCall(name, ..)
+                if sources.is_added_call(&source, error.position(), name));
+            // An entry in JavaScript is run by a line of Rhai that the user has not typed.
+            let is_entry = matches!(error, EvalAltResult::ErrorInModule(name, ..)
+                if sources.is_translated(name) && !sources.is_translated(&source) && name.starts_with('<'));
+            if !is_added && !is_entry {
+                let location = sources.location(&source, error.position());
+                trace.push(Frame { function, location });
+            }
             (error, source) = (inner, inner_source);
         }
     }

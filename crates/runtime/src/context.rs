@@ -73,9 +73,14 @@ impl NativeContext {
         call.tag()?.read_lock::<Arc<Self>>()?.resolver.get()?.upgrade()
     }
 
+    /// Returns the linker of the host, if the context belongs to one.
+    pub fn linker(&self) -> Option<Arc<Linker>> {
+        self.linker.get()?.upgrade()
+    }
+
     /// Returns the linker of the host whose runs have `tag`.
     pub(super) fn linker_in(tag: &Dynamic) -> Option<Arc<Linker>> {
-        tag.read_lock::<Arc<Self>>()?.linker.get()?.upgrade()
+        tag.read_lock::<Arc<Self>>()?.linker()
     }
 
     /// Returns the context of the runs that have `tag`.

@@ -10,7 +10,7 @@ use agencysh_logging::secrets::{MASK, is_secret_name, is_secret_option, mask_arg
 use super::LargeInteger;
 use super::error::{format_error, is_error_map};
 use super::handle::label;
-use super::link::written_name;
+use super::link::function_name;
 use super::tree::{of_tree, top_level};
 use super::{DataHandle, HandleContent};
 use crate::prelude::*;
@@ -139,7 +139,8 @@ impl<'d> Printer<'d> {
         } else if let Some(text) = value.read_lock::<ImmutableString>() {
             out.push_str(&quoted(&self.shortened(&text)));
         } else if let Some(function) = value.read_lock::<FnPtr>() {
-            out.push_str(&format!("[function {}]", written_name(function.fn_name())));
+            let name = function_name(&function);
+            out.push_str(&format!("[function{}{name}]", if name.is_empty() { "" } else { " " }));
         } else if let Some(items) = value.read_lock::<Array>() {
             self.list(items.iter().map(|item| (None, item)), ["[", "]"], depth, out);
         } else if let Some(bytes) = value.read_lock::<Blob>() {

@@ -32,6 +32,7 @@ fn send(target, route, parts) {
     let body = if "fields" in parts { values::members(parts.fields) } else { parts?.body };
     let headers = transaction_header(target?._transaction) + values::members(parts?.headers);
 
+    requests::check_not_replaced(words[0]);
     let response = requests::raw(words[0], path, body, headers);
     if response.error {
         if response.errorNum in (parts.unless ?? []) {

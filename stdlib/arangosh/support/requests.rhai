@@ -62,6 +62,15 @@ fn raw(method, path, body, headers) {
     result
 }
 
+/// Ends the run if a script has replaced a method of `arango`, through which arangosh's `db` would send its request.
+///
+/// `requests::check_not_replaced(method: string) -> ()`
+fn check_not_replaced(method) {
+    if js::is_replaced("arangosh/arango", method) {
+        js::unsupported(`arango.${method} is replaced, but db would still use the original: replace a method of db`);
+    }
+}
+
 /// Returns the body of a result of `raw`, parsed if possible; the status if there is no body.
 ///
 /// `requests::body_of(response: Object) -> any`

@@ -20,6 +20,7 @@ use crate::function::{Function, get_property};
 use crate::native::Native;
 use crate::object::{JsObject, Kind};
 use crate::prototypes::{Method, missing_methods};
+use crate::replacement::Owner;
 use crate::{Call, Result, error, run_of};
 
 /// The kind of a built-in JavaScript name. `js::builtin(path)` returns any of these as a value.
@@ -197,6 +198,7 @@ fn create(path: &str) -> Dynamic {
             insert(&object, name.as_str(), create(&format!("{path}.{name}")));
         }
         add_implicit_members(&object, path);
+        object.with(|content| content.owner = Some(Owner::BuiltIn(path.into())));
     }
     value
 }
@@ -274,7 +276,6 @@ pub(crate) fn value(ctx: &Call, path: &str) -> Result {
             .clone());
     };
 
-    // A script may have replaced the member.
     let parent = JsObject::of(&value(ctx, parent)?);
     parent.map_or(Ok(Dynamic::UNIT), |parent| get_property(ctx, &parent, name))
 }

@@ -421,7 +421,7 @@ fn t2_empty_values_functions_and_errors_have_a_short_form() {
         engine.eval_string("term::compact([(), true, 'c', 0.0 / 0.0, blob(2)])"),
         "[ null, true, c, NaN, [blob of 2 bytes] ]"
     );
-    engine.assert_true(r#"term::compact([|x| x]).starts_with("[ [function anon$")"#);
+    engine.assert_true(r#"term::compact([|x| x]) == "[ [function] ]""#);
 }
 
 #[test]

@@ -226,6 +226,8 @@ impl Tracker {
 
         let has_call = Part::Expression(expression).any(|part| match part {
             Part::Expression(Expr::FnCall(call, _) | Expr::MethodCall(call, _)) => Self::is_tracked_call(call),
+            // In JavaScript, this calls a getter, which may throw.
+            Part::Expression(Expr::Property(..)) => self.code.translation.is_some(),
             _ => false,
         });
         if has_call {

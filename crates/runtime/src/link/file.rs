@@ -11,7 +11,7 @@ use rhai::{
 };
 
 use super::{Imports, NOT_RUN, VisibleNames, hidden_methods, linker_of};
-use crate::rewrite::{CLOSURE_PREFIX, node};
+use crate::rewrite::{CLOSURE_PREFIX, Names, node};
 use crate::source::Sources;
 use crate::source::translation::TranslatedScript;
 use crate::{EngineResult, lock};
@@ -28,7 +28,7 @@ pub fn written_name(name: &str) -> &str {
 }
 
 /// Returns whether `name` refers to a gateway for pointers.
-pub(super) fn is_gateway_name(name: &str) -> bool {
+pub fn is_gateway_name(name: &str) -> bool {
     name.starts_with(CLOSURE_PREFIX) || name.contains(IN_FILE)
 }
 
@@ -49,6 +49,7 @@ pub struct File {
     pub(super) number: usize,
     pub(super) name: ImmutableString,
     pub(super) translation: Option<Arc<TranslatedScript>>,
+    pub(super) names: Arc<Names>,
     /// For a text of [`super::Linker::run_text`], the depth of calls at which it begins.
     pub(super) text_level: Option<usize>,
     /// The file's functions and, for each function name, a variable that holds a pointer to its gateway.
@@ -130,6 +131,7 @@ impl File {
         Ok(Self {
             number,
             translation: sources.translation(&name),
+            names: sources.names_in(&name),
             name,
             text_level: None,
             searched_library: hidden_methods::restore(ast, Shared::clone(&library)),
@@ -229,6 +231,14 @@ impl File {
             state: Some(global.clone()),
             ..Environment::default()
         };
+    }
+
+    /// Returns the aliases under which it has imported the file `module` at its top level.
+    pub(super) fn aliases_of(&self, module: &str) -> Vec<ImmutableString> {
+        let environment = lock(&self.environment);
+        let imports = environment.state.iter().flat_map(|state| state.scan_imports_raw());
+        let of_module = imports.filter(|(_, import)| import.id() == Some(module));
+        of_module.map(|(alias, _)| alias.clone()).collect()
     }
 
     /// Returns the constants, imports and functions that all its code can use.

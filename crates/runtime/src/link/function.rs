@@ -71,6 +71,18 @@ impl<'a> LinkedFunction<'a> {
         all.get(self.pointer.curry().len()..).unwrap_or_default()
     }
 
+    /// The number of parameters of its longest overload, up to the first one that has a default.
+    pub fn required_parameters(&self) -> usize {
+        let overloads = self.file.overloads.get(self.pointer.fn_name());
+        let longest = self
+            .file
+            .function(*overloads.and_then(|all| all.last()).unwrap_or(&self.number));
+        let count = self.file.names.required_parameters.get(&longest.name).copied();
+        count
+            .unwrap_or(longest.params.len())
+            .saturating_sub(self.pointer.curry().len())
+    }
+
     /// Calls the function. Missing arguments are `()`, surplus ones are dropped.
     ///
     /// # Errors
@@ -78,7 +90,7 @@ impl<'a> LinkedFunction<'a> {
     pub fn call(
         self,
         call: &NativeCallContext,
-        this: &mut Dynamic,
+        this: Option<&mut Dynamic>,
         arguments: impl Iterator<Item = Dynamic>,
     ) -> EngineResult<Dynamic> {
         let Self {
@@ -98,14 +110,7 @@ impl<'a> LinkedFunction<'a> {
             // The function runs one level below the built-in function; `run` adds two levels.
             let frame = file.frame(gateways, call.call_level().saturating_sub(1));
             let frame = frame.ok_or(NOT_RUN)?;
-            file.run(
-                call.engine(),
-                frame,
-                &mut Scope::new(),
-                function,
-                Some(this),
-                &mut values,
-            )
+            file.run(call.engine(), frame, &mut Scope::new(), function, this, &mut values)
         };
         let result = match caller {
             Some(caller) => caller.with_block_imports(caller.block_imports(call.global_runtime_state()), run),

@@ -17,8 +17,9 @@ mod file;
 mod function;
 mod hidden_methods;
 mod locals;
-mod method_positions;
+mod members;
 mod pointers;
+mod replacements;
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -26,24 +27,25 @@ use std::sync::{Arc, Mutex};
 
 use rhai::{
     AST, ASTFlags, Dynamic, Engine, EvalAltResult, EvalContext, FnPtr, GlobalRuntimeState, ImmutableString, Module,
-    NativeCallContext, ParseError, Position, Scope, Shared, Stmt,
+    NativeCallContext, Position, Scope, Shared, Stmt,
 };
 
 use crate::rewrite::node::{self, Purpose};
-use crate::rewrite::{SyntaxTree, TextKind};
+use crate::rewrite::{Names, SyntaxTree, TextKind};
 use crate::source::Sources;
 use crate::{EngineResult, NativeContext, lock};
 use current_line::Tracking;
 use file::FILE_NUMBER;
-use method_positions::MethodPositions;
+use members::Members;
 
 pub use call_stack::StackFrame;
 pub use current_line::{CurrentLine, ScriptLine};
-pub use file::{Export, File, written_name};
+pub use file::{Export, File, is_gateway_name, written_name};
 pub use function::{LinkedFunction, call_new_gateway};
 pub(crate) use locals::Locals;
 pub use locals::{FailedLocals, VisibleNames};
-pub use method_positions::take_method_position;
+pub use members::MemberAccess;
+pub use pointers::{closure_name, function_name};
 
 /// The number of the running script among the files.
 const SCRIPT: usize = 0;
@@ -71,7 +73,8 @@ pub struct Linker {
     is_paused: AtomicBool,
     /// Set in the hosts of the test runner.
     runs_tests: AtomicBool,
-    method_positions: MethodPositions,
+    members: Members,
+    originals: Mutex<replacements::Originals>,
     current_line: Arc<CurrentLine>,
     sources: Arc<Sources>,
 }
@@ -159,6 +162,7 @@ pub(crate) struct Prepared {
     pub(crate) nesting: usize,
     /// A script that does not need it runs as it is.
     pub(crate) needs_linking: bool,
+    pub(crate) names: Arc<Names>,
 }
 
 /// An event in a file, which a statement of [`with_records`] reports.
@@ -189,37 +193,43 @@ impl Linker {
         self.runs_tests.store(true, Ordering::Relaxed);
     }
 
+    /// Sets the operations that the files use for the members of objects. Only the first call counts.
+    pub fn set_member_access(&self, access: MemberAccess) {
+        self.members.access.get_or_init(|| access);
+    }
+
     /// Rewrites a text, and adds the functions that its library needs.
-    pub(crate) fn prepare(
-        &self,
-        engine: &Engine,
-        mut tree: SyntaxTree,
-        name: &str,
-        role: Role<'_>,
-    ) -> Result<Prepared, ParseError> {
+    pub(crate) fn prepare(&self, engine: &Engine, mut tree: SyntaxTree, name: &str, role: Role<'_>) -> Prepared {
         let is_text = matches!(role, Role::Text) || self.is_paused() && matches!(role, Role::Script | Role::Input(_));
         tree.rewrite(match role {
             Role::Library(path) => TextKind::Library(path),
             _ if !self.sources.is_users_rhai(name) => TextKind::Other,
             _ if self.runs_tests.load(Ordering::Relaxed) => TextKind::Test,
             _ => TextKind::Script,
-        })?;
+        });
         // The number tells a text from earlier ones of the same name, whose closures can still be called.
         pointers::apply(&mut tree, (name, if is_text { self.next_number() } else { 0 }));
-        let tracking = Tracking::new(&self.current_line, name, self.sources.translation(name));
+        // The inputs of a session share their functions, so each of them has to be ordinary Rhai.
+        let translation = self
+            .sources
+            .translation(name)
+            .filter(|_| !matches!(role, Role::Input(_)));
+        let is_javascript = translation.is_some();
+        let tracking = Tracking::new(&self.current_line, name, translation);
         tracking.apply(&mut tree.code);
 
         let (mut ast, survey) = tree.into_parts();
         ast.set_source(name);
-        if let Some(functions) = self.method_positions.functions(engine, name, &survey) {
+        if let Some(functions) = self.members.functions(engine, &survey, is_javascript) {
             ast.combine(AST::new_from_module(functions));
         }
         let hides_methods = hidden_methods::find(&ast).next().is_some();
-        Ok(Prepared {
+        Prepared {
             ast,
             nesting: survey.nesting,
             needs_linking: tracking.is_enabled() || survey.meets_other_files() || hides_methods,
-        })
+            names: Arc::new(survey.names),
+        }
     }
 
     /// Makes imports include this many levels of sub-modules; see [`Self::view`].
@@ -377,7 +387,7 @@ impl Linker {
     }
 
     /// Executes a statement of [`with_records`], which publishes the file's exports and imports up to this point.
-    fn record(&self, context: &mut EvalContext, file: &Arc<File>, event: &Event) {
+    fn record(&self, context: &mut EvalContext, file: &Arc<File>, event: &Event) -> EngineResult<()> {
         match event {
             Event::Begin(inherited) => self.begin(context, file, inherited),
             Event::Import => {}
@@ -395,13 +405,14 @@ impl Linker {
                         position: *position,
                     });
                 }
-                return;
+                return Ok(());
             }
         }
 
         let global = context.global_runtime_state_mut();
         self.refresh(global);
         file.set_state(global);
+        self.check_imports(&node::call_at(context, "import", Position::NONE), file)
     }
 
     /// The first statement of a file: gives the run its constants, imports and stack of libraries.
@@ -490,7 +501,7 @@ fn record_statement(file: &Arc<File>, event: Event) -> Stmt {
         Position::NONE,
         Vec::new(),
         move |context, _| {
-            linker_of(context)?.record(context, &file, &event);
+            linker_of(context)?.record(context, &file, &event)?;
             Ok(Dynamic::UNIT)
         },
     )))

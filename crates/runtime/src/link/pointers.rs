@@ -2,35 +2,59 @@
 //!
 //! Rhai names a closure after its text and position, which two files may have in common. It also binds an environment
 //! to it that doubles with each nested call (docs/explanation/dependencies.md), and that the linker does not need.
+//!
+//! A closure also gets what JavaScript expects of a function. It is [named](closure_name) after the variable or key
+//! that it initializes. And each evaluation copies the text of its name, whose address is thus its identity.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use rhai::{EvalAltResult, Expr, ScriptFuncPayload, StmtBlock};
+use rhai::{EvalAltResult, Expr, ScriptFuncDef, ScriptFuncPayload, Stmt, StmtBlock};
 
 use super::file::with_body;
 use super::named_pointer;
 use crate::prelude::*;
-use crate::rewrite::visit::{self, Part};
-use crate::rewrite::{CLOSURE_PREFIX, SyntaxTree, node};
+use crate::rewrite::visit::{self, Code, Part};
+use crate::rewrite::{CLOSURE_PREFIX, SyntaxTree, node, written_key};
+
+/// Returns the variable or key that a closure initializes, given the name in its pointer. It may be empty.
+pub fn closure_name(function: &str) -> &str {
+    function.splitn(3, '$').nth(2).unwrap_or_default()
+}
+
+/// Returns the name of a function. A closure has that of the variable or key that it initializes, if any.
+pub fn function_name(function: &FnPtr) -> &str {
+    if function.is_anonymous() {
+        closure_name(function.fn_name())
+    } else {
+        super::written_name(function.fn_name())
+    }
+}
 
 /// Gives the closures names that depend on `file`, and replaces the pointers to them.
 pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
-    let mut pointers = HashMap::new();
+    let owners = owners(&mut tree.code);
+    let required_parameters = &mut tree.survey.names.required_parameters;
+
+    let mut signatures = HashMap::new();
     for closure in tree.code.closures() {
         let mut hasher = DefaultHasher::new();
         (&file, &closure.name).hash(&mut hasher);
-        let name = format!("{CLOSURE_PREFIX}{:016x}", hasher.finish());
+        let owner = owners.get(&closure.name).map_or("", |owner| owner.as_str());
+        let name = format!("{CLOSURE_PREFIX}{:016x}${owner}", hasher.finish());
         let former_name = std::mem::replace(&mut closure.name, name.into());
 
+        if let Some(count) = required_parameters.remove(&former_name) {
+            required_parameters.insert(closure.name.clone(), count);
+        }
         let signature = with_body(closure, ScriptFuncPayload::Statements(StmtBlock::NONE));
-        pointers.insert(former_name, FnPtr::from(signature));
+        signatures.insert(former_name, signature);
     }
 
     tree.code.walk_up(&mut |part| match part {
         Part::Expression(constant @ Expr::DynamicConstant(..)) => {
-            if let Some(pointer) = visit::closure(constant).and_then(|(name, _)| pointers.get(&name)) {
-                *constant = node::constant(constant.position(), pointer.clone().into());
+            if let Some(signature) = visit::closure(constant).and_then(|(name, _)| signatures.get(&name)) {
+                *constant = new_pointer(constant.position(), signature.clone());
             }
         }
         Part::Expression(expression) => {
@@ -42,6 +66,45 @@ pub(super) fn apply(tree: &mut SyntaxTree, file: impl Hash) {
         }
         _ => {}
     });
+}
+
+/// Returns the variable or key that each closure initializes, by the name of the closure.
+fn owners(code: &mut Code) -> HashMap<ImmutableString, String> {
+    let mut owners = HashMap::new();
+    let mut add = |owner: &str, mut value: &Expr| {
+        // `js::variadic(1, |first, rest| …)` and the like stand for their closure.
+        while let Expr::FnCall(call, _) = value
+            && call.is_qualified()
+            && let ("variadic" | "constructor", [_, inner]) | ("function", [inner, _]) = (&*call.name, &call.args[..])
+        {
+            value = inner;
+        }
+        // The key in a class may begin with a word such as `static`.
+        let owner = owner.rsplit(' ').next().unwrap_or_default();
+        owners.extend(visit::closure(value).map(|(name, _)| (name, owner.to_owned())));
+    };
+
+    code.walk_up(&mut |part| match part {
+        Part::Statement(Stmt::Var(declaration, ..)) => add(&declaration.0.name, &declaration.1),
+        Part::Statement(Stmt::Assignment(sides)) if let Expr::Variable(variable, ..) = &sides.1.lhs => {
+            add(&variable.1, &sides.1.rhs);
+        }
+        Part::Expression(Expr::Map(map, _)) => {
+            for (key, value) in &map.0 {
+                add(written_key(&key.name), value);
+            }
+        }
+        _ => {}
+    });
+    owners
+}
+
+fn new_pointer(position: rhai::Position, signature: ScriptFuncDef) -> Expr {
+    node::with_purpose(node::Purpose::Constant, position, Vec::new(), move |_, _| {
+        let mut own = signature.clone();
+        own.name = signature.name.as_str().into();
+        Ok(FnPtr::from(own).into())
+    })
 }
 
 /// Returns the replacement of `Fn(name)`. Rhai's own pointer is just the name, which could match a function anywhere.

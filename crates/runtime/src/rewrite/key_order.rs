@@ -3,16 +3,16 @@
 //! Rhai sorts the keys of a map. So if a literal in `js::object(…)` or `js::list(…)` has unsorted keys, each of them
 //! gets a number in front. No script sees such a map: it goes straight to the function, which removes the numbers.
 
-use rhai::{Dynamic, Expr, LexError, ParseError};
+use rhai::{Dynamic, Expr};
 
-use super::map_literals::{MAX_POSITION, MapLiterals};
+use super::map_literals::MapLiterals;
 use super::visit::{Code, Part};
 
 /// Starts a numbered key. Unicode reserves this noncharacter for the internal use of programs.
 const MARKER: char = '\u{FDD0}';
 
 /// All numbers have this many digits, so that they sort as strings.
-const DIGITS: usize = 6;
+const DIGITS: usize = 7;
 
 /// Returns a key as the script has written it.
 pub fn written_key(key: &str) -> &str {
@@ -21,37 +21,24 @@ pub fn written_key(key: &str) -> &str {
 }
 
 /// Numbers the keys in the arguments of the functions that keep their order.
-pub(super) fn apply(code: &mut Code, literals: &MapLiterals) -> Result<(), ParseError> {
-    let mut result = Ok(());
+pub(super) fn apply(code: &mut Code, literals: &MapLiterals) {
     code.walk_up(&mut |part| {
         if let Part::Expression(Expr::FnCall(call, _)) = part
             && matches!(&call.namespace.path[..], [root] if root.name == "js")
             && matches!(call.name.as_str(), "object" | "list")
-            && result.is_ok()
         {
-            result = call
-                .args
-                .iter_mut()
-                .try_for_each(|argument| number_keys(argument, literals));
+            for argument in &mut call.args {
+                number_keys(argument, literals);
+            }
         }
     });
-    result
 }
 
 /// Numbers the keys of the unsorted maps in a literal, and in the literals that are its elements or members.
-fn number_keys(literal: &mut Expr, literals: &MapLiterals) -> Result<(), ParseError> {
-    if !literals.restore(literal) {
-        let message = format!(
-            "an object beyond line or column {MAX_POSITION} would lose the order of its keys; split the script, or \
-             move its data to a JSON file"
-        );
-        return Err(LexError::Runtime(message).into_err(literal.position()));
-    }
-
+fn number_keys(literal: &mut Expr, literals: &MapLiterals) {
+    literals.restore(literal);
     match literal {
-        Expr::Array(elements, _) => elements
-            .iter_mut()
-            .try_for_each(|element| number_keys(element, literals)),
+        Expr::Array(elements, _) => elements.iter_mut().for_each(|element| number_keys(element, literals)),
         Expr::Map(map, _) => {
             let (members, template) = &mut **map;
             if !members.iter().map(|(key, _)| key.as_str()).is_sorted() {
@@ -61,10 +48,8 @@ fn number_keys(literal: &mut Expr, literals: &MapLiterals) -> Result<(), ParseEr
                     template.insert(key.as_str().into(), Dynamic::UNIT);
                 }
             }
-            members
-                .iter_mut()
-                .try_for_each(|(_, value)| number_keys(value, literals))
+            members.iter_mut().for_each(|(_, value)| number_keys(value, literals));
         }
-        _ => Ok(()),
+        _ => {}
     }
 }

@@ -3,6 +3,7 @@
 //! | Module | Rule |
 //! |---|---|
 //! | `key_order` | the keys of a `js::object` keep their order |
+//! | `templates` | `js::text` and `js::error` convert each value of a template |
 //! | `missing_keys` | `??`, `?.`, `== ()` and `=` allow a key to be missing |
 //! | `caught_errors` | a caught error of the engine has the members of all errors |
 //! | `membership` | `in` and `!in` do not copy their container |
@@ -29,6 +30,7 @@ mod ordering;
 mod receivers;
 mod secrets;
 mod survey;
+mod templates;
 pub(crate) mod visit;
 
 use rhai::{AST, Module, ParseError, Shared};
@@ -37,10 +39,11 @@ use visit::{Code, Part};
 
 pub use assertions::{Comparison, Operands};
 pub use key_order::written_key;
+pub use map_literals::MAX_POSITION;
 pub(crate) use map_literals::MapLiterals;
 pub use ordering::CONVERSION;
 pub use secrets::has_secret_argument;
-pub(crate) use survey::{BREAKPOINT, Signature, Survey};
+pub(crate) use survey::{BREAKPOINT, Names, Signature, Survey};
 
 /// Prefix of the engine's names for closures.
 pub const CLOSURE_PREFIX: &str = "anon$";
@@ -66,7 +69,7 @@ pub(crate) enum TextKind<'a> {
 }
 
 impl SyntaxTree {
-    pub(crate) fn new(ast: AST, literals: MapLiterals) -> Self {
+    pub(crate) fn new(ast: AST, literals: MapLiterals) -> Result<Self, ParseError> {
         let statements = ast.statements().to_vec();
         let functions: Vec<_> = ast.iter_fn_def().cloned().collect();
         // Without the other references, the functions need not be copied.
@@ -74,8 +77,9 @@ impl SyntaxTree {
         let functions = functions.into_iter().map(Shared::unwrap_or_clone).collect();
 
         let mut code = Code { statements, functions };
+        literals.remove_numbers(&mut code)?;
         let survey = Survey::of(&mut code);
-        Self { code, survey, literals }
+        Ok(Self { code, survey, literals })
     }
 
     /// Returns the tree for a reader, such as `check`: no rule is applied, and map literals have all their members.
@@ -91,9 +95,12 @@ impl SyntaxTree {
     }
 
     /// Applies the rules. Those that look for an operator come before those that replace it.
-    pub(crate) fn rewrite(&mut self, kind: TextKind<'_>) -> Result<(), ParseError> {
+    pub(crate) fn rewrite(&mut self, kind: TextKind<'_>) {
         let Self { code, survey, literals } = self;
-        key_order::apply(code, literals)?;
+        if survey.has_objects {
+            key_order::apply(code, literals);
+            code.walk_up(&mut templates::apply);
+        }
         code.walk_up(&mut |part| missing_keys::Rule(&literals.optional_indexes).apply(part));
         code.walk_up(&mut caught_errors::apply);
         membership::apply(code, survey);
@@ -108,7 +115,6 @@ impl SyntaxTree {
         if let TextKind::Library(module) = kind {
             library_options::apply(module, &mut code.functions);
         }
-        Ok(())
     }
 
     pub(crate) fn into_parts(self) -> (AST, Survey) {

@@ -22,7 +22,7 @@ type Evaluate = dyn Fn(&mut EvalContext, &[Expression]) -> EngineResult<Dynamic>
 /// The kind of a node, for code that cannot look into it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// It returns the same value each time, and has no effect.
+    /// It depends on nothing, and has no effect.
     Constant,
     /// It stands for its only child; see [`wrap`].
     Wrapper,
@@ -159,6 +159,6 @@ pub(crate) fn evaluate(context: &mut EvalContext, expression: &Expr) -> EngineRe
 }
 
 /// Returns the context of a call at `position`, through which a node calls functions as a built-in function does.
-pub(super) fn call_at<'a>(context: &'a EvalContext, name: &'a str, position: Position) -> Call<'a> {
+pub(crate) fn call_at<'a>(context: &'a EvalContext, name: &'a str, position: Position) -> Call<'a> {
     Call::new_with_all_fields(context.engine(), name, None, context.global_runtime_state(), position)
 }

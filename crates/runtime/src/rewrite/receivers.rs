@@ -1,9 +1,9 @@
 //! Lets a closure use the variable with which its chain begins, as in `m.keys().filter(|key| m[key] > 1)`.
 //!
 //! Rhai locks a captured variable for the whole of a chain that begins with it, because a method may change it. Such a
-//! chain can begin with a copy instead, which locks nothing. The copies of a handle are all the same object, so this is
-//! always right for one. A map or an array is copied only if the chain would fail otherwise, and if nothing in the
-//! chain changes it.
+//! chain can begin with a copy instead, which locks nothing. The copies of a handle or a function are all the same,
+//! so this is always right for one. A map or an array is copied only if the chain would fail otherwise, and if nothing
+//! in the chain changes it.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::OnceLock;
@@ -32,11 +32,20 @@ pub(super) fn apply(code: &mut Code, survey: &Survey) {
     code.walk_up(&mut |part| {
         if let Part::Expression(chain @ (Expr::Dot(..) | Expr::Index(..))) = part
             && let Some(root) = captured_root(chain, survey)
+            && !matches!(&visit::chain(chain)[1], Expr::MethodCall(call, _) if is_for_any_value(call))
         {
+            // A function that assigns to `this` has to change the variable, and not a copy.
+            let may_assign =
+                matches!(&visit::chain(chain)[1], Expr::MethodCall(call, _) if survey.may_assign_this(call));
             let reader = reading_method(chain, &root, survey, &changes);
-            replace(chain, root, reader);
+            replace(chain, root, reader, may_assign);
         }
     });
+}
+
+/// Returns whether a method is one of the two that change a value of any type.
+fn is_for_any_value(method: &rhai::FnCallExpr) -> bool {
+    matches!((method.name.as_str(), method.args.len()), ("take", 0) | ("set_tag", 1))
 }
 
 /// Returns the variable that a part of a closure changes. For `this`, a possible change counts, since it would be lost
@@ -57,18 +66,12 @@ fn changed_variable(part: &mut Part<'_>, survey: &Survey) -> Option<ImmutableStr
     counts.then_some(name)
 }
 
-/// Returns the captured variable with which a chain begins, if one of its methods may get a closure.
+/// Returns the captured variable with which a chain begins, if it has a method, which may run a closure.
 fn captured_root(chain: &mut Expr, survey: &Survey) -> Option<ImmutableString> {
     let parts = visit::chain(chain);
     let root = variable_name(parts[0]).filter(|name| survey.captured.contains(name))?;
-    // A function that assigns to `this` has to change the variable, and not a copy.
-    let may_assign = matches!(&parts[1], Expr::MethodCall(call, _) if survey.may_assign_this(call));
     let is_local = matches!(&parts[0], Expr::Variable(variable, ..) if variable.2.is_empty());
-    (is_local && !may_assign && parts.iter().any(|part| may_get_closure(part))).then_some(root)
-}
-
-fn may_get_closure(step: &Expr) -> bool {
-    matches!(step, Expr::MethodCall(call, _) if !call.constant_args())
+    (is_local && parts.iter().any(|part| matches!(part, Expr::MethodCall(..)))).then_some(root)
 }
 
 /// Returns the first method of a chain, if a closure that is written in it captures `root`, and neither changes that.
@@ -115,13 +118,15 @@ fn has_own_method(value: &Dynamic, name: &str) -> bool {
             .is_ok_and(|array| array.iter().any(|part| has_own_method(part, name)))
 }
 
-fn replace(chain: &mut Expr, root: ImmutableString, reader: Option<ImmutableString>) {
+fn replace(chain: &mut Expr, root: ImmutableString, reader: Option<ImmutableString>, may_assign: bool) {
     // It is built on first use, since chains in the arguments of chains would otherwise be copied again and again.
     let from_copy = OnceLock::new();
+    // A data race is blamed on the first method that may get a closure, or else on the first one.
     let steps = visit::chain(chain);
     let method = steps
         .iter()
-        .find(|step| may_get_closure(step))
+        .filter(|step| matches!(step, Expr::MethodCall(..)))
+        .min_by_key(|step| matches!(step, Expr::MethodCall(call, _) if call.constant_args()))
         .map_or(Position::NONE, |step| step.position());
 
     node::wrap(chain, move |context, chain| {
@@ -129,7 +134,7 @@ fn replace(chain: &mut Expr, root: ImmutableString, reader: Option<ImmutableStri
         if context
             .scope()
             .get(&root)
-            .is_some_and(|value| is_handle(value) || is_read(value))
+            .is_some_and(|value| value.is_fnptr() || !may_assign && (is_handle(value) || is_read(value)))
         {
             return node::evaluate(context, from_copy.get_or_init(|| beginning_with_copy(chain.clone())));
         }

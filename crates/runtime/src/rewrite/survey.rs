@@ -1,8 +1,8 @@
 //! An analysis of a whole text, for the rules and the linker.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
-use rhai::{Expr, FnCallExpr, ImmutableString, Module, Namespace, Stmt};
+use rhai::{Expr, FnCallExpr, ImmutableString, Module, Namespace, ScriptFuncDef, Stmt};
 
 use super::CLOSURE_PREFIX;
 use super::visit::{self, Code, Part};
@@ -16,6 +16,17 @@ pub(crate) const BREAKPOINT: &str = "breakpoint";
 
 /// Common built-in functions that leave their first argument as it is.
 const READING_FUNCTIONS: [&str; 6] = [rhai::OP_CONTAINS, "get", "is_empty", "keys", "len", "values"];
+
+/// What the linker has to know about the names in a text while it runs.
+#[derive(Debug, Default)]
+pub(crate) struct Names {
+    /// The alias and the member of each `alias::member`.
+    pub(crate) qualified: HashSet<(ImmutableString, ImmutableString)>,
+    /// The functions that it calls without a module, apart from one overload that calls another.
+    pub(crate) called: HashSet<ImmutableString>,
+    /// For each function that has a parameter with a default, the number of parameters before that one.
+    pub(crate) required_parameters: HashMap<ImmutableString, usize>,
+}
 
 /// The constructs that occur in a text.
 #[derive(Default)]
@@ -34,6 +45,11 @@ pub(crate) struct Survey {
     pub(crate) nesting: usize,
     /// The methods that it calls.
     pub(crate) methods: HashSet<Signature>,
+    /// The names after its dots, other than those of methods.
+    pub(crate) properties: HashSet<ImmutableString>,
+    /// The properties on the left sides of its assignments.
+    pub(crate) assigned_properties: HashSet<ImmutableString>,
+    pub(crate) names: Names,
     /// The functions that it defines.
     functions: HashSet<Signature>,
     /// The variables that its closures capture.
@@ -53,10 +69,13 @@ impl Survey {
             functions: signatures.collect(),
             ..Self::default()
         };
-        survey.add_code(statements, false);
+        survey.add_code(statements, &Signature::default());
         for function in functions {
-            let is_closure = function.name.starts_with(CLOSURE_PREFIX);
-            survey.add_code(visit::body(function).statements_mut(), is_closure);
+            let signature = (function.name.clone(), function.params.len());
+            survey.add_code(visit::body(function).statements_mut(), &signature);
+            if let Some(count) = first_default(function) {
+                survey.names.required_parameters.insert(signature.0, count);
+            }
         }
         survey
     }
@@ -93,18 +112,20 @@ impl Survey {
         call.name == name && call.args.len() == arguments && !call.is_qualified() && !self.defines(call)
     }
 
-    fn add_code(&mut self, statements: &mut [Stmt], is_closure: bool) {
+    /// Adds the statements of a `function`, which has no name at the top level.
+    fn add_code(&mut self, statements: &mut [Stmt], function: &Signature) {
+        let is_closure = function.0.starts_with(CLOSURE_PREFIX);
         for statement in statements {
             Part::Statement(statement).walk(&mut |part| {
                 if is_closure {
                     self.changed_by_closures.extend(self.changed_variable(part));
                 }
-                self.add(part);
+                self.add(part, function);
             });
         }
     }
 
-    fn add(&mut self, part: &Part<'_>) {
+    fn add(&mut self, part: &mut Part<'_>, function: &Signature) {
         match part {
             Part::Statement(Stmt::Import(import, _)) => {
                 self.aliases.push(import.1.name.clone());
@@ -117,7 +138,11 @@ impl Survey {
                 self.captured.extend(names);
             }
             Part::Expression(Expr::FnCall(call, _)) => {
-                self.add_path(&call.namespace);
+                self.add_path(&call.namespace, member_of(call));
+                let is_overload = call.name == function.0 && call.args.len() != function.1;
+                if !call.is_qualified() && !is_overload {
+                    self.names.called.insert(member_of(call).clone());
+                }
                 self.has_dynamic_names |= call.capture_parent_scope
                     || !call.is_qualified() && matches!(call.name.as_str(), "eval" | "is_def_var");
                 self.has_breakpoint |= call.name == BREAKPOINT;
@@ -125,15 +150,29 @@ impl Survey {
             Part::Expression(Expr::MethodCall(call, _)) => {
                 self.methods.insert((call.name.clone(), call.args.len()));
             }
-            Part::Expression(Expr::Variable(variable, ..)) => self.add_path(&variable.2),
+            Part::Expression(Expr::Variable(variable, ..)) => self.add_path(&variable.2, &variable.1),
+            Part::Expression(Expr::Property(names, _)) => {
+                self.properties.insert(names.2.clone());
+            }
             Part::Target(Expr::ThisPtr(_)) => self.assigns_this = true,
+            Part::Target(target) => {
+                for step in visit::chain(target) {
+                    if let Expr::Property(names, _) = step {
+                        self.assigned_properties.insert(names.2.clone());
+                    }
+                }
+            }
             _ => {}
         }
     }
 
-    fn add_path(&mut self, namespace: &Namespace) {
+    fn add_path(&mut self, namespace: &Namespace, member: &ImmutableString) {
         let Some(root) = namespace.path.first() else { return };
-        self.has_objects |= root.name == "js";
+        if root.name == "js" {
+            self.has_objects = true;
+        } else {
+            self.names.qualified.insert((root.name.clone(), member.clone()));
+        }
         self.loads_modules |= root.name == "js" || stdlib::prelude_module(&root.name).is_some();
         self.nesting = self.nesting.max(namespace.path.len() - 1);
     }
@@ -158,6 +197,28 @@ impl Survey {
             _ => None,
         }
     }
+}
+
+/// Returns the name that a call refers to. For `Fn("f")` and an arangosh module's `member("f")`, that is `f`.
+fn member_of(call: &FnCallExpr) -> &ImmutableString {
+    match (call.name.as_str(), &call.args[..]) {
+        ("Fn" | "member", [Expr::StringConstant(name, _)]) => name,
+        _ => &call.name,
+    }
+}
+
+/// Returns the position of the first parameter that gets a default, as in `let limit = limit ?? 10;`.
+fn first_default(function: &mut ScriptFuncDef) -> Option<usize> {
+    let name = visit::body(function).statements().iter().find_map(|statement| {
+        let Stmt::Var(declaration, ..) = statement else {
+            return None;
+        };
+        let Expr::Coalesce(operands, _) = &declaration.1 else {
+            return None;
+        };
+        variable_name(operands.first()?).filter(|name| *name == declaration.0.name)
+    })?;
+    function.params.iter().position(|parameter| *parameter == name)
 }
 
 /// Returns the name of a variable, or `this`.

@@ -21,8 +21,8 @@ impl Parser {
     pub(super) fn new(context: &NativeContext, repl_input: ReplInput) -> Self {
         let literals = Arc::<Mutex<MapLiterals>>::default();
         let noted = Arc::clone(&literals);
-        let engine = engine::for_parsing(context, move |token, position| {
-            lock(&noted).note(&token, position);
+        let engine = engine::for_parsing(context, move |mut token, position| {
+            lock(&noted).note(&mut token, position);
             repl_input.token(token, position)
         });
 
@@ -70,6 +70,6 @@ impl Parser {
         let mut engine = lock(&self.engine);
         let ast = engine.set_strict_variables(is_strict).compile_with_scope(scope, text);
         let literals = std::mem::take(&mut *lock(&self.literals));
-        Ok(SyntaxTree::new(ast?, literals))
+        SyntaxTree::new(ast?, literals)
     }
 }

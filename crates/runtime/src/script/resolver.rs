@@ -151,7 +151,7 @@ impl Resolver {
                 tree.survey.add_session(functions);
             }
             breakpoints::apply(&mut tree);
-            self.linker.prepare(engine, tree, name, role)
+            Ok(self.linker.prepare(engine, tree, name, role))
         };
         let prepared = if matches!(role, Role::Library(_)) {
             prepared_once(name, prepare)?
@@ -160,7 +160,7 @@ impl Resolver {
         };
 
         self.linker.require_nesting(prepared.nesting);
-        self.sources.add_functions(name, &prepared.ast);
+        self.sources.add_names(name, &prepared.ast, &prepared.names);
         Ok(prepared)
     }
 

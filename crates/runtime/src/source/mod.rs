@@ -9,8 +9,9 @@ use std::sync::{Arc, Mutex};
 use rhai::{AST, Position};
 
 use crate::lock;
+use crate::rewrite::{CLOSURE_PREFIX, Names};
 use crate::script_error::{Location, ScriptError};
-use translation::TranslatedScript;
+use translation::{ADDED_LINE, ORIGIN_PARAMETER, TranslatedScript};
 
 /// Source texts by the name that errors use for them.
 #[derive(Debug, Default)]
@@ -27,6 +28,7 @@ struct Source {
     text: Arc<str>,
     /// The parameters of the source's functions and closures, by name. Only one overload of each name is kept.
     functions: HashMap<String, Vec<String>>,
+    names: Arc<Names>,
 }
 
 impl Sources {
@@ -99,8 +101,8 @@ impl Sources {
             .cloned()
     }
 
-    /// Stores the functions of the source called `name`.
-    pub(crate) fn add_functions(&self, name: &str, ast: &AST) {
+    /// Stores the functions and the other names of the source called `name`.
+    pub(crate) fn add_names(&self, name: &str, ast: &AST, names: &Arc<Names>) {
         if let Some(source) = lock(&self.texts).get_mut(name) {
             let functions = ast.iter_fn_def().map(|function| {
                 (
@@ -109,7 +111,30 @@ impl Sources {
                 )
             });
             source.functions = functions.collect();
+            source.names = Arc::clone(names);
         }
+    }
+
+    pub(crate) fn names_in(&self, name: &str) -> Arc<Names> {
+        let texts = lock(&self.texts);
+        texts
+            .get(name)
+            .map(|source| Arc::clone(&source.names))
+            .unwrap_or_default()
+    }
+
+    /// Returns whether the translator has added a call, at `position` in the source `name`, of the `function`. Such
+    /// calls go to the closures for `finally`, or from one overload to another.
+    pub fn is_added_call(&self, name: &str, position: Position, function: &str) -> bool {
+        let Some(script) = self.translation(name) else {
+            return false;
+        };
+        let line = position.line().and_then(|line| script.source_lines.get(line - 1));
+        let texts = lock(&self.texts);
+        let parameters = texts.get(name).and_then(|source| source.functions.get(function));
+        let is_added_closure = function.starts_with(CLOSURE_PREFIX)
+            && parameters.is_some_and(|all| !all.iter().any(|name| name.starts_with(ORIGIN_PARAMETER)));
+        is_added_closure || line == Some(&ADDED_LINE)
     }
 
     /// Converts a position in the source called `name` to a location, which includes the text of the line.

@@ -171,9 +171,7 @@ mod tests {
                 parser.compile(module_source(module).unwrap()).unwrap(),
                 Default::default(),
             );
-            let prepared = Linker::default()
-                .prepare(&parser, tree, module, Role::Library(module))
-                .unwrap();
+            let prepared = Linker::default().prepare(&parser, tree.unwrap(), module, Role::Library(module));
             let parsed: BTreeSet<_> = prepared
                 .ast
                 .iter_functions()

@@ -32,7 +32,7 @@ pub struct TranslatedScript {
     pub text: String,
     /// The JavaScript.
     pub source: String,
-    /// For each line of `text`, the line of `source`, from 1.
+    /// For each line of `text`, the line of `source`, from 1, or [`ADDED_LINE`].
     pub source_lines: Vec<usize>,
     /// The functions and classes of the JavaScript. The script refers to them by their index.
     pub functions: Vec<Arc<FunctionOrigin>>,
@@ -41,6 +41,9 @@ pub struct TranslatedScript {
     /// The places that have no translation.
     pub findings: Vec<ScriptError>,
 }
+
+/// Stands for the source of a line that the translator has added.
+pub const ADDED_LINE: usize = 0;
 
 /// Begins the name of a closure's extra parameter, which `js::function` binds. The index of its origin follows.
 pub const ORIGIN_PARAMETER: &str = "function__";

@@ -1,0 +1,101 @@
+//! Lets `object.name` and `object.name(…)` reach the members of a `js` object directly.
+//!
+//! Rhai knows the getters and methods of a type by their names. For any other name it formats an error before it tries
+//! the indexer or `Engine::on_missing_function`, and it passes no position to the latter
+//! (docs/explanation/dependencies.md). So a file that may use objects gets a function for each name that it mentions.
+//!
+//! In JavaScript that is run, the getters take any value, since a string or a number has members there, too.
+
+use std::any::TypeId;
+use std::collections::HashSet;
+use std::sync::{Arc, OnceLock};
+
+use rhai::{Engine, FnNamespace, FuncRegistration, Module, RhaiFunc};
+
+use crate::DataHandle;
+use crate::prelude::*;
+use crate::rewrite::{Signature, Survey};
+
+/// The operations on members. The library `js` provides them.
+#[derive(Clone, Copy)]
+pub struct MemberAccess {
+    /// `value.name`
+    pub get: fn(&Call, &Dynamic, &ImmutableString) -> EngineResult<Dynamic>,
+    /// `object.name = value`
+    pub set: fn(&Call, &Dynamic, &ImmutableString, &Dynamic) -> EngineResult<()>,
+    /// `object.name(…)`. The object is the first argument.
+    pub call: fn(&Call, &str, &mut [&mut Dynamic]) -> EngineResult<Dynamic>,
+}
+
+/// Makes the functions for the files of one engine.
+#[derive(Default)]
+pub(super) struct Members {
+    pub(super) access: OnceLock<MemberAccess>,
+    /// The engine's functions that take an object. A function of the same name in a file would shadow them.
+    registered: OnceLock<HashSet<Signature>>,
+}
+
+impl Members {
+    /// Returns the getters, setters and methods for a file; `None` if it uses no objects.
+    pub(super) fn functions(&self, engine: &Engine, survey: &Survey, is_javascript: bool) -> Option<Module> {
+        let MemberAccess { get, set, call } = *self.access.get().filter(|_| survey.has_objects || is_javascript)?;
+        let registered = self.registered.get_or_init(|| registered_methods(engine));
+        let (object, any) = (TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>());
+
+        let mut library = Module::new();
+        let mut add = |name: ImmutableString, types: &[TypeId], function: RhaiFunc| {
+            if !registered.contains(&(name.clone(), types.len() - 1)) {
+                FuncRegistration::new(name).set_into_module_raw(&mut library, types, function);
+            }
+        };
+
+        for name in survey.properties.iter().cloned() {
+            add(
+                format!("get${name}").into(),
+                &[if is_javascript { any } else { object }],
+                function(move |context, arguments| get(context, arguments[0], &name)),
+            );
+        }
+        for name in survey.assigned_properties.iter().cloned() {
+            add(
+                format!("set${name}").into(),
+                &[object, any],
+                function(move |context, arguments| set(context, arguments[0], &name, arguments[1]).map(Into::into)),
+            );
+        }
+        for (name, count) in survey.methods.iter().cloned() {
+            add(
+                name.clone(),
+                &[vec![object], vec![any; count]].concat(),
+                function(move |context, arguments| call(context, &name, arguments)),
+            );
+        }
+        Some(library)
+    }
+}
+
+fn function(run: impl Fn(&Call, &mut [&mut Dynamic]) -> EngineResult<Dynamic> + Send + Sync + 'static) -> RhaiFunc {
+    RhaiFunc::Pure {
+        func: Arc::new(move |call: Option<Call>, arguments: &mut [&mut Dynamic]| {
+            run(&call.ok_or("a member was used without a context")?, arguments)
+        }),
+        has_context: true,
+        is_pure: true,
+        is_volatile: true,
+    }
+}
+
+fn registered_methods(engine: &Engine) -> HashSet<Signature> {
+    let receivers = [TypeId::of::<DataHandle>(), TypeId::of::<Dynamic>()];
+    let methods = engine.collect_fn_metadata(
+        None,
+        |function| {
+            let metadata = function.metadata;
+            let is_global = function.namespace.is_empty() || metadata.namespace == FnNamespace::Global;
+            let takes_object = receivers.contains(metadata.param_types.first()?);
+            (is_global && takes_object).then(|| (metadata.name.as_str().into(), metadata.num_params - 1))
+        },
+        true,
+    );
+    methods.into_iter().collect()
+}
